@@ -18,16 +18,20 @@ from twisted.python import usage
 from typing_extensions import override
 
 from cartnet import __version__
-from cartnet.base.limits import GARBAGE_OBJECTS_MIN
-from cartnet.base.logs.terminal import complain, escape_unencodable_output, give_up
-from cartnet.config.cli_options import Wanted
+from cartnet.base.limits import GC_THRESHOLD_OBJECTS
+from cartnet.base.logs.terminal import (
+    escape_unencodable_output,
+    exit_with_error,
+    print_error,
+)
+from cartnet.config.cli_options import CliOptions
 from cartnet.config.configuration import load
 from cartnet.config.placement import make_plan
 from cartnet.config.sections import ConfigurationError
-from cartnet.replication.rpc.resolver import find_here
+from cartnet.replication.rpc.resolver import find_local_hosts
 
 if TYPE_CHECKING:
-    from cartnet.config.placement import Plan
+    from cartnet.config.placement import ProcessPlan
 
 
 class Options(usage.Options):
@@ -54,7 +58,7 @@ class Options(usage.Options):
         ["processes", None, "Run each replica in a process of its own"],
     ]
 
-    plan: Plan
+    plan: ProcessPlan
 
     @override
     def __init__(self) -> None:
@@ -86,9 +90,9 @@ class Options(usage.Options):
         try:
             super().parseOptions(options)
         except usage.UsageError as error:
-            give_up(f"{error}; see twistd cartnet --help")
+            exit_with_error(f"{error}; see twistd cartnet --help")
         except ConfigurationError as error:
-            give_up(str(error))
+            exit_with_error(str(error))
 
     @override
     def parseArgs(self, *arguments: str) -> None:
@@ -99,19 +103,19 @@ class Options(usage.Options):
     def postOptions(self) -> None:
         escape_unencodable_output()
         if not __debug__:
-            give_up(
+            exit_with_error(
                 "python -O takes out the checks that stop a faulty replica: start"
                 " without it, and without PYTHONOPTIMIZE"
             )
         configuration = load(None if self["config"] is None else Path(self["config"]))
-        find = partial(find_here, wait=_wait_for_names)
-        self.plan = make_plan(self._wanted(), configuration, find)
+        find = partial(find_local_hosts, wait=_wait_for_names)
+        self.plan = make_plan(self._cli_options(), configuration, find)
 
-    def _wanted(self) -> Wanted:
+    def _cli_options(self) -> CliOptions:
         peers = self["peers"]
         if peers is not None:
             peers = tuple(peer.strip() for peer in peers.split(",") if peer.strip())
-        return Wanted(
+        return CliOptions(
             roles=tuple(self["role"]),
             host=self["host"],
             replicas=tuple(self["replica"]),
@@ -140,7 +144,7 @@ class Options(usage.Options):
 
 
 def _wait_for_names(hosts: Sequence[str]) -> None:
-    complain(
+    print_error(
         f"cartnet: nobody says yet what addresses {', '.join(hosts)} have: waiting, as"
         " they may be this machine's"
     )
@@ -150,25 +154,25 @@ def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it s
     """Create the service that runs the replicas and servers in ``options.plan``."""
     # Collect garbage less often: a full cycle search stalls a busy replica and rarely
     # finds anything. Setting this first also speeds up the imports below.
-    gc.set_threshold(GARBAGE_OBJECTS_MIN)
+    gc.set_threshold(GC_THRESHOLD_OBJECTS)
     from twisted.internet import reactor
 
     from cartnet.replication.storage.owner import StartError
     from cartnet.server.roles import make_service
     from cartnet.server.system_environment import (
-        allow_descriptors,
-        keep_steady_time,
-        spare_log_context,
+        raise_descriptor_limit,
+        skip_log_context,
+        use_monotonic_clock,
     )
 
-    allow_descriptors()
-    keep_steady_time(reactor)
-    spare_log_context(reactor)
+    raise_descriptor_limit()
+    use_monotonic_clock(reactor)
+    skip_log_context(reactor)
     twistd = options.parent or {"nodaemon": True}
     try:
         service = make_service(options.plan, reactor, background=not twistd["nodaemon"])
     except (ConfigurationError, StartError) as error:
-        give_up(str(error))
+        exit_with_error(str(error))
     if twistd.get("logfile"):
         # Honour twistd's --logfile. The service replaces the application's log observer
         # only if it is a direct child, so put a MultiService in between.

@@ -25,12 +25,14 @@ def follow(address: str, token: str, book: sqlite3.Connection) -> None:
         request = {"id": 1, "call": "watch_orders", "args": args, "session": token}
         connection.sendall(json.dumps(request).encode() + b"\n")
         for line in connection.makefile("rb"):
-            answer = json.loads(line)
-            if "error" in answer:
-                raise OSError(answer["error"]["message"])
-            if "event" in answer:
-                cursor = answer["event"]["cursor"]
-                order = answer["event"]["order"] or {}  # Null where its shard was lost.
+            message = json.loads(line)
+            if "error" in message:
+                raise OSError(message["error"]["message"])
+            if "event" in message:
+                cursor = message["event"]["cursor"]
+                order = (
+                    message["event"]["order"] or {}
+                )  # Null where its shard was lost.
                 entry = cursor, order.get("id"), order.get("status"), order.get("total")
                 with book:
                     book.execute("INSERT INTO entries VALUES (?, ?, ?, ?)", entry)

@@ -59,8 +59,9 @@ class Cluster:
         (folder / "cartnet.ini").write_text(
             "[cluster]\nname = measured\n"
             + "".join(
-                f"[{section}]\nreplicas = {' '.join(f'{HOST}:{p}' for p in mine)}\n"
-                for section, mine in sections
+                f"[{section}]\nreplicas = "
+                f"{' '.join(f'{HOST}:{p}' for p in group_ports)}\n"
+                for section, group_ports in sections
             )
         )
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
@@ -87,7 +88,7 @@ class Cluster:
         """Return the name of the replica that reports itself as leader, if any."""
         for n, port in enumerate(self.ports[stem]):
             with suppress(OSError, ValueError):
-                if ask(port, "heartbeat")["role"] == "leader":
+                if call_once(port, "heartbeat")["role"] == "leader":
                     return f"{stem}{n}"
         return None
 
@@ -101,13 +102,13 @@ class Cluster:
 
 
 @contextmanager
-def cluster() -> Iterator[Cluster]:
+def temporary_cluster() -> Iterator[Cluster]:
     with tempfile.TemporaryDirectory() as folder:
-        made = Cluster(Path(folder))
+        cluster = Cluster(Path(folder))
         try:
-            yield made
+            yield cluster
         finally:
-            made.end()
+            cluster.end()
 
 
 def free_ports(count: int) -> list[int]:
@@ -121,24 +122,26 @@ def free_ports(count: int) -> list[int]:
     raise SystemExit("too few free ports")
 
 
-def wait_for(condition: Callable[[], Any], what: str) -> Any:
+def wait_for(condition: Callable[[], Any], description: str) -> Any:
     deadline = time.monotonic() + START_SECONDS_MAX
     while not (found := condition()):
         if time.monotonic() > deadline:
-            raise SystemExit(f"no {what} within {START_SECONDS_MAX:g} s")
+            raise SystemExit(f"no {description} within {START_SECONDS_MAX:g} s")
         time.sleep(0.005)
     return found
 
 
-def ask(port: int, call: str, args: dict[str, Any] | None = None, **fields: Any) -> Any:
+def call_once(
+    port: int, call: str, args: dict[str, Any] | None = None, **fields: Any
+) -> Any:
     """Make one call on a new connection."""
     with socket.create_connection((HOST, port), 5) as connection:
         request = {"id": 1, "call": call, "args": args or {}, **fields}
         connection.sendall(json.dumps(request).encode() + b"\n")
-        answer = json.loads(connection.makefile().readline())
-    if "error" in answer:
-        raise ValueError(answer["error"])
-    return answer["ok"]
+        response = json.loads(connection.makefile().readline())
+    if "error" in response:
+        raise ValueError(response["error"])
+    return response["ok"]
 
 
 def add(session: str, key: str) -> dict[str, Any]:
@@ -163,9 +166,9 @@ class Adder(LineOnlyReceiver):
 
     def connectionMade(self) -> None:
         self.transport.setTcpNoDelay(True)
-        self.ask()
+        self.send_request()
 
-    def ask(self) -> None:
+    def send_request(self) -> None:
         key = f"{self.name}-{len(self.seconds)}"
         self.began = time.perf_counter()
         self.sendLine(json.dumps(add(random.choice(self.sessions), key)).encode())
@@ -175,7 +178,7 @@ class Adder(LineOnlyReceiver):
             raise SystemExit(line.decode())
         self.seconds.append(time.perf_counter() - self.began)
         if time.monotonic() < self.until:
-            self.ask()
+            self.send_request()
         else:
             self.transport.loseConnection()
             self.done.callback(self.seconds)
@@ -191,10 +194,10 @@ async def adds(port: int, sessions: list[str], connections: int, seconds: float)
         await TCP4ClientEndpoint(reactor, HOST, port).connect(factory)
     began = time.monotonic()
     results = await gatherResults([adder.done for adder in adders])
-    took = time.monotonic() - began
+    elapsed = time.monotonic() - began
     each = sorted(second for result in results for second in result)
     p50, p99 = each[len(each) // 2], each[len(each) * 99 // 100]
-    rate = len(each) / took
+    rate = len(each) / elapsed
     return f"{rate:8,.0f} adds/s   p50 {p50 * 1e3:5.1f} ms   p99 {p99 * 1e3:5.1f} ms"
 
 
@@ -203,28 +206,30 @@ def log_in(port: int) -> list[str]:
     sessions = []
     for n in range(USERS):
         account = {"username": f"user{n}", "password": PASSWORD}
-        ask(port, "create_account", account)
-        sessions.append(ask(port, "login", account)["session"])
+        call_once(port, "create_account", account)
+        sessions.append(call_once(port, "login", account)["session"])
     return sessions
 
 
 def measure_start() -> None:
-    with cluster() as made:
+    with temporary_cluster() as cluster:
         began = time.monotonic()
-        made.start("all", "--role", "all", "--admin", "none")
-        out = made.folder / "all.out"
+        cluster.start("all", "--role", "all", "--admin", "none")
+        out = cluster.folder / "all.out"
         wait_for(lambda: "serving" in out.read_text(), "serving line")
-        took = time.monotonic() - began
-        print(f"start to serving, one process, fresh folder: {took:.2f} s")
+        elapsed = time.monotonic() - began
+        print(f"start to serving, one process, fresh folder: {elapsed:.2f} s")
 
 
 async def measure_adds(connections: int, seconds: float) -> None:
-    with cluster() as made:
-        made.start_each()
-        sessions = log_in(made.ports["lb"][0])
+    with temporary_cluster() as cluster:
+        cluster.start_each()
+        sessions = log_in(cluster.ports["lb"][0])
         print(f"adds, a process a replica, {USERS} users, one request in flight each:")
         for where in ("s1r", "lb"):
-            port = made.port(wait_for(lambda where=where: made.leader(where), where))
+            port = cluster.port(
+                wait_for(lambda where=where: cluster.leader(where), where)
+            )
             name = {"s1r": "the shard's leader", "lb": "a balancer"}[where]
             for count in (1, connections):
                 row = await adds(port, sessions, count, seconds)
@@ -233,27 +238,27 @@ async def measure_adds(connections: int, seconds: float) -> None:
 
 def measure_failover(kills: int) -> None:
     """Kill the shard's leader and measure the time until an add is acknowledged."""
-    with cluster() as made:
-        made.start_each()
-        port = made.ports["lb"][0]
+    with temporary_cluster() as cluster:
+        cluster.start_each()
+        port = cluster.ports["lb"][0]
         account = {"username": "user", "password": PASSWORD}
-        ask(port, "create_account", account)
-        session = ask(port, "login", account)["session"]
+        call_once(port, "create_account", account)
+        session = call_once(port, "login", account)["session"]
         waits = []
         for n in range(kills):
-            leader = wait_for(lambda: made.leader("s1r"), "leader")
-            process = made.processes[leader]
+            leader = wait_for(lambda: cluster.leader("s1r"), "leader")
+            process = cluster.processes[leader]
             process.send_signal(signal.SIGKILL)
             began = time.monotonic()
             while True:
                 with suppress(OSError, ValueError):
                     args = {"item": "A", "quantity": 1}
-                    ask(port, "add_to_cart", args, session=session, key=f"k{n}")
+                    call_once(port, "add_to_cart", args, session=session, key=f"k{n}")
                     break
             waits.append(time.monotonic() - began)
             process.wait()
-            made.start(leader, "--replica", leader)
-            wait_for(lambda name=leader: is_follower(made, name), "return")
+            cluster.start(leader, "--replica", leader)
+            wait_for(lambda name=leader: is_follower(cluster, name), "return")
         waits.sort()
         print(
             f"failover, SIGKILL of the shard's leader to the next add, {kills} kills:"
@@ -262,14 +267,14 @@ def measure_failover(kills: int) -> None:
         )
 
 
-def is_follower(made: Cluster, name: str) -> bool:
+def is_follower(cluster: Cluster, name: str) -> bool:
     """Return whether a replica is running, knows the leader and has caught up."""
     with suppress(OSError, ValueError):
-        status = ask(made.port(name), "status")
+        status = call_once(cluster.port(name), "status")
         leader = status["leader"]
         if leader is None:
             return False
-        applied = ask(made.port(leader), "status")["applied"]
+        applied = call_once(cluster.port(leader), "status")["applied"]
         return bool(status["applied"] >= applied)
     return False
 

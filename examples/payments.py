@@ -35,14 +35,14 @@ class Shop:
         self.console = console
         self._token = token
 
-    def ask(self, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
+    def request(self, path: str, body: dict[str, Any] | None = None) -> dict[str, Any]:
         """Send a request. Raises OSError if it fails or the shop returns an error."""
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(f"{self.console}/api/v1{path}", data)
         request.add_header("Authorization", f"Bearer {self._token}")
         request.add_header("Content-Type", "application/json")
-        with urllib.request.urlopen(request, timeout=10) as answer:
-            read: dict[str, Any] = json.load(answer)
+        with urllib.request.urlopen(request, timeout=10) as response:
+            read: dict[str, Any] = json.load(response)
             return read
 
 
@@ -51,11 +51,11 @@ class Provider(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """Show the amount to pay."""
-        self._answer(self._bill)
+        self._respond(self._bill)
 
     def do_POST(self) -> None:
         """Confirm the payment to the shop. Repeating this has no further effect."""
-        self._answer(self._pay)
+        self._respond(self._pay)
 
     def _bill(self, order: dict[str, Any]) -> str:
         if order["status"] != "unpaid":
@@ -68,18 +68,18 @@ class Provider(BaseHTTPRequestHandler):
 
     def _pay(self, order: dict[str, Any]) -> str:
         payment = {"amount": order["total"], "reference": f"try-{order['id']}"}
-        paid = self.shop.ask(f"/orders/{quote(order['id'])}/payment", payment)
+        paid = self.shop.request(f"/orders/{quote(order['id'])}/payment", payment)
         address = html.escape(f"{self.shop.console}/#/orders/{quote(order['id'])}")
         back = f'<a href="{address}">Back to the shop</a>'
         if paid["status"] == "cancelled":
             return f"<p>That was too late: you get your money back. {back}"
         return f"<p>Thank you. The shop knows that it is paid. {back}"
 
-    def _answer(self, act: Any) -> None:
+    def _respond(self, render: Any) -> None:
         [name] = parse_qs(urlsplit(self.path).query).get("order", [""])
         status = 200
         try:
-            text = act(self.shop.ask(f"/orders/{quote(name, safe='')}"))
+            text = render(self.shop.request(f"/orders/{quote(name, safe='')}"))
         except urllib.error.HTTPError as error:
             status, text = error.code, html.escape(json.load(error)["error"]["message"])
         except OSError:

@@ -62,24 +62,24 @@ class Client(WebSocketClientProtocol):
         self.table: dict[str, Any] = {}
         self.revision = 0
         self.arrivals: list[tuple[int, float]] = []
-        self.gone: Deferred[None] = Deferred()
-        self._asked: dict[int, Deferred[Any]] = {}
+        self.closed: Deferred[None] = Deferred()
+        self._pending: dict[int, Deferred[Any]] = {}
 
-    def ask(self, call: str, **args: Any) -> Deferred[Any]:
-        number = len(self._asked) + 1
-        self._asked[number] = answer = Deferred()
+    def call(self, call: str, **args: Any) -> Deferred[Any]:
+        number = len(self._pending) + 1
+        self._pending[number] = response = Deferred()
         line = msgspec.json.encode({"id": number, "call": call, "args": args})
         self.sendMessage(line)
-        return answer
+        return response
 
     def onMessage(self, payload: bytes, _: bool) -> None:
         message = decode(payload)
         if message.event is not None:
             self.follow(message.event)
         elif bytes(message.error):
-            self._asked[message.id].errback(ValueError(bytes(message.error)))
+            self._pending[message.id].errback(ValueError(bytes(message.error)))
         else:
-            self._asked[message.id].callback(msgspec.json.decode(message.ok))
+            self._pending[message.id].callback(msgspec.json.decode(message.ok))
 
     def follow(self, event: Event) -> None:
         if event.full:
@@ -92,7 +92,7 @@ class Client(WebSocketClientProtocol):
             self.arrivals.append((event.revision, time.perf_counter()))
 
     def onClose(self, *how: Any) -> None:
-        self.gone.callback(None)
+        self.closed.callback(None)
 
 
 async def connect(port: int) -> Client:
@@ -105,11 +105,11 @@ async def connect(port: int) -> Client:
     return client
 
 
-async def until(condition: Callable[[], bool], what: str) -> None:
+async def until(condition: Callable[[], bool], description: str) -> None:
     deadline = time.monotonic() + SETTLE_SECONDS_MAX
     while not condition():
         if time.monotonic() > deadline:
-            raise SystemExit(f"{what}: not within {SETTLE_SECONDS_MAX:g} s")
+            raise SystemExit(f"{description}: not within {SETTLE_SECONDS_MAX:g} s")
         await deferLater(reactor, 0.05)
 
 
@@ -130,16 +130,16 @@ class Changes:
     def change(self) -> None:
         item = self.items[self.count % len(self.items)]
         self.count += 1
-        done = Deferred.fromCoroutine(self.changed(item))
+        done = Deferred.fromCoroutine(self.send_change(item))
         self.in_flight.add(done)
         done.addBoth(lambda _: self.in_flight.discard(done))
 
-    async def changed(self, item: str) -> None:
+    async def send_change(self, item: str) -> None:
         began = time.perf_counter()
-        answer = await self.operator.ask(
+        response = await self.operator.call(
             "update_inventory", item=item, quantity_change=random.randint(1, 9)
         )
-        self.done.append((answer["revision"], began, time.perf_counter()))
+        self.done.append((response["revision"], began, time.perf_counter()))
 
 
 def delays(watchers: list[Client], changes: Changes) -> tuple[list[float], list[float]]:
@@ -165,42 +165,47 @@ def memory(pid: int) -> str:
     if not status.exists():
         return "not known"
     lines = dict(line.split(":", 1) for line in status.read_text().splitlines())
-    now, most = (int(lines[name].split()[0]) / 1024 for name in ("VmRSS", "VmHWM"))
-    return f"{now:.0f} MiB (at most {most:.0f})"
+    now, peak = (int(lines[name].split()[0]) / 1024 for name in ("VmRSS", "VmHWM"))
+    return f"{now:.0f} MiB (at most {peak:.0f})"
 
 
-def row(what: str, seconds: list[float]) -> str:
+def row(description: str, seconds: list[float]) -> str:
     p50, p99 = seconds[len(seconds) // 2], seconds[len(seconds) * 99 // 100]
-    most = seconds[-1]
+    peak = seconds[-1]
     return (
-        f"{what:32} p50 {p50 * 1e3:6.1f} ms   p99 {p99 * 1e3:6.1f} ms"
-        f"   max {most * 1e3:6.1f} ms"
+        f"{description:32} p50 {p50 * 1e3:6.1f} ms   p99 {p99 * 1e3:6.1f} ms"
+        f"   max {peak * 1e3:6.1f} ms"
     )
 
 
 async def measure(
-    port: int, pid: int, password: str, given: argparse.Namespace
+    port: int, pid: int, password: str, options: argparse.Namespace
 ) -> bool:
     operator = await connect(port)
-    await operator.ask("login", username="operator", password=password)
-    items = [f"item-{number:02}" for number in range(given.changes)]
+    await operator.call("login", username="operator", password=password)
+    items = [f"item-{number:02}" for number in range(options.changes)]
     for item in items:
-        await operator.ask("put_item", item=item, name=item, price=100, stock=1_000)
+        await operator.call("put_item", item=item, name=item, price=100, stock=1_000)
     before = memory(pid)
-    clients = [await connect(port) for _ in range(given.watchers)]
-    await gatherResults([client.ask("watch_inventory") for client in clients])
+    clients = [await connect(port) for _ in range(options.watchers)]
+    await gatherResults([client.call("watch_inventory") for client in clients])
     await until(lambda: all(c.revision for c in clients), "a first event for everybody")
     print(
-        f"{len(clients)} watchers, {given.changes} changes a second, {len(items)} items"
+        f"{len(clients)} watchers, {options.changes} changes a second, {len(items)} "
+        "items"
     )
     print(f"{'memory of the server':32} {before}, with them {memory(pid)}")
 
     changes = Changes(operator, items)
-    deaf, *watchers = clients
+    slow_watcher, *watchers = clients
     looping = LoopingCall(changes.change)
-    looping.start(1 / given.changes)
-    for act in (deaf.transport.pauseProducing, deaf.transport.resumeProducing, None):
-        await deferLater(reactor, given.seconds / 3)
+    looping.start(1 / options.changes)
+    for act in (
+        slow_watcher.transport.pauseProducing,
+        slow_watcher.transport.resumeProducing,
+        None,
+    ):
+        await deferLater(reactor, options.seconds / 3)
         if act is not None:
             act()
     looping.stop()
@@ -208,25 +213,25 @@ async def measure(
     final, *_ = max(changes.done)
     await until(lambda: all(c.revision >= final for c in clients), "the last revision")
 
-    inventory = await operator.ask("get_inventory")
+    inventory = await operator.call("get_inventory")
     truth = {item["id"]: item for item in inventory["items"]}
     equal = sum(client.table == truth for client in clients)
     sent, acknowledged = delays(watchers, changes)
     frames = sum(len(client.arrivals) for client in watchers) / len(watchers)
     print(f"{'changes acknowledged':32} {len(changes.done)} of {changes.count}")
     print(f"{'frames for each watcher':32} {frames:.0f}, for the deaf one"
-          f" {len(deaf.arrivals)}")  # fmt: skip
+          f" {len(slow_watcher.arrivals)}")  # fmt: skip
     print(row("change sent to frame", sent))
     print(row("change acknowledged to frame", acknowledged))
     print(f"{'memory of the server, at the end':32} {memory(pid)}")
     print(f"{'watchers that end as it is':32} {equal} of {len(clients)}")
     for client in (operator, *clients):
         client.sendClose(1000)
-    await gatherResults([client.gone for client in (operator, *clients)])
+    await gatherResults([client.closed for client in (operator, *clients)])
     return equal == len(clients) and len(changes.done) == changes.count
 
 
-async def main(_: Any, given: argparse.Namespace) -> None:
+async def main(_: Any, options: argparse.Namespace) -> None:
     print(f"{platform.platform()}, Python {platform.python_version()},")
     print(f"{os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
     with cluster() as made:
@@ -237,7 +242,7 @@ async def main(_: Any, given: argparse.Namespace) -> None:
         wait_for(lambda: "serving" in out.read_text(), "serving line")
         secret = made.folder / "db" / "operator-password"
         password = wait_for(secret.exists, "password") and secret.read_text().strip()
-        if not await measure(port, made.processes["all"].pid, password, given):
+        if not await measure(port, made.processes["all"].pid, password, options):
             raise SystemExit("they do not all end as it is")
 
 

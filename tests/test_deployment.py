@@ -22,11 +22,13 @@ class DeploymentTests(SynchronousTestCase):
             pin = re.fullmatch(r"([\w.-]+)==(\S+) .*--hash=sha256:\w{64}", line)
             assert pin is not None, line
             pinned[pin[1]] = pin[2]
-        whole = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
-        asked = whole["project"]["dependencies"] + whole["build-system"]["requires"]
-        for extra in whole["project"]["optional-dependencies"].values():
-            asked += extra
-        for each in map(Requirement, asked):
+        project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
+        required = (
+            project["project"]["dependencies"] + project["build-system"]["requires"]
+        )
+        for extra in project["project"]["optional-dependencies"].values():
+            required += extra
+        for each in map(Requirement, required):
             if each.name != "cartnet":
                 self.assertIn(pinned[canonicalize_name(each.name)], each.specifier)
         self.assertNotIn("://", text)

@@ -21,7 +21,7 @@ def fenced(text: str, language: str) -> list[str]:
     return [line for block in blocks for line in block.splitlines()]
 
 
-def where(named: str) -> Path:
+def resolve(named: str) -> Path:
     """Resolve a path from the text. The package may be installed elsewhere."""
     top, _, rest = named.partition("/")
     return Path(cartnet.__path__[0], rest) if top == "cartnet" else TOP / named
@@ -56,4 +56,4 @@ class ReadmeTests(SynchronousTestCase):
             for target in linked:
                 self.assertTrue((path.parent / target).exists(), (path, target))
             for named in re.findall(r"`((?:cartnet|tests|examples)/[\w/.]+)`", text):
-                self.assertTrue(where(named).exists(), (path, named))
+                self.assertTrue(resolve(named).exists(), (path, named))

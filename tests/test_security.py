@@ -17,7 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 TOP = Path(__file__).resolve().parent.parent
 PAGE = TOP / "docs" / "security.md"
 
-SHOWN = {
+EVIDENCE = {
     # TLS and peer identity
     1: "replication/rpc/tls/test_cluster.py test_old_versions",
     2: "config/test_configuration.py test_off_loopback_needs_a_secret"
@@ -182,7 +182,7 @@ SHOWN = {
 def evidence(line: int) -> Iterator[tuple[str, str]]:
     """Yield the file and the name of each test or ruff rule for a row."""
     file = ""
-    for word in SHOWN[line].split():
+    for word in EVIDENCE[line].split():
         if word == "ruff" or word.endswith(".py"):
             file = word
         else:
@@ -206,27 +206,27 @@ class SecurityTests(SynchronousTestCase):
         rows = re.findall(r"(?m)^\| (\d+) \| .* \| (.+) \|$", text)
         self.assertEqual([int(number) for number, _ in rows], [*range(1, 79)])
         for number, shown in rows:
-            if int(number) not in SHOWN:
+            if int(number) not in EVIDENCE:
                 self.assertRegex(shown, "^does not apply: ")
 
-        made = re.sub(
+        generated = re.sub(
             r"(?m)^(\| (\d+) \| .* \| ).+ \|$",
             lambda row: (
-                f"{row[1]}{cell(int(row[2]))} |" if int(row[2]) in SHOWN else row[0]
+                f"{row[1]}{cell(int(row[2]))} |" if int(row[2]) in EVIDENCE else row[0]
             ),
             text,
         )
 
         if os.environ.get("CARTNET_REWRITE") == "1":
-            PAGE.write_text(made, "utf-8")
+            PAGE.write_text(generated, "utf-8")
         else:
-            self.assertEqual(text, made)
+            self.assertEqual(text, generated)
 
     def test_tests(self) -> None:
         """Every listed test exists, and every listed ruff rule is enabled."""
         project = tomllib.loads((TOP / "pyproject.toml").read_text("utf-8"))
         lint = project["tool"]["ruff"]["lint"]
-        for line in SHOWN:
+        for line in EVIDENCE:
             for file, name in evidence(line):
                 if file == "ruff":
                     self.assertIn(name.rstrip("0123456789"), lint["select"])

@@ -15,14 +15,14 @@ from msgspec import Struct
 from msgspec.structs import FieldInfo, fields
 
 from cartnet.base.resources import resource
-from cartnet.config.shop import ASKED
+from cartnet.config.shop import CHECKOUT_FIELDS
 from cartnet.shop.api import definitions, field_types, responses
-from cartnet.shop.api.admin_commands import CONTROLS, VERBS
-from cartnet.shop.api.arguments import TRUSTED_FIELDS, described
+from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
+from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.machines.results import Contact, DescribedItem, Item, Order
 from cartnet.web.definitions import CONSOLE_CALLS
-from cartnet.web.http.routes import ROUTES, Route
+from cartnet.web.http.routes import ROUTES, HttpRoute
 from cartnet.web.monitoring.report import ClusterReport, EventKind
 
 DOCS: Final = Path(__file__).resolve().parent.parent / "docs"
@@ -32,7 +32,7 @@ EXPLAINED: Final = {
     Order: "order",
     DescribedItem: "described item",
     Item: "item",
-    responses.OwnState: "[state](#a-replicas-state)",
+    responses.OwnStatus: "[state](#a-replicas-state)",
     ClusterReport: "the cluster",
 }
 """Response types that the text around the tables explains, and their names there."""
@@ -66,35 +66,42 @@ def named(field: FieldInfo) -> str:
 
 
 def argument(field: FieldInfo) -> str:
-    notes = [described(field.type)] if field.type in SPELT_OUT else []
+    notes = [describe_type(field.type)] if field.type in SPELT_OUT else []
     if not field.required and field.default:
         notes.append(f"default {str(field.default).lower()}")
     noted = f" ({'; '.join(notes)})" if notes else ""
     return named(field) + ("" if field.required else "?") + noted
 
 
-def ok(answer: type[Struct] | None) -> str:
-    if answer is None:
+def ok(response: type[Struct] | None) -> str:
+    if response is None:
         return "`{}`"
-    if issubclass(answer, tuple(EXPLAINED)):
-        return shape(answer)
-    return ", ".join(named(each) for each in fields(answer) if each.name != "stale")
+    if issubclass(response, tuple(EXPLAINED)):
+        return shape(response)
+    return ", ".join(named(each) for each in fields(response) if each.name != "stale")
 
 
 def who(call: Call) -> str:
     if call.right is None:
-        return call.asker
+        return call.access
     staff = f"staff with `{call.right}`"
-    return staff if call.asker == "staff" else f"{call.asker}; {staff}"
+    return staff if call.access == "staff" else f"{call.access}; {staff}"
 
 
 def call_row(call: Call) -> list[str]:
     taken = (each for each in fields(call.arguments) if each.name not in TRUSTED_FIELDS)
-    args, errors = ", ".join(map(argument, taken)), quoted(call.refusals)
-    return [f"`{call.name}`", args, ok(call.answer), call.does, who(call), errors]
+    args, errors = ", ".join(map(argument, taken)), quoted(call.errors)
+    return [
+        f"`{call.name}`",
+        args,
+        ok(call.response),
+        call.description,
+        who(call),
+        errors,
+    ]
 
 
-def route_row(route: Route) -> list[str]:
+def route_row(route: HttpRoute) -> list[str]:
     status = "" if route.status == 200 else f" ({route.status})"
     where = f"`{route.method} {route.path}`{status}"
     return [where, f"`{route.call.name}`", quoted(route.query), who(route.call)]
@@ -104,17 +111,17 @@ def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
     """Check or rewrite the page's tables that have the header ``head``, in order."""
     path = DOCS / page
     text = path.read_text("utf-8")
-    made, *between = re.split(rf"(?m)(?<=^{re.escape(head)}\n)(?:\|.*\n)+", text)
+    generated, *between = re.split(rf"(?m)(?<=^{re.escape(head)}\n)(?:\|.*\n)+", text)
     for rows, after in zip(tables, between, strict=True):
-        made += re.sub(r"[^|]+", "---", head) + "\n"
+        generated += re.sub(r"[^|]+", "---", head) + "\n"
         for row in rows:
             cells = " | ".join(cell.replace("|", r"\|") for cell in row)
-            made += f"| {cells} |\n".replace("  ", " ")
-        made += after
+            generated += f"| {cells} |\n".replace("  ", " ")
+        generated += after
     if os.environ.get("CARTNET_REWRITE") == "1":
-        path.write_text(made, "utf-8")
+        path.write_text(generated, "utf-8")
     else:
-        assert text == made, "CARTNET_REWRITE=1 writes the tables anew"
+        assert text == generated, "CARTNET_REWRITE=1 writes the tables anew"
 
 
 def test_calls() -> None:
@@ -138,13 +145,19 @@ def test_routes() -> None:
 
 def test_verbs() -> None:
     """``commands.md`` lists every admin command."""
-    rows = ([f"`{verb.usage}`", verb.does, verb.note] for verb in VERBS.values())
+    rows = (
+        [f"`{verb.usage}`", verb.description, verb.note]
+        for verb in ADMIN_COMMANDS.values()
+    )
     compare("commands.md", "| command | does | note |", rows)
 
 
 def test_events() -> None:
     """Every control command has a kind of event on the console's timeline."""
-    events = {VERBS[name].event or VERBS[name].past for name in CONTROLS}
+    events = {
+        ADMIN_COMMANDS[name].event or ADMIN_COMMANDS[name].past_tense
+        for name in REPLICA_CONTROLS
+    }
     assert events <= set(get_args(EventKind))
 
 
@@ -156,9 +169,13 @@ def keys_in(script: str) -> list[str]:
 
 def test_buttons() -> None:
     """The operator's page has a button for each control command, and no others."""
-    assert set(keys_in("operator/verbs.js")) == {*CONTROLS, "transfer"}
+    assert set(keys_in("operator/verbs.js")) == {*REPLICA_CONTROLS, "transfer"}
 
 
 def test_contact() -> None:
     """Every contact field can be configured, and has an input on the shop's page."""
-    assert set(keys_in("shop/contact.js")) == {*ASKED} == {*Contact.__struct_fields__}
+    assert (
+        set(keys_in("shop/contact.js"))
+        == {*CHECKOUT_FIELDS}
+        == {*Contact.__struct_fields__}
+    )

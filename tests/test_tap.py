@@ -93,7 +93,7 @@ class BadCommandTests(SynchronousTestCase):
 
         self.assert_refused("-c", "x.ini", words=("[cluster] secret", "10.1.1.1:8005"))
 
-    def test_logs_that_cannot_be_kept(self) -> None:
+    def test_unusable_log_folder(self) -> None:
         """A process does not start if it cannot create its log folder."""
         self.folder.joinpath("file").touch()
 
@@ -147,7 +147,7 @@ class OptionsTests(SynchronousTestCase):
         plan = self.parse().plan
 
         self.assertEqual(len(plan.replicas), 12)
-        self.assertTrue(plan.whole)
+        self.assertTrue(plan.runs_whole_cluster)
         self.assertFalse(plan.processes)
 
     def test_repeated(self) -> None:
@@ -158,7 +158,7 @@ class OptionsTests(SynchronousTestCase):
         plan = self.parse("--replica", "s1r2", "--replica", "lb1").plan
         self.assertEqual(plan.replicas, ("lb1", "s1r2"))
 
-    def test_original(self) -> None:
+    def test_port_and_peers(self) -> None:
         """``--port`` with ``--peers`` starts one replica of one shard."""
         line = (
             "--role shard --shard shard1 --host localhost --port 5005"
@@ -193,7 +193,7 @@ class OptionsTests(SynchronousTestCase):
 class TimeTests(SynchronousTestCase):
     """The clock of the service's reactor."""
 
-    def test_nobody_sets_its_clock(self) -> None:
+    def test_reactor_clock_is_monotonic(self) -> None:
         """The reactor uses the monotonic clock as soon as the service is created."""
         folder = Path(self.mktemp())
         folder.mkdir()

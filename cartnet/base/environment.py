@@ -69,13 +69,13 @@ class Disk(Protocol):
     def open(self, path: Path, *, read_only: bool) -> Worker:
         """Open the database at ``path``, creating it unless ``read_only`` is set."""
 
-    def mark(self, path: Path, epoch: int) -> None:
+    def write_join_marker(self, path: Path, epoch: int) -> None:
         """Durably write the join marker of ``path``. Call it in a worker thread."""
 
-    def marked(self, path: Path) -> int | None:
+    def read_join_marker(self, path: Path) -> int | None:
         """Return the epoch in the join marker of ``path``, or None if it has none."""
 
-    def rest(self) -> None:
+    def yield_to_threads(self) -> None:
         """Pause a long job in a worker thread, so that other threads can run."""
 
 
@@ -93,7 +93,7 @@ class Network(Protocol):
     def server(self, address: str) -> IStreamServerEndpoint: ...
 
 
-class Edge(Protocol):
+class ServerTls(Protocol):
     """The server-side TLS settings of a process's ports.
 
     :ivar required: whether connections from other machines must use TLS.
@@ -101,12 +101,12 @@ class Edge(Protocol):
 
     required: bool
 
-    def of_port(self) -> Any:
+    def server_options(self) -> Any:
         """Return the options to pass to Twisted's ``startTLS`` for a connection."""
 
 
 @dataclass(frozen=True)
-class Seams:
+class Environment:
     """The injected dependencies of one process or one simulated host.
 
     :ivar clock: monotonic time in seconds, and timers. It may stop while the machine is
@@ -124,10 +124,10 @@ class Seams:
     clock: IReactorTime
     uptime: Stopwatch
     wall: Callable[[], float]
-    crowded: Callable[[], bool]
+    is_low_on_descriptors: Callable[[], bool]
     random: Random
     token_bytes: Callable[[int], bytes]
     network: Network
     disk: Disk
     in_thread: Callable[..., Deferred[Any]]
-    edge: Edge | None = None
+    server_tls: ServerTls | None = None

@@ -32,11 +32,11 @@ OUTCOME_UNKNOWN: Final[frozenset[str]] = frozenset({"timeout", "internal"})
 """The codes after which a request may have taken effect. Any other means it did not."""
 
 
-SINCE: Final[dict[str, int]] = {"cart_changed": 3}
+CODE_VERSIONS: Final[dict[str, int]] = {"cart_changed": 3}
 """The format version that introduced each code that release 0.1.0 does not know."""
 
 
-class Refused(Exception):
+class ApiError(Exception):
     """An error response to a request.
 
     :ivar code: one of :data:`CODES`.
@@ -53,15 +53,15 @@ class Refused(Exception):
         self.message = message
         self.details: dict[str, Any] = details or {}
 
-    def told_to(self, version: int) -> Refused:
+    def for_version(self, version: int) -> ApiError:
         """Return this error with a code that a peer at format ``version`` knows.
 
         The peer would treat an unknown code as ``internal``, and so conclude that the
         request may have taken effect.
         """
-        if SINCE.get(self.code, 0) <= version:
+        if CODE_VERSIONS.get(self.code, 0) <= version:
             return self
-        return Refused("conflict", self.message, self.details)
+        return ApiError("conflict", self.message, self.details)
 
     @override
     def __str__(self) -> str:

@@ -15,12 +15,12 @@ LINE_BYTES_MAX: Final = 1024 * 1024
 connection.
 """
 
-STRANGER_LINE_BYTES_MAX: Final = 64 * 1024
+UNAUTHENTICATED_LINE_BYTES_MAX: Final = 64 * 1024
 """The longest line on a connection that has neither logged in nor passed the peer
 handshake.
 """
 
-UNFINISHED_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
+PARTIAL_LINE_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
 """The bytes buffered in incomplete lines from one client address. Beyond this, the
 connection with the longest line is closed. Authenticated peers are exempt.
 """
@@ -28,7 +28,7 @@ connection with the longest line is closed. Authenticated peers are exempt.
 JSON_DEPTH_MAX: Final = 32
 """The deepest JSON nesting in a request. Deeper nesting is a ``bad_request``."""
 
-JSON_SIGNS_MAX: Final = 2_000
+JSON_DELIMITERS_MAX: Final = 2_000
 """The most quotes, commas and brackets in one request. More are a ``bad_request``."""
 
 INTEGER_MAX: Final = 2**53
@@ -48,7 +48,7 @@ SESSION_CHARACTERS_MAX: Final = 256
 ORDER_ID_CHARACTERS_MAX: Final = 128
 """The longest order id in a request. A longer one is a ``bad_request``."""
 
-SHOWN_CHARACTERS_MAX: Final = 60
+QUOTED_CHARACTERS_MAX: Final = 60
 """The most characters of untrusted input that an error message or log line quotes."""
 
 HELLO_STRING_CHARACTERS_MAX: Final = 256
@@ -57,7 +57,7 @@ HELLO_STRING_CHARACTERS_MAX: Final = 256
 HELLO_MEMBERS_MAX: Final = 64
 """The most group members that a handshake may list."""
 
-ANSWER_BACKSTOP_SECONDS: Final = 0.7
+RESPONSE_BACKSTOP_SECONDS: Final = 0.7
 """The grace period after the request timeout. A request that is still unanswered then
 fails with ``timeout``.
 """
@@ -90,15 +90,15 @@ CONNECTIONS_MAX: Final = 4_000
 connection, or is closed if there is none.
 """
 
-DESCRIPTORS_KEPT: Final = 256
+DESCRIPTORS_RESERVED: Final = 256
 """The number of file descriptors reserved for cluster connections, files and the admin
 port.
 """
 
-DESCRIPTORS_SHARE_KEPT: Final = 0.25
+DESCRIPTORS_RESERVED_SHARE_MAX: Final = 0.25
 """The largest share of the process's file descriptors that may be reserved."""
 
-STRANGERS_WHEN_CROWDED: Final = 16
+UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX: Final = 16
 """When only reserved file descriptors are left, a port with this many unauthenticated
 connections closes the oldest one for each new one.
 """
@@ -124,13 +124,13 @@ SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
 than for a client, because the connection carries many users' responses.
 """
 
-ANSWERS_BYTES_MAX: Final = 4 * 1024 * 1024
+PENDING_RESPONSE_BYTES_MAX: Final = 4 * 1024 * 1024
 """The estimated total size of the responses to one client's in-flight requests. Beyond
 this, further requests wait, so that a client that reads its responses never overflows
 its send buffer.
 """
 
-GATHERED_BYTES_MAX: Final = 64 * 1024
+WRITE_BATCH_BYTES_MAX: Final = 64 * 1024
 """Writes to a socket are batched until the end of the reactor iteration, or until the
 batch exceeds this size.
 """
@@ -199,13 +199,13 @@ ORDERS_PER_PAGE_MAX: Final = 1_000
 ORDERS_PER_PAGE_DEFAULT: Final = 100
 """The default number of orders in one page of results."""
 
-ORDERS_PER_SHEET_PAGE: Final = 250
+ORDERS_PER_EXPORT_PAGE: Final = 250
 """The number of orders that an export holds in memory at once."""
 
-SHEET_PATIENCE_SECONDS: Final = 60.0
+EXPORT_TIMEOUT_SECONDS: Final = 60.0
 """An export that has started is aborted if a group has no leader for this long."""
 
-SHEET_RETRY_SECONDS: Final = 0.5
+EXPORT_RETRY_SECONDS: Final = 0.5
 """The delay between an export's retries while a group has no leader."""
 
 CONTACT_CHARACTERS_MAX: Final = 200
@@ -253,7 +253,7 @@ ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
 this many indexes, so that none is reused.
 """
 
-ENTRIES_A_SECOND_MAX: Final = 100_000
+ENTRIES_PER_SECOND_MAX: Final = 100_000
 """An upper bound on how fast a log grows. Multiplied by Unix time, it gives an index
 that no earlier log has reached, and that has 15 digits until the year 2286.
 """
@@ -263,7 +263,7 @@ ORDER_NUMBERS_SKIPPED_MIN: Final = 1_000
 lost.
 """
 
-ORDERS_A_DAY_MAX: Final = 100_000
+ORDERS_PER_DAY_MAX: Final = 100_000
 """The number of orders assumed to be lost per day, when a restore or recovery skips
 order numbers.
 """
@@ -291,10 +291,10 @@ RESET_MAIL_SECONDS_MAX: Final = 1800.0
 RESET_MAILS_WAITING_MAX: Final = 1_000
 """The most password reset mails queued for delivery. Further ones are dropped."""
 
-ORDERS_FORGOTTEN_AT_ONCE_MAX: Final = 256
+ORDERS_ANONYMISED_AT_ONCE_MAX: Final = 256
 """The most orders that one log entry anonymises after an account is deleted."""
 
-ORDER_UNDER_WAY_SECONDS_MAX: Final = 90 * 24 * 3600
+OPEN_ORDER_SECONDS_MAX: Final = 90 * 24 * 3600
 """An open order blocks the deletion of its account for this long after it was placed.
 """
 
@@ -310,12 +310,12 @@ KEY_SECONDS_MAX: Final = 24 * 3600
 SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
 """A session expires this long after login, in log time."""
 
-SESSION_LEAD_SHARE: Final = 0.1
+SESSION_IDLE_SLACK_SHARE: Final = 0.1
 """The share of the idle timeout by which a session may outlive it. This lets a
 session's use be written to the log only once in that period.
 """
 
-SESSIONS_REMEMBERED_MAX: Final = 20_000
+SESSIONS_CACHED_MAX: Final = 20_000
 """The most sessions in each in-memory cache, such as that of their users or of their
 last use. Other sessions are read from the tables again.
 """
@@ -331,7 +331,7 @@ seen are evicted first.
 SESSIONS_PER_USER_MAX: Final = 100
 """The most sessions per user. A further login ends the oldest session."""
 
-KEYS_FORGOTTEN_AT_ONCE_MAX: Final = 4_096
+KEYS_EXPIRED_AT_ONCE_MAX: Final = 4_096
 """The most expired idempotency keys that one log entry deletes, at most once per second
 of log time. The rest already count as expired and are deleted later.
 """
@@ -353,7 +353,7 @@ HASHES_AT_ONCE_MAX: Final = 2
 HASHES_WAITING_MAX: Final = 256
 """The most password hashes that may be queued. Further requests get ``overloaded``."""
 
-LOGIN_FAILURES_FREE: Final = 5
+LOGIN_FAILURES_BEFORE_DELAY: Final = 5
 """The number of failed logins before further attempts are delayed with
 ``rate_limited``. Failures are counted per account and client address, or per earlier
 session of the account.
@@ -420,7 +420,7 @@ READS_WAITING_MAX: Final = 8_192
 PROPOSAL_BYTES_MAX: Final = 256 * 1024
 """The largest encoded command. A larger one is ``too_large``."""
 
-COMMITS_UNTOLD_MAX: Final = 64
+COMMITS_UNANNOUNCED_MAX: Final = 64
 """A leader announces its commit index at once when it has advanced by this many
 entries. Smaller advances wait for the next tick.
 """
@@ -476,12 +476,12 @@ STATEMENT_ROWS: Final = (128, 16, 4, 1)
 is used first.
 """
 
-OBJECTS_KEPT_MAX: Final = 400_000
+OBJECTS_CACHED_MAX: Final = 400_000
 """The most objects, including their lines, in a replica's cache. The cache is cleared
 when it grows beyond this.
 """
 
-OBJECTS_UNWRITTEN_MAX: Final = 16_384
+OBJECTS_DIRTY_MAX: Final = 16_384
 """A transaction that applies entries also flushes if more than this many objects are
 dirty. Entries applied in the reactor thread are flushed on a schedule instead.
 """
@@ -500,10 +500,10 @@ always free to append to its log.
 FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
 """A member's flush slot lasts one tick for every this many unflushed entries."""
 
-AHEAD_ENTRIES_MAX: Final = 8_192
+APPLY_AHEAD_ENTRIES_MAX: Final = 8_192
 """The most committed entries that a replica applies before its own disk has them."""
 
-AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
+APPLY_AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
 """A replica stops applying entries ahead of its own disk when its in-memory log exceeds
 this size.
 """
@@ -521,33 +521,33 @@ recorded, from format version 6 on. All members must use the same interval.
 DIGESTS_COMPARED_MAX: Final = 64
 """The number of log indexes for which a replica remembers digests to compare."""
 
-MARKER_SECONDS: Final = 10.0
+DIGEST_MARKER_SECONDS: Final = 10.0
 """The interval at which a leader with traffic appends a no-op entry, which makes the
 replicas compare their digests.
 """
 
-RECOUNT_SECONDS: Final = 60.0
+SCRUB_INTERVAL_SECONDS: Final = 60.0
 """The shortest interval between two scrubs of a replica's tables."""
 
-CHECKED_FIRST_BYTES_MAX: Final = 8 * 1024 * 1024
+STARTUP_SCRUB_BYTES_MAX: Final = 8 * 1024 * 1024
 """A database up to this size is scrubbed before the replica starts, which takes a
 fraction of a second. A larger one is scrubbed later, in the background.
 """
 
-FIRST_RECOUNT_SECONDS: Final = 2.0
+FIRST_SCRUB_DELAY_SECONDS: Final = 2.0
 """The delay of the first scrub after an unverified start, which lets the election and
 the log replay finish first.
 """
 
-FIRST_RECOUNT_APART_SECONDS: Final = 10.0
+FIRST_SCRUB_STAGGER_SECONDS: Final = 10.0
 """The offset between the members' first scrubs: about the time it takes to scrub a
 million rows.
 """
 
-RECOUNT_BRIEF_SECONDS_MAX: Final = 1.0
+UNSTAGGERED_SCRUB_SECONDS_MAX: Final = 1.0
 """If a scrub takes longer than this, the members stagger their scrubs."""
 
-RECOUNT_SHARE_MAX: Final = 0.05
+SCRUB_TIME_SHARE_MAX: Final = 0.05
 """The largest share of time that a replica spends scrubbing. Large tables are therefore
 scrubbed less often.
 """
@@ -584,18 +584,18 @@ DATABASE_LOCK_SECONDS_MAX: Final = 2
 DATABASE_RETRY_SECONDS: Final = 0.05
 """The delay before retrying after a PostgreSQL connection is lost."""
 
-DATABASE_NEWS_SECONDS: Final = 0.02
+DATABASE_NOTIFY_SECONDS: Final = 0.02
 """Change notifications to other processes are batched for this long."""
 
-DATABASE_LOOK_SECONDS: Final = 0.25
+DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""
 
-DATABASE_LOOKS_SKIPPED: Final = 20
+DATABASE_POLLS_SKIPPED: Final = 20
 """While change notifications work, only one in this many polls runs, in case a
 notification was missed.
 """
 
-DATABASE_TIDY_SECONDS: Final = 5.0
+DATABASE_CLEANUP_SECONDS: Final = 5.0
 """The interval between clean-ups of expired sessions, idempotency keys and unpaid
 orders in PostgreSQL.
 """
@@ -608,30 +608,30 @@ PostgreSQL.
 DATABASE_TRIES_MAX: Final = 50
 """The most attempts at a PostgreSQL transaction that conflicts with others."""
 
-REST_SECONDS: Final = 0.003
+SCRUB_PAUSE_SECONDS: Final = 0.003
 """The pause after each chunk of a scrub, about three times as long as the chunk takes.
 It leaves the GIL to the threads that serve requests.
 """
 
-LAG_NOTED_ENTRIES: Final = 100
+LAG_WARNING_ENTRIES: Final = 100
 """A leader logs that a follower lags once it is this many entries behind."""
 
-STOPPED_NOTED_SECONDS: Final = 3.0
+QUORUM_LOST_WARNING_SECONDS: Final = 3.0
 """A group that has lost too many files to form a quorum logs this once the condition
 has lasted this long.
 """
 
-HELLO_AGAIN_SECONDS: Final = 2.0
+HELLO_RETRY_SECONDS: Final = 2.0
 """The interval between handshakes of a replica that does not yet know which storage ids
 its group has admitted.
 """
 
-MEMBERS_ASKED_SECONDS: Final = 1.0
+MEMBERS_POLL_SECONDS: Final = 1.0
 """The interval at which a process polls one replica of each group for the group's
 members.
 """
 
-MEMBERS_DOUBTED_SECONDS: Final = 0.1
+MEMBERS_REFRESH_SECONDS_MIN: Final = 0.1
 """The shortest interval between polls of all a group's replicas while no leader is
 found.
 """
@@ -648,21 +648,21 @@ RECONNECT_SECONDS_MAX: Final = 0.5
 CONNECT_SECONDS_MAX: Final = 1.0
 """The timeout for connecting to a peer."""
 
-LOOK_UP_SECONDS_MAX: Final = 0.5
+RESOLVE_SECONDS_MAX: Final = 0.5
 """The timeout for resolving a host name. After it, the last known addresses are used.
 """
 
-PLACING_SECONDS_MAX: Final = 3.0
+LOCAL_HOSTS_SECONDS_MAX: Final = 3.0
 """The longest that start-up waits for name resolution to show which configured hosts
 are this machine.
 """
 
-PLACING_RETRY_SECONDS: Final = 1.0
+LOCAL_HOSTS_RETRY_SECONDS: Final = 1.0
 """The delay before start-up resolves unknown host names again, while none has resolved
 to this machine.
 """
 
-TLS_TRIED_AGAIN_SECONDS: Final = 30.0
+TLS_RETRY_SECONDS: Final = 30.0
 """With ``tls = offered``, a peer that does not support TLS is dialled in plain text for
 this long before TLS is tried again.
 """
@@ -687,13 +687,13 @@ KEEP_ALIVE_PROBES_MAX: Final = 3
 is then noticed in half a minute instead of two hours.
 """
 
-HAND_OVER_SECONDS_MAX: Final = 0.5
+SHUTDOWN_TRANSFER_SECONDS_MAX: Final = 0.5
 """The longest that a stopping leader waits for a leadership transfer."""
 
 DRAIN_SECONDS_MAX: Final = 3.5
 """The longest that a graceful shutdown waits for in-flight requests."""
 
-CONSOLE_ALONE_SECONDS_MAX: Final = 0.7
+CONSOLE_DRAIN_SECONDS_MAX: Final = 0.7
 """During shutdown, the replicas keep running for up to this long so that the console
 can finish its requests.
 """
@@ -759,7 +759,7 @@ ADMIN_COMMAND_SECONDS_MAX: Final = 40.0
 effect.
 """
 
-ADMIN_FAILURES_FREE: Final = 5
+ADMIN_FAILURES_BEFORE_DELAY: Final = 5
 """The number of wrong admin passwords from one host before it is delayed."""
 
 ADMIN_FAILURE_SECONDS: Final = 10.0
@@ -801,7 +801,7 @@ code 1009. Larger responses are fragmented.
 REQUESTS_PER_WEBSOCKET_MAX: Final = 32
 """The most requests in flight on one WebSocket. Further ones get ``overloaded``."""
 
-REQUESTS_OF_WEBSOCKETS_MAX: Final = 4_096
+WEBSOCKET_REQUESTS_TOTAL_MAX: Final = 4_096
 """The most requests in flight on all of a console's WebSockets. Further ones get
 ``overloaded``.
 """
@@ -841,7 +841,7 @@ of idempotency keys remembered per user.
 IMPORT_WINDOW_PARTS: Final = 8
 """The most parts in flight during a staged catalogue import."""
 
-IMPORT_PATIENCE_SECONDS: Final = 30.0
+IMPORT_STALL_SECONDS_MAX: Final = 30.0
 """An import fails after this long without progress, not counting waits that the server
 asks for.
 """
@@ -867,10 +867,10 @@ IMPORT_COLUMNS_MAX: Final = 1_000
 IMPORT_CELL_CHARACTERS_MAX: Final = 100_000
 """The most characters in one cell of a catalogue file."""
 
-IMPORT_HEAD_ROWS_MAX: Final = 50
+IMPORT_HEADER_ROWS_MAX: Final = 50
 """The number of rows that are searched for a catalogue file's column headers."""
 
-IMPORT_GUESSED_BYTES_MAX: Final = 64 * 1024
+IMPORT_ENCODING_SAMPLE_BYTES: Final = 64 * 1024
 """The number of bytes that are sampled to detect a catalogue file's encoding."""
 
 IMPORT_SHOWN_ITEMS_MAX: Final = 20
@@ -881,7 +881,7 @@ counted.
 IMPORT_PART_BYTES_MAX: Final = 48 * 1024
 """The largest part of a staged catalogue import."""
 
-IMPORT_PART_SIGNS_MAX: Final = 1_800
+IMPORT_PART_DELIMITERS_MAX: Final = 1_800
 """The most quotes, commas and brackets in one part of a staged catalogue import."""
 
 CHECK_FINDINGS_SHOWN_MAX: Final = 20
@@ -956,7 +956,7 @@ within this time.
 HTTP_RETRY_AFTER_SECONDS: Final = 1
 """The default ``Retry-After``, for errors without a ``retry_after`` detail."""
 
-DEVICE_SECONDS_MAX: Final = 365 * 24 * 3600
+DEVICE_COOKIE_SECONDS: Final = 365 * 24 * 3600
 """The lifetime of the device cookie, which holds a browser's last session even after it
 has ended.
 """
@@ -971,7 +971,7 @@ SETTLEMENTS_AT_ONCE_MAX: Final = 256
 ones are queued.
 """
 
-RETURNS_AT_ONCE_MAX: Final = 256
+RESTOCKS_AT_ONCE_MAX: Final = 256
 """The most orders awaiting restocking that a shard's leader reads in one scan."""
 
 SETTLEMENT_RETRY_SECONDS_MIN: Final = 0.05
@@ -989,22 +989,22 @@ a checkout still sees it as pending, and finishing it again would make six repli
 from disk.
 """
 
-SURVEY_SECONDS: Final = 1.0
+PENDING_SCAN_SECONDS: Final = 1.0
 """The interval at which a shard's leader scans for pending orders that no request is
 waiting for.
 """
 
-AHEAD_LOOK_SECONDS: Final = 60.0
+CLOCK_SKEW_CHECK_SECONDS: Final = 60.0
 """The interval at which a leader checks whether log time is ahead of its group's
 clocks.
 """
 
-AHEAD_SECONDS_MIN: Final = 60
+CLOCK_SKEW_SECONDS_MIN: Final = 60
 """Log time must be this far ahead of the clocks before the skew is recorded in the log.
 """
 
-DUTY_RETRY_SECONDS_MIN: Final = 0.1
-DUTY_RETRY_SECONDS_MAX: Final = 2.0
+LEADER_TASK_RETRY_SECONDS_MIN: Final = 0.1
+LEADER_TASK_RETRY_SECONDS_MAX: Final = 2.0
 """The bounds of the exponential backoff before a new group's leader retries an
 initialisation step.
 """
@@ -1014,7 +1014,7 @@ initialisation step.
 SWITCH_INTERVAL_SECONDS: Final = 0.0005
 """The interpreter's thread switch interval in a process that runs many replicas."""
 
-GARBAGE_OBJECTS_MIN: Final = 20_000
+GC_THRESHOLD_OBJECTS: Final = 20_000
 """The garbage collector's threshold: the net number of allocations that triggers a
 collection.
 """
@@ -1054,7 +1054,7 @@ DELIVERY_RETRY_SECONDS_MIN: Final = 1.0
 DELIVERY_RETRY_SECONDS_MAX: Final = 300.0
 """The bounds of the exponential backoff before a failed delivery is retried."""
 
-DELIVERY_GIVEN_UP_SECONDS: Final = 3 * 24 * 3600
+DELIVERY_SUSPEND_SECONDS: Final = 3 * 24 * 3600
 """A subscriber that has accepted nothing for this long is suspended until it is
 resumed.
 """
@@ -1065,7 +1065,7 @@ WEBHOOK_SECRET_BYTES_MIN: Final = 24
 EVENTS_AT_ONCE_MAX: Final = 100
 """The most order events that are read at once for a watch."""
 
-EVENTS_SECONDS: Final = 0.5
+EVENT_REPORT_SECONDS: Final = 0.5
 """The interval at which a shard reports its new order events to the inventory's feed.
 """
 
@@ -1092,7 +1092,7 @@ OBSERVE_SECONDS: Final = 0.25
 OBSERVE_UNWATCHED_SECONDS: Final = 1.0
 """The interval between polls of all replicas while no operator is watching."""
 
-OBSERVE_PATIENCE_SECONDS: Final = 0.1
+OBSERVE_TIMEOUT_SECONDS: Final = 0.1
 """A replica that does not report its status within this time is shown with its previous
 status, so that it does not delay the others.
 """
@@ -1103,15 +1103,15 @@ COMMIT_WINDOW_SECONDS: Final = 2.0
 DIGESTS_SEEN_MAX: Final = 16
 """The number of recent digests per replica that the console compares."""
 
-CONSERVATION_SECONDS: Final = 2.0
+STOCK_CHECK_SECONDS: Final = 2.0
 """The interval between checks that stock is conserved."""
 
-BOOKS_SECONDS_MAX: Final = 60.0
+LEDGER_REBUILD_SECONDS: Final = 60.0
 """The stock ledger is updated incrementally for this long, then recomputed from
 scratch.
 """
 
-DONE_SECONDS_MAX: Final = 15.0
+ATTRIBUTION_SECONDS_MAX: Final = 15.0
 """An observed change to a replica is attributed to an operator's action if the two are
 at most this far apart.
 """
@@ -1164,7 +1164,7 @@ LOG_MESSAGE_CHARACTERS_MAX: Final = 8_192
 LOG_TRACEBACK_CHARACTERS_MAX: Final = 32_768
 """Only this many characters from the end of a traceback are logged."""
 
-STRANGERS_LINES_PER_MINUTE_MAX: Final = 20
+UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX: Final = 20
 """The most log lines per minute and port that unauthenticated clients can cause, so
 that they cannot flood the log.
 """
@@ -1218,7 +1218,7 @@ retried.
 PROBE_SECONDS: Final = 0.25
 """A member with calls in flight is probed after it has been silent for this long."""
 
-PROBE_ANSWER_SECONDS_MAX: Final = 0.6
+PROBE_TIMEOUT_SECONDS: Final = 0.6
 """A member that does not answer a probe within this time is disconnected."""
 
 ATTEMPT_SECONDS_MAX: Final = 1.0
@@ -1226,7 +1226,7 @@ ATTEMPT_SECONDS_MAX: Final = 1.0
 within this time.
 """
 
-ANSWER_GRACE_SECONDS: Final = 0.5
+RESPONSE_GRACE_SECONDS: Final = 0.5
 """A call is not retried after its deadline, but an attempt in flight may take this much
 longer.
 """
@@ -1238,7 +1238,7 @@ FEED_SILENCE_SECONDS_MAX: Final = 6.5
 """A watch moves to another member when its current one has been silent for this long.
 """
 
-LOCATE_HERE_SECONDS_MAX: Final = 0.5
+LOCAL_LOOKUP_SECONDS_MAX: Final = 0.5
 """The longest that a balancer waits for a local directory lookup before it asks the
 leader.
 """
@@ -1249,26 +1249,26 @@ first.
 """
 
 # The largest request is a checkout's list of lines, sent to the inventory.
-assert 12 * CART_LINES_MAX < JSON_SIGNS_MAX
-assert STRANGER_LINE_BYTES_MAX < LINE_BYTES_MAX
+assert 12 * CART_LINES_MAX < JSON_DELIMITERS_MAX
+assert UNAUTHENTICATED_LINE_BYTES_MAX < LINE_BYTES_MAX
 assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX
 assert WINDOW_BYTES_MAX >= APPEND_BYTES_MAX
 # Each part of a catalogue import must fit in one request.
 assert IMPORT_PART_BYTES_MAX < HTTP_BODY_BYTES_MAX
-assert IMPORT_PART_SIGNS_MAX < JSON_SIGNS_MAX
+assert IMPORT_PART_DELIMITERS_MAX < JSON_DELIMITERS_MAX
 # An order's total must be an exact number in JavaScript.
 assert CART_LINES_MAX * QUANTITY_MAX * PRICE_MAX < INTEGER_MAX
 assert CACHE_ENTRIES_MAX >= WINDOW_ENTRIES_MAX
 assert CACHE_BYTES_MAX >= WINDOW_BYTES_MAX
 assert PROPOSALS_WAITING_MAX >= REQUESTS_PER_CONNECTION_MAX
 assert WATCH_KEEPALIVE_SECONDS < 5
-assert SEND_BUFFER_BYTES_MAX > ANSWERS_BYTES_MAX + LINE_BYTES_MAX
+assert SEND_BUFFER_BYTES_MAX > PENDING_RESPONSE_BYTES_MAX + LINE_BYTES_MAX
 assert CALLS_PER_LINK_MAX < REQUESTS_PER_CONNECTION_MAX
-assert ANSWER_GRACE_SECONDS + 2 * SWEEP_SECONDS < 1
+assert RESPONSE_GRACE_SECONDS + 2 * SWEEP_SECONDS < 1
 assert FEED_SILENCE_SECONDS_MAX > 5
-assert ANSWER_GRACE_SECONDS < ANSWER_BACKSTOP_SECONDS
-assert ANSWER_BACKSTOP_SECONDS + LISTENER_SWEEP_SECONDS < 1
+assert RESPONSE_GRACE_SECONDS < RESPONSE_BACKSTOP_SECONDS
+assert RESPONSE_BACKSTOP_SECONDS + LISTENER_SWEEP_SECONDS < 1
 assert WEBSOCKETS_UNREAD_BYTES_MAX > SEND_BUFFER_BYTES_MAX
 # A complete shutdown must take less than five seconds.
-assert CONSOLE_ALONE_SECONDS_MAX + STOP_SECONDS_MAX < 4.8
+assert CONSOLE_DRAIN_SECONDS_MAX + STOP_SECONDS_MAX < 4.8
 assert DRAIN_SECONDS_MAX + CLOSE_SECONDS_MAX < 4.8

@@ -14,25 +14,25 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
 
 T = TypeVar("T")
 
 
-def within(
+def with_timeout(
     clock: IReactorTime,
     seconds: float,
-    waited: Deferred[T],
-    late: Callable[[], Refused],
+    deferred: Deferred[T],
+    make_error: Callable[[], ApiError],
 ) -> Deferred[T]:
     """Cancel a Deferred after ``seconds`` and fail it with ``make_error()``."""
 
     def translate(outcome: T | Failure, _seconds: float) -> T | Failure:
         if isinstance(outcome, Failure) and outcome.check(CancelledError):
-            raise late() from None
+            raise make_error() from None
         return outcome
 
-    return waited.addTimeout(max(0.0, seconds), clock, onTimeoutCancel=translate)
+    return deferred.addTimeout(max(0.0, seconds), clock, onTimeoutCancel=translate)
 
 
 def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
@@ -42,7 +42,7 @@ def pause(clock: IReactorTime, seconds: float) -> Deferred[None]:
     return paused
 
 
-class Turns(DeferredSemaphore):
+class IterativeSemaphore(DeferredSemaphore):
     """A ``DeferredSemaphore`` that resumes its waiters without recursion.
 
     Twisted's semaphore resumes the next waiter inside ``release``. If about a hundred
@@ -51,21 +51,21 @@ class Turns(DeferredSemaphore):
 
     def __init__(self, tokens: int) -> None:
         super().__init__(tokens)
-        self._giving = False
+        self._is_releasing = False
 
     @override
     def release(self) -> None:
         """Return a token, and resume waiters in a loop while tokens are free."""
         assert self.tokens < self.limit, "who releases has a turn"
         self.tokens += 1
-        if self._giving:
+        if self._is_releasing:
             return
-        self._giving = True
+        self._is_releasing = True
         while self.tokens and self.waiting:
             self.tokens -= 1
             next_waiter: Deferred[Any] = self.waiting.pop(0)
             next_waiter.callback(self)
-        self._giving = False
+        self._is_releasing = False
 
 
 class Backoff:

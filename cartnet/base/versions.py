@@ -11,21 +11,21 @@ from typing import Final
 FIRST: Final = 2
 """The version of release 0.1.0, which does not announce a version."""
 
-HANDLED: Final = 4
+V4_FULFILMENT: Final = 4
 """Adds order fulfilment: orders can be paid, packed and cancelled."""
 
-DESCRIBED: Final = 5
+V5_ITEM_DETAILS: Final = 5
 """Adds item descriptions, pictures and variants, atomic catalogue imports, account
 addresses, and staff accounts.
 """
 
-BATCHED: Final = 6
+V6_BATCHED_LOG: Final = 6
 """Allows several log entries in one row of the log table."""
 
-ROSTERS: Final = 6
+V6_MEMBERSHIP: Final = 6
 """Adds membership changes: the log records the group's members."""
 
-IDLE: Final = 6
+V6_IDLE_SESSIONS: Final = 6
 """Adds the idle timeout for sessions."""
 
 V7: Final = 7

@@ -25,7 +25,7 @@ class Binding:
     interface: str
     ports: tuple[tuple[int, int], ...] = ()
 
-    def of(self, address: str) -> tuple[str, int]:
+    def bind_address(self, address: str) -> tuple[str, int]:
         """Return the host and port to bind for the advertised ``address``."""
         port = split(address)[1]
         return self.interface, dict(self.ports).get(port, port)
@@ -35,7 +35,7 @@ class Binding:
         return " ".join([self.interface, *(f"{a}:{b}" for a, b in self.ports)])
 
 
-def binding_of(cluster: Section) -> Binding | None:
+def parse_binding(cluster: Section) -> Binding | None:
     """Parse ``[cluster] listen``, or return None if it is not set.
 
     :raises cartnet.config.sections.ConfigurationError: if the value is invalid.
@@ -48,7 +48,7 @@ def binding_of(cluster: Section) -> Binding | None:
         ports = tuple((_port(outer), _port(inner)) for outer, inner in pairs)
         return Binding(str(ip_address(interface.strip("[]"))), ports)
     except ValueError:
-        cluster.refuse(
+        cluster.reject(
             "listen",
             "expected an IP address, then OUTER:INNER for each port that differs, such"
             " as 0.0.0.0 18005:8005",

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final, NoReturn
 
-from cartnet.config.sections import ConfigurationError, shown
+from cartnet.config.sections import ConfigurationError, printable
 from cartnet.replication.cluster.topology import Kind
 
 ALL: Final = "all"
@@ -20,7 +20,7 @@ class OptionError(ConfigurationError):
 
 
 @dataclass(frozen=True)
-class Wanted:
+class CliOptions:
     """The command-line options. Each default means that the option was not given.
 
     :ivar port: with ``peers``, selects one replica (:mod:`cartnet.config.peer_flags`).
@@ -42,6 +42,6 @@ class Wanted:
     processes: bool = False
 
 
-def refuse(option: str, value: str, why: str) -> NoReturn:
+def reject_option(option: str, value: str, reason: str) -> NoReturn:
     """Raise an :class:`OptionError` for an option's value."""
-    raise OptionError(f"{option} {shown(value)}: {why}")
+    raise OptionError(f"{option} {printable(value)}: {reason}")

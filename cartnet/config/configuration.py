@@ -21,13 +21,24 @@ from cartnet.base.limits import (
     TIMING_SECONDS_MAX,
 )
 from cartnet.base.resources import resource
-from cartnet.config.bind_addresses import Binding, binding_of
+from cartnet.config.bind_addresses import Binding, parse_binding
 from cartnet.config.ini_text import decode
-from cartnet.config.notifications import Mail, Webhook, mail_of, names, webhooks_of
-from cartnet.config.sections import SET, ConfigurationError, Section, sections_of
-from cartnet.config.shop import Shop, shop_of
-from cartnet.replication.cluster.address import is_loopback, place, split
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.config.notifications import (
+    Mail,
+    Webhook,
+    list_subscribers,
+    parse_mail,
+    parse_webhooks,
+)
+from cartnet.config.sections import (
+    SECRET_PLACEHOLDER,
+    ConfigurationError,
+    Section,
+    parse_sections,
+)
+from cartnet.config.shop import ShopConfig, parse_shop
+from cartnet.replication.cluster.address import is_loopback, normalise_address, split
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import (
     BALANCERS,
     INVENTORY,
@@ -130,7 +141,7 @@ class Configuration:
     tls: Tls | None = None
     tls_files: tuple[str | None, ...] = (None, None, None)
     engine: str | None = field(default=None, repr=False)
-    shop: Shop = field(default_factory=Shop)
+    shop: ShopConfig = field(default_factory=ShopConfig)
     webhooks: tuple[Webhook, ...] = ()
     mail: Mail | None = None
     backups: Backups | None = None
@@ -146,9 +157,9 @@ class Configuration:
         return self.secret, self.other_secret
 
     @property
-    def receivers(self) -> tuple[str, ...]:
+    def subscriber_names(self) -> tuple[str, ...]:
         """The names of the order event subscribers, as stored in the log."""
-        return names(self.webhooks, self.mail)
+        return list_subscribers(self.webhooks, self.mail)
 
     @property
     def picture_folder(self) -> Path:
@@ -156,7 +167,7 @@ class Configuration:
         return self.pictures or self.data / "pictures"
 
     @property
-    def mails_links(self) -> bool:
+    def can_mail_links(self) -> bool:
         """Whether password reset links can be mailed, which needs the shop's URL."""
         return self.mail is not None and self.shop.url is not None
 
@@ -193,17 +204,17 @@ def load(path: Path | None = None) -> Configuration:
     return parse(text, str(path))
 
 
-def read_again(configuration: Configuration) -> Configuration:
+def reload_configuration(configuration: Configuration) -> Configuration:
     """Re-read the file and update the settings that can change at run time.
 
     :raises ConfigurationError: if any part of the file is invalid.
     """
-    found = load(Path(configuration.source))
+    reloaded = load(Path(configuration.source))
     renewed = replace(
         configuration,
-        admin_password=found.admin_password,
-        chaos=found.chaos,
-        metrics_token=found.metrics_token,
+        admin_password=reloaded.admin_password,
+        chaos=reloaded.chaos,
+        metrics_token=reloaded.metrics_token,
     )
     # Check again, because --admin may have overridden the file's admin endpoint.
     check_exposure(renewed)
@@ -215,7 +226,7 @@ def parse(text: str, source: str) -> Configuration:
 
     :raises ConfigurationError: with the file, section, key, value and expected form.
     """
-    sections = sections_of(text, source)
+    sections = parse_sections(text, source)
     cluster = sections["cluster"]
     admin = sections["admin"]
     secret, other = cluster.secret("secret"), cluster.secret("other_secret")
@@ -223,8 +234,8 @@ def parse(text: str, source: str) -> Configuration:
     engine = _engine(cluster)
     configuration = Configuration(
         topology=Topology(
-            cluster.name_text("name", "demo"),
-            _groups(sections) if engine is None else _fronts(sections),
+            cluster.identifier("name", "demo"),
+            _groups(sections) if engine is None else _postgres_groups(sections),
         ),
         data=cluster.path("data", "db"),
         logs=cluster.path("logs", "logs"),
@@ -247,14 +258,14 @@ def parse(text: str, source: str) -> Configuration:
             cluster.text(key, "-") if cluster.has(key) else None for key in _TLS_KEYS
         ),
         engine=engine,
-        shop=shop_of(sections["shop"]),
-        webhooks=webhooks_of(sections),
-        mail=mail_of(sections["mail"]),
+        shop=parse_shop(sections["shop"]),
+        webhooks=parse_webhooks(sections),
+        mail=parse_mail(sections["mail"]),
         backups=_backups(sections["backup"]),
-        listen=binding_of(cluster),
+        listen=parse_binding(cluster),
         source=source,
     )
-    check_places(configuration)
+    check_address_conflicts(configuration)
     check_exposure(configuration)
     warnings = (line for section in sections.values() for line in section.warnings)
     return replace(configuration, warnings=tuple(warnings))
@@ -289,12 +300,12 @@ def _engine(cluster: Section) -> str | None:
     target = cluster.text("engine", "-")
     if target == "-":
         return None
-    if not _ENGINE.fullmatch(target) or SET in target:
-        cluster.refuse("engine", "expected postgresql://USER@HOST:PORT/DATABASE")
+    if not _ENGINE.fullmatch(target) or SECRET_PLACEHOLDER in target:
+        cluster.reject("engine", "expected postgresql://USER@HOST:PORT/DATABASE")
     return target
 
 
-def _fronts(sections: dict[str, Section]) -> tuple[Group, ...]:
+def _postgres_groups(sections: dict[str, Section]) -> tuple[Group, ...]:
     """Return the groups for PostgreSQL, where only the balancers have members."""
     shards = [name for name in sections if name.startswith("shard:")] or ["shard:s1"]
     shards.sort(key=lambda name: int(name.removeprefix("shard:s")))
@@ -313,17 +324,17 @@ def _timing(section: Section) -> Timing:
         section.seconds("heartbeat", default.heartbeat, TICK_SECONDS, most),
         section.seconds("election_timeout", default.election_timeout, 0, most),
         section.seconds("request_timeout", default.request_timeout, 0, most),
-        section.whole("log_kept", default.log_kept, 1, LOG_KEPT_MAX),
+        section.integer("log_kept", default.log_kept, 1, LOG_KEPT_MAX),
     )
     if timing.heartbeat >= timing.election_timeout / 2:
-        section.refuse(
+        section.reject(
             "election_timeout",
             "expected more than twice the heartbeat"
             f" ({timing.heartbeat:g} s; election_timeout is"
             f" {timing.election_timeout:g} s)",
         )
     if timing.request_timeout < timing.election_timeout:
-        section.refuse(
+        section.reject(
             "request_timeout",
             "expected no less than the election_timeout"
             f" ({timing.election_timeout:g} s; request_timeout is"
@@ -333,7 +344,10 @@ def _timing(section: Section) -> Timing:
 
 
 def _backups(section: Section) -> Backups | None:
-    hours, keep = section.whole("hours", 24, 1, 8_760), section.whole("keep", 7, 1, 999)
+    hours, keep = (
+        section.integer("hours", 24, 1, 8_760),
+        section.integer("keep", 7, 1, 999),
+    )
     if not section.has("folder"):
         return None
     return Backups(section.path("folder", "-"), hours, keep)
@@ -347,7 +361,7 @@ def _proxies(console: Section) -> tuple[str, ...]:
         try:
             ip_network(each)
         except ValueError:
-            console.refuse(
+            console.reject(
                 "proxies", "expected addresses or networks, such as 10.0.0.0/8"
             )
     return named
@@ -364,39 +378,41 @@ def _tls(cluster: Section) -> Tls | None:
         return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
     for key, value in zip(_TLS_KEYS, values, strict=True):
         if value == "-":
-            cluster.refuse(
+            cluster.reject(
                 key, f"expected a PEM file; {', '.join(_TLS_KEYS)} go together"
             )
     paths = (cluster.path(key, "-") for key in _TLS_KEYS)
     return Tls(cast(Literal["offered", "required"], mode), *paths)
 
 
-def check_places(configuration: Configuration) -> None:
+def check_address_conflicts(configuration: Configuration) -> None:
     """Check that no two listeners use the same ``host:port``.
 
     :raises ConfigurationError: naming both listeners.
     """
     taken: dict[tuple[str, int], str] = {}
 
-    def take(host: str, port: int, user: str) -> None:
-        holder = taken.setdefault(place(host, port), user)
-        if holder is not user:
+    def claim(host: str, port: int, listener: str) -> None:
+        holder = taken.setdefault(normalise_address(host, port), listener)
+        if holder is not listener:
             raise ConfigurationError(
-                f"{configuration.source}: {user}: the same place as {holder};"
+                f"{configuration.source}: {listener}: the same place as {holder};"
                 " expected a host:port of its own for each"
             )
 
     for group in configuration.topology.groups:
         for member in group.members:
-            user = f"[{group.section}] replicas = {member.address!r} ({member.name})"
-            take(*split(member.address), user)
+            listener = (
+                f"[{group.section}] replicas = {member.address!r} ({member.name})"
+            )
+            claim(*split(member.address), listener)
     for section, text in (
         ("console", configuration.console_listen),
         ("admin", configuration.admin_listen),
     ):
-        where = listening(text) if text is not None else None
-        if where is not None and where.host is not None and where.port:
-            take(where.host, where.port, f"[{section}] listen = {text!r}")
+        endpoint = parse_endpoint(text) if text is not None else None
+        if endpoint is not None and endpoint.host is not None and endpoint.port:
+            claim(endpoint.host, endpoint.port, f"[{section}] listen = {text!r}")
 
 
 def check_exposure(configuration: Configuration) -> None:
@@ -422,13 +438,13 @@ def check_exposure(configuration: Configuration) -> None:
             f" on {binding.interface}; expected a long random string"
         )
     listen = configuration.admin_listen
-    if listen and listening(listen).exposed and not configuration.admin_password:
+    if listen and parse_endpoint(listen).exposed and not configuration.admin_password:
         raise ConfigurationError(
             f"{source}: [admin] password = (nothing): other machines reach the admin"
             f" port at {listen!r}; expected a password, or interface=127.0.0.1 there"
         )
     listen = configuration.console_listen
-    if listen and listening(listen).exposed_in_clear and not configuration.secret:
+    if listen and parse_endpoint(listen).exposed_in_clear and not configuration.secret:
         raise ConfigurationError(
             f"{source}: [console] listen = {listen!r}: other machines reach it without"
             " TLS, and [cluster] secret = (nothing); expected a secret, an ssl:"

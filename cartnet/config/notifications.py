@@ -21,7 +21,7 @@ CUSTOMERS: Final = "mail to customers"
 OWNER: Final = "mail to the owner"
 """The two mail subscribers' names, which are stored in the replicated log."""
 
-Tls = Literal["starttls", "tls", "none"]
+MailTls = Literal["starttls", "tls", "none"]
 
 _PORTS: Final[dict[str, int]] = {"starttls": 587, "tls": 465, "none": 25}
 _ADDRESS: Final = re.compile(r"[!-?A-~]+@[!-?A-~]+")
@@ -44,27 +44,29 @@ class Webhook:
 class Mail:
     """The ``[mail]`` section: the SMTP server and the shop's addresses.
 
-    :ivar sender: the ``From`` address.
+    :ivar sender: the ``FakeConnection`` address.
     :ivar owner: the address that is notified of each new order, or None.
     """
 
     server: str
     port: int
-    tls: Tls
+    tls: MailTls
     user: str | None
     password: str | None = field(repr=False)
     sender: str
     owner: str | None
 
 
-def names(webhooks: tuple[Webhook, ...], mail: Mail | None) -> tuple[str, ...]:
+def list_subscribers(
+    webhooks: tuple[Webhook, ...], mail: Mail | None
+) -> tuple[str, ...]:
     """Return the names of all configured subscribers."""
     hooks = [f"{PREFIX}{webhook.name}" for webhook in webhooks]
-    people = [] if mail is None else [CUSTOMERS, *([OWNER] if mail.owner else [])]
-    return (*hooks, *people)
+    mailboxes = [] if mail is None else [CUSTOMERS, *([OWNER] if mail.owner else [])]
+    return (*hooks, *mailboxes)
 
 
-def webhooks_of(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
+def parse_webhooks(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
     """Parse all ``[webhook:NAME]`` sections, sorted by name.
 
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
@@ -79,13 +81,13 @@ def webhooks_of(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
 def _webhook(name: str, section: Section) -> Webhook:
     url, secret = section.url("url"), section.secret("secret")
     if url is None:
-        section.refuse("url", "expected https://... or http://...")
+        section.reject("url", "expected https://... or http://...")
     try:
         key = base64.b64decode((secret or "").removeprefix("whsec_"), validate=True)
     except binascii.Error:
         key = b""
     if len(key) < WEBHOOK_SECRET_BYTES_MIN:
-        section.refuse(
+        section.reject(
             "secret",
             f"expected {WEBHOOK_SECRET_BYTES_MIN} random bytes or more in Base64, such"
             " as `openssl rand -base64 32` gives; whsec_ may stand before them",
@@ -93,7 +95,7 @@ def _webhook(name: str, section: Section) -> Webhook:
     return Webhook(name, url, key)
 
 
-def mail_of(section: Section) -> Mail | None:
+def parse_mail(section: Section) -> Mail | None:
     """Parse ``[mail]``, or return None if it names no server.
 
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
@@ -101,20 +103,20 @@ def mail_of(section: Section) -> Mail | None:
     server = section.text("server", "-")
     if server == "-":
         if section.has("from") or section.has("owner"):
-            section.refuse("server", "expected the host that takes the mail")
+            section.reject("server", "expected the host that takes the mail")
         return None
     if not _HOST.fullmatch(server):
-        section.refuse("server", "expected a host; its port is the key port")
+        section.reject("server", "expected a host; its port is the key port")
     tls = section.choice("tls", "starttls", tuple(_PORTS))
     user, password = section.text("user", "-"), section.secret("password")
     if (user == "-") != (password is None):
-        section.refuse("password", "expected with user, and not without it")
+        section.reject("password", "expected with user, and not without it")
     if password is not None and tls == "none" and not is_loopback(server):
         section.warn("password", "it is sent unencrypted, because tls = none")
     return Mail(
         server,
-        section.whole("port", _PORTS[tls], 1, 65_535),
-        cast(Tls, tls),
+        section.integer("port", _PORTS[tls], 1, 65_535),
+        cast(MailTls, tls),
         None if user == "-" else user,
         password,
         _address(section, "from"),
@@ -125,5 +127,5 @@ def mail_of(section: Section) -> Mail | None:
 def _address(section: Section, key: str) -> str:
     address = section.text(key, "-")
     if not _ADDRESS.fullmatch(address):
-        section.refuse(key, "expected an e-mail address such as shop@example.org")
+        section.reject(key, "expected an e-mail address such as shop@example.org")
     return address

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cartnet.config.cli_options import KINDS, Wanted, refuse
+from cartnet.config.cli_options import KINDS, CliOptions, reject_option
 from cartnet.config.configuration import Configuration
-from cartnet.replication.cluster.address import join, lexical, place, split
+from cartnet.replication.cluster.address import join, lexical, normalise_address, split
 from cartnet.replication.cluster.topology import (
     BALANCERS,
     INVENTORY,
@@ -22,8 +22,8 @@ from cartnet.replication.cluster.topology import (
 )
 
 
-def regrouped(
-    wanted: Wanted,
+def apply_peer_flags(
+    options: CliOptions,
     configuration: Configuration,
     kinds: tuple[Kind, ...],
     shard: str | None,
@@ -33,21 +33,29 @@ def regrouped(
     :returns: the updated configuration, and this replica's name.
     :raises OptionError: if the options do not describe a valid group.
     """
-    if wanted.port is None:
-        refuse("--peers", ",".join(wanted.peers or ()), "goes with --port N")
-    if wanted.peers is None:
-        refuse("--port", str(wanted.port), "goes with --peers HOST:PORT,HOST:PORT,...")
+    if options.port is None:
+        reject_option("--peers", ",".join(options.peers or ()), "goes with --port N")
+    if options.peers is None:
+        reject_option(
+            "--port", str(options.port), "goes with --peers HOST:PORT,HOST:PORT,..."
+        )
     if len(kinds) != 1:
-        refuse("--port", str(wanted.port), f"needs one --role of {', '.join(KINDS)}")
+        reject_option(
+            "--port", str(options.port), f"needs one --role of {', '.join(KINDS)}"
+        )
     if kinds[0] == "shard" and shard is None:
-        refuse("--port", str(wanted.port), "with --role shard needs --shard")
-    address = _own_address(wanted.host, wanted.port, wanted.peers)
-    group = _group(kinds[0], shard, address, wanted.peers)
+        reject_option("--port", str(options.port), "with --role shard needs --shard")
+    address = _own_address(options.host, options.port, options.peers)
+    group = _group(kinds[0], shard, address, options.peers)
     name = next(each.name for each in group.members if each.address == address)
-    for replica in wanted.replicas:
+    for replica in options.replicas:
         if replica != name:
-            refuse("--replica", replica, f"--port and --peers make this one {name}")
-    return replace(configuration, topology=configuration.topology.having(group)), name
+            reject_option(
+                "--replica", replica, f"--port and --peers make this one {name}"
+            )
+    return replace(
+        configuration, topology=configuration.topology.with_group(group)
+    ), name
 
 
 def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:
@@ -57,16 +65,20 @@ def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:
         try:
             hosts.add(split(peer)[0])
         except ValueError as error:
-            refuse("--peers", ",".join(peers), f"expected HOST:PORT,...; {error}")
+            reject_option(
+                "--peers", ",".join(peers), f"expected HOST:PORT,...; {error}"
+            )
     if host is None:
         if len(hosts) > 1:
-            refuse("--port", str(port), "needs --host, since the peers' hosts differ")
+            reject_option(
+                "--port", str(port), "needs --host, since the peers' hosts differ"
+            )
         host = hosts.pop() if hosts else "127.0.0.1"
     address = join(host.strip("[]"), port)
     try:
         split(address)
     except ValueError as error:
-        refuse("--host", f"{host} --port {port}", str(error))
+        reject_option("--host", f"{host} --port {port}", str(error))
     return address
 
 
@@ -75,9 +87,9 @@ def _group(
 ) -> Group:
     """Build the group of ``address`` and its peers, named in lexical order."""
     addresses = (address, *peers)
-    if len({place(*split(each)) for each in addresses}) != len(addresses):
-        why = f"expected the other members, each once; this one is {address}"
-        refuse("--peers", ",".join(peers), why)
+    if len({normalise_address(*split(each)) for each in addresses}) != len(addresses):
+        reason = f"expected the other members, each once; this one is {address}"
+        reject_option("--peers", ",".join(peers), reason)
     if kind == "shard":
         assert shard is not None, "the caller has seen to it"
         return group_of_addresses(shard, kind, tuple(lexical(addresses)))

@@ -7,8 +7,8 @@ from typing import Final
 
 from cartnet.config.configuration import Configuration
 from cartnet.config.notifications import PREFIX
-from cartnet.config.sections import SET
-from cartnet.config.shop import per_minute_text, tax_text
+from cartnet.config.sections import SECRET_PLACEHOLDER
+from cartnet.config.shop import format_rate_limits, format_tax_rate
 
 _PASSWORD: Final = re.compile(r"(?<=//)([^:]*:).*(?=@)|([?&]\w*password=)[^&]*")
 _TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
@@ -24,8 +24,8 @@ def to_ini(configuration: Configuration) -> str:
             "data": str(configuration.data),
             "logs": str(configuration.logs),
             "prefer": configuration.prefer,
-            "secret": SET if configuration.secret else None,
-            "other_secret": SET if configuration.other_secret else None,
+            "secret": SECRET_PLACEHOLDER if configuration.secret else None,
+            "other_secret": SECRET_PLACEHOLDER if configuration.other_secret else None,
             "engine": _without_password(configuration.engine),
             "tls": tls.mode if tls else "off",
             "tls_certificate": certificate,
@@ -42,20 +42,20 @@ def to_ini(configuration: Configuration) -> str:
     }
     for group in configuration.topology.groups:
         # With PostgreSQL, only the balancers have replicas.
-        sections[group.section] = {"replicas": group.line or None}
+        sections[group.section] = {"replicas": group.replicas_setting or None}
     sections["console"] = {
         "listen": configuration.console_listen or "none",
-        "metrics_token": SET if configuration.metrics_token else None,
+        "metrics_token": SECRET_PLACEHOLDER if configuration.metrics_token else None,
         "proxies": " ".join(configuration.proxies) or None,
         "pictures": str(configuration.pictures) if configuration.pictures else None,
     }
     sections["admin"] = {
         "listen": configuration.admin_listen or "none",
-        "password": SET if configuration.admin_password else None,
+        "password": SECRET_PLACEHOLDER if configuration.admin_password else None,
         "chaos": "yes" if configuration.chaos else "no",
     }
     sections["operator"] = {
-        "password": SET if configuration.operator_password else None,
+        "password": SECRET_PLACEHOLDER if configuration.operator_password else None,
     }
     shop, terms = configuration.shop, configuration.shop.terms
     minutes = terms.payment_seconds // 60
@@ -77,15 +77,17 @@ def to_ini(configuration: Configuration) -> str:
         "payment_text": shop.payment_text,
         "shipping": _whole(terms.shipping),
         "shipping_free_from": _whole(terms.shipping_free_from),
-        "tax": None if terms.tax is None else tax_text(terms.tax),
+        "tax": None if terms.tax is None else format_tax_rate(terms.tax),
         "idle_minutes": _whole(shop.idle_minutes),
-        "address_limit": per_minute_text(shop.address_limit),
-        "account_limit": per_minute_text(shop.account_limit),
+        "address_limit": format_rate_limits(shop.address_limit),
+        "account_limit": format_rate_limits(shop.account_limit),
     }
     for webhook in configuration.webhooks:
         sections[f"{PREFIX}{webhook.name}"] = {
-            "url": _without_password(_TOKEN_AS_USER.sub(SET, webhook.url, count=1)),
-            "secret": SET,
+            "url": _without_password(
+                _TOKEN_AS_USER.sub(SECRET_PLACEHOLDER, webhook.url, count=1)
+            ),
+            "secret": SECRET_PLACEHOLDER,
         }
     if (backups := configuration.backups) is not None:
         sections["backup"] = {
@@ -99,7 +101,7 @@ def to_ini(configuration: Configuration) -> str:
             "port": str(mail.port),
             "tls": mail.tls,
             "user": mail.user,
-            "password": SET if mail.password else None,
+            "password": SECRET_PLACEHOLDER if mail.password else None,
             "from": mail.sender,
             "owner": mail.owner,
         }
@@ -112,7 +114,7 @@ def _whole(number: int | None) -> str | None:
 
 def _without_password(engine: str | None) -> str | None:
     """Mask the password in a URL."""
-    return engine and _PASSWORD.sub(rf"\1\2{SET}", engine)
+    return engine and _PASSWORD.sub(rf"\1\2{SECRET_PLACEHOLDER}", engine)
 
 
 def _number(seconds: float) -> str:

@@ -14,7 +14,7 @@ from typing_extensions import override
 from cartnet.base.limits import CONFIGURATION_ERROR_CHARACTERS_MAX
 from cartnet.config.ini_text import first_unprintable, likely_mistake, with_line_feeds
 from cartnet.replication.cluster.address import split
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import VACANT
 
 KEYS: Final[dict[str, tuple[str, ...]]] = {
@@ -71,7 +71,7 @@ _SHARD_SECTION: Final = re.compile(r"shard:(s[1-9][0-9]{0,5})")
 _WEBHOOK_SECTION: Final = re.compile(r"webhook:[A-Za-z0-9._-]{1,64}")
 _URL: Final = re.compile(r"https?://[!-~]+")
 
-SET: Final = "(set)"
+SECRET_PLACEHOLDER: Final = "(set)"
 """The placeholder that is printed for a secret. It is rejected as a secret."""
 
 SECRET_KEYS: Final = frozenset(
@@ -102,7 +102,7 @@ class ConfigurationError(Exception):
         return line if len(line) <= 2 * half else f"{line[:half]} ... {line[-half:]}"
 
 
-def shown(text: str) -> str:
+def printable(text: str) -> str:
     """Return ``text`` for a message, as a ``repr`` if it is not printable."""
     return text if text.isprintable() else repr(text)
 
@@ -145,43 +145,43 @@ class Section:
                         " this value",
                     )
 
-    def only(self, known: tuple[str, ...]) -> None:
+    def reject_unknown_keys(self, known: tuple[str, ...]) -> None:
         """Reject any key that is not in ``known``."""
         for key in self._values:
             if key not in known:
-                meant = get_close_matches(key.lower(), known, n=1)
-                hint = f"; did you mean {meant[0]}?" if meant else ""
-                self.refuse(
+                suggestions = get_close_matches(key.lower(), known, n=1)
+                hint = f"; did you mean {suggestions[0]}?" if suggestions else ""
+                self.reject(
                     key, f"unknown key; expected one of {', '.join(known)}{hint}"
                 )
 
-    def refuse(self, key: str, expected: str) -> NoReturn:
+    def reject(self, key: str, expected: str) -> NoReturn:
         """Raise a :class:`ConfigurationError` for the value of ``key``."""
         value = repr(self._values[key]) if key in self._values else "(nothing)"
         # Also hide the value of a misspelt secret key.
-        hides = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
-        if key in self._values and hides:
+        is_secret = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
+        if key in self._values and is_secret:
             value = "(not shown)"
         if mistake := likely_mistake(self._values.get(key, "")):
             expected += f" ({mistake})"
         raise ConfigurationError(
-            f"{self.source}: [{self.name}] {shown(key)} = {value}: {expected}"
+            f"{self.source}: [{self.name}] {printable(key)} = {value}: {expected}"
         )
 
     def text(self, key: str, default: str) -> str:
         """Return one non-empty line of printable text."""
         value = self._values.get(key, default)
         if not value or "\n" in value:
-            self.refuse(key, "expected one line of printable text, not empty")
+            self.reject(key, "expected one line of printable text, not empty")
         if character := first_unprintable(value):
-            self.refuse(key, f"expected one line of printable text, not {character}")
+            self.reject(key, f"expected one line of printable text, not {character}")
         return value
 
     def lines(self, key: str) -> str:
         """Return printable text that may span lines; empty if the key is absent."""
         value = self._values.get(key, "").strip("\n")
         if character := first_unprintable(value.replace("\n", "")):
-            self.refuse(key, f"expected lines of printable text, not {character}")
+            self.reject(key, f"expected lines of printable text, not {character}")
         return value
 
     def path(self, key: str, default: str) -> Path:
@@ -194,18 +194,18 @@ class Section:
             value = value.encode().decode(encoding, "surrogateescape")
         return Path(value)
 
-    def name_text(self, key: str, default: str) -> str:
+    def identifier(self, key: str, default: str) -> str:
         """Return an identifier that is safe in file names and protocol lines."""
         value = self.text(key, default)
         if not re.fullmatch(r"[A-Za-z0-9._-]{1,64}", value):
-            self.refuse(key, "expected 1 to 64 of A-Z a-z 0-9 . _ -")
+            self.reject(key, "expected 1 to 64 of A-Z a-z 0-9 . _ -")
         return value
 
     def choice(self, key: str, default: str, choices: tuple[str, ...]) -> str:
         """Return one of ``choices``."""
         value = self._values.get(key, default)
         if value not in choices:
-            self.refuse(key, f"expected {' or '.join(choices)}")
+            self.reject(key, f"expected {' or '.join(choices)}")
         return value
 
     def flag(self, key: str, default: bool) -> bool:
@@ -214,40 +214,44 @@ class Section:
         if value is None:
             return default
         if value.lower() not in _FLAGS:
-            self.refuse(key, "expected yes or no")
+            self.reject(key, "expected yes or no")
         return _FLAGS[value.lower()]
 
-    def seconds(self, key: str, default: float, least: float, most: float) -> float:
+    def seconds(
+        self, key: str, default: float, minimum: float, maximum: float
+    ) -> float:
         """Return a duration in seconds within the given bounds."""
         value = self._values.get(key)
         if value is None:
             return default
-        if not _NUMBER.fullmatch(value) or not least <= float(value) <= most:
-            self.refuse(key, f"expected seconds, a number from {least:g} to {most:g}")
+        if not _NUMBER.fullmatch(value) or not minimum <= float(value) <= maximum:
+            self.reject(
+                key, f"expected seconds, a number from {minimum:g} to {maximum:g}"
+            )
         return float(value)
 
-    def whole(self, key: str, default: int, least: int, most: int) -> int:
+    def integer(self, key: str, default: int, minimum: int, maximum: int) -> int:
         """Return a non-negative integer within the given bounds."""
         value = self._values.get(key)
         if value is None:
             return default
-        if not _WHOLE.fullmatch(value) or not least <= int(value) <= most:
-            self.refuse(key, f"expected a whole number from {least} to {most}")
+        if not _WHOLE.fullmatch(value) or not minimum <= int(value) <= maximum:
+            self.reject(key, f"expected a whole number from {minimum} to {maximum}")
         return int(value)
 
     def has(self, key: str) -> bool:
         """Return whether ``key`` is set."""
         return key in self._values
 
-    def whole_or_none(self, key: str, least: int, most: int) -> int | None:
+    def optional_integer(self, key: str, minimum: int, maximum: int) -> int | None:
         """Return an integer within the given bounds, or None if the key is absent."""
-        return self.whole(key, 0, least, most) if key in self._values else None
+        return self.integer(key, 0, minimum, maximum) if key in self._values else None
 
     def url(self, key: str) -> str | None:
         """Return an HTTP or HTTPS URL, or None if the key is absent."""
         value = self._values.get(key)
         if value is not None and not is_url(value):
-            self.refuse(key, "expected https://... or http://...")
+            self.reject(key, "expected https://... or http://...")
         return value
 
     def addresses(self, key: str) -> tuple[str, ...]:
@@ -258,12 +262,12 @@ class Section:
         addresses = tuple(self._values.get(key, "").split())
         given = [address for address in addresses if address != VACANT]
         if not given:
-            self.refuse(key, "expected one host:port or more, with blanks between them")
+            self.reject(key, "expected one host:port or more, with blanks between them")
         for address in given:
             try:
                 split(address)
             except ValueError as error:
-                self.refuse(key, f"expected host:port; {error}")
+                self.reject(key, f"expected host:port; {error}")
         return addresses
 
     def listen(self, key: str) -> str | None:
@@ -272,38 +276,47 @@ class Section:
         if value == "none":
             return None
         try:
-            listening(value)
+            parse_endpoint(value)
         except ValueError as error:
-            self.refuse(
+            self.reject(
                 key,
                 "expected none or a Twisted server endpoint string, such as"
                 f" tcp:8023:interface=127.0.0.1; {error}",
             )
         return value
 
-    def secret(self, key: str, least: int = 1, most: int | None = None) -> str | None:
+    def secret(
+        self, key: str, minimum: int = 1, maximum: int | None = None
+    ) -> str | None:
         """Return a secret of the given length, or None if the key is absent."""
         value = self._values.get(key)
         if value is None:
             return None
-        if value == SET:
-            self.refuse(key, f"expected the secret itself; {SET} only stands for one")
-        if len(value) < least or (most is not None and len(value) > most):
-            bound = f"{least} to {most}" if most is not None else f"at least {least}"
-            self.refuse(key, f"expected {bound} characters")
+        if value == SECRET_PLACEHOLDER:
+            self.reject(
+                key,
+                f"expected the secret itself; {SECRET_PLACEHOLDER} only stands for one",
+            )
+        if len(value) < minimum or (maximum is not None and len(value) > maximum):
+            bound = (
+                f"{minimum} to {maximum}"
+                if maximum is not None
+                else f"at least {minimum}"
+            )
+            self.reject(key, f"expected {bound} characters")
         if not value.isprintable():
-            self.refuse(key, "expected one line of printable characters")
+            self.reject(key, "expected one line of printable characters")
         return value
 
     def token(self, key: str) -> str | None:
         """Return a secret that is valid in an HTTP header."""
         value = self.secret(key)
         if value is not None and not _TOKEN.fullmatch(value):
-            self.refuse(key, "expected ASCII letters, digits and signs, without blanks")
+            self.reject(key, "expected ASCII letters, digits and signs, without blanks")
         return value
 
 
-def sections_of(text: str, source: str) -> dict[str, Section]:
+def parse_sections(text: str, source: str) -> dict[str, Section]:
     """Split an ini file into sections. Those in ``KEYS`` are always present.
 
     :raises ConfigurationError: for invalid syntax or an unknown section or key.
@@ -317,11 +330,11 @@ def sections_of(text: str, source: str) -> dict[str, Section]:
         if known is None:
             expected = ", ".join(f"[{each}]" for each in KEYS)
             raise ConfigurationError(
-                f"{source}: [{shown(name)}]: unknown section; expected {expected},"
+                f"{source}: [{printable(name)}]: unknown section; expected {expected},"
                 " [webhook:NAME], or [shard:s1], [shard:s2], ..."
             )
         sections[name] = Section(source, name, values)
-        sections[name].only(known)
+        sections[name].reject_unknown_keys(known)
         sections[name].warn_of_mistakes(known)
     return sections
 
@@ -349,21 +362,25 @@ def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
         header = _HEADER.match(content)
         key, equals, first = (part.strip() for part in content.partition("="))
         if header is not None:
-            wrong = (
-                f"[{shown(header[1])}] stands twice" if header[1] in sections else ""
+            problem = (
+                f"[{printable(header[1])}] stands twice"
+                if header[1] in sections
+                else ""
             )
             section = sections[header[1]] = {}
         elif section is None:
-            wrong = "expected a [section] first"
+            problem = "expected a [section] first"
         elif not (key and equals):
-            wrong = "expected [section] or key = value"
+            problem = "expected [section] or key = value"
         else:
-            wrong = (
-                f"{shown(key)} stands twice in its section" if key in section else ""
+            problem = (
+                f"{printable(key)} stands twice in its section"
+                if key in section
+                else ""
             )
             value = section[key] = [first]
-        if wrong:
-            raise ConfigurationError(f"{source}: line {number}: {wrong}")
+        if problem:
+            raise ConfigurationError(f"{source}: line {number}: {problem}")
     return {
         name: {key: "\n".join(lines) for key, lines in section.items()}
         for name, section in sections.items()

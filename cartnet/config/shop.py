@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
+from cartnet.base.currencies import decimals_before_v7, iso_decimals
 from cartnet.base.limits import (
     CALLS_PER_MINUTE_MAX,
     INTEGER_MAX,
@@ -17,12 +18,11 @@ from cartnet.base.limits import (
     TAX_MAX,
 )
 from cartnet.config.sections import is_url
-from cartnet.shop.pricing.currencies import decimals_before_v7, iso_decimals
 
 if TYPE_CHECKING:
     from cartnet.config.sections import Section
 
-ASKED: Final = ("name", "email", "address", "phone", "note")
+CHECKOUT_FIELDS: Final = ("name", "email", "address", "phone", "note")
 """The customer details that ``ask`` can request at checkout."""
 
 ALL_CALLS: Final = "all"
@@ -49,13 +49,13 @@ class Terms:
     tax: int | None = None
 
     @property
-    def special(self) -> bool:
+    def is_customised(self) -> bool:
         """Whether any term differs from its default."""
         return self != Terms()
 
 
 @dataclass(frozen=True)
-class Shop:
+class ShopConfig:
     """The ``[shop]`` section.
 
     :ivar currency: the ISO 4217 code of all prices, or None.
@@ -95,41 +95,41 @@ class Shop:
     account_limit: PerMinute = ()
 
     @property
-    def needs(self) -> tuple[str, ...]:
+    def required_fields(self) -> tuple[str, ...]:
         """The fields that a checkout must supply. A note is always optional."""
         return tuple(name for name in self.ask if name != "note")
 
 
-def shop_of(section: Section) -> Shop:
+def parse_shop(section: Section) -> ShopConfig:
     """Parse the ``[shop]`` section.
 
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     outside = section.choice("payment", "none", ("none", "outside")) == "outside"
-    minutes = section.whole(
+    minutes = section.integer(
         "payment_minutes", PAYMENT_MINUTES_DEFAULT, 1, PAYMENT_MINUTES_MAX
     )
     ask = tuple(section.text("ask", "-").replace(",", " ").split())
     if ask == ("-",):
         ask = ()
     for each in ask:
-        if each not in ASKED:
-            section.refuse("ask", f"expected some of {' '.join(ASKED)}")
-    timezone = section.text("timezone", Shop.timezone)
+        if each not in CHECKOUT_FIELDS:
+            section.reject("ask", f"expected some of {' '.join(CHECKOUT_FIELDS)}")
+    timezone = section.text("timezone", ShopConfig.timezone)
     try:
         ZoneInfo(timezone)
     except (KeyError, ValueError, OSError):
-        section.refuse("timezone", "expected a time zone such as Europe/Zurich")
+        section.reject("timezone", "expected a time zone such as Europe/Zurich")
     currency = section.text("currency", "-") if section.has("currency") else None
     if currency is not None and not re.fullmatch("[A-Z]{3}", currency):
-        section.refuse("currency", "expected the code of a currency, such as CHF")
+        section.reject("currency", "expected the code of a currency, such as CHF")
     pages = _pages(section)
     accept = section.text("accept", "-") if section.has("accept") else None
     if accept is not None and accept not in dict(pages):
-        section.refuse("accept", "expected the name of one of the pages")
+        section.reject("accept", "expected the name of one of the pages")
     _check_payment(section, outside=outside)
-    return Shop(
-        section.text("name", Shop.name),
+    return ShopConfig(
+        section.text("name", ShopConfig.name),
         section.url("url"),
         timezone,
         section.url("payment_url"),
@@ -137,8 +137,8 @@ def shop_of(section: Section) -> Shop:
         ask,
         Terms(
             60 * minutes if outside else 0,
-            section.whole_or_none("shipping", 0, INTEGER_MAX),
-            section.whole_or_none("shipping_free_from", 0, INTEGER_MAX),
+            section.optional_integer("shipping", 0, INTEGER_MAX),
+            section.optional_integer("shipping_free_from", 0, INTEGER_MAX),
             _tax(section),
         ),
         currency,
@@ -147,8 +147,8 @@ def shop_of(section: Section) -> Shop:
         section.flag("guests", default=True),
         pages,
         accept,
-        section.whole_or_none("unpaid_pieces", 1, QUANTITY_MAX),
-        section.whole_or_none("idle_minutes", 1, SESSION_SECONDS_MAX // 60),
+        section.optional_integer("unpaid_pieces", 1, QUANTITY_MAX),
+        section.optional_integer("idle_minutes", 1, SESSION_SECONDS_MAX // 60),
         _per_minute(section, "address_limit"),
         _per_minute(section, "account_limit"),
     )
@@ -157,7 +157,7 @@ def shop_of(section: Section) -> Shop:
 def _decimals(section: Section, currency: str | None) -> int | None:
     usual = iso_decimals(currency)
     if section.has("decimals") or usual == decimals_before_v7(currency):
-        return section.whole("decimals", usual, 0, 4)
+        return section.integer("decimals", usual, 0, 4)
     return None
 
 
@@ -181,7 +181,7 @@ def _per_minute(section: Section, key: str) -> PerMinute:
     for word in section.lines(key).replace(",", " ").split():
         rate = re.fullmatch(r"([a-z_]+)=([1-9][0-9]{0,8})", word)
         if rate is None or rate[1] in rates or int(rate[2]) > CALLS_PER_MINUTE_MAX:
-            section.refuse(
+            section.reject(
                 key,
                 f"expected calls a minute, from 1 to {CALLS_PER_MINUTE_MAX}, such as"
                 " all=600 checkout=10",
@@ -190,7 +190,7 @@ def _per_minute(section: Section, key: str) -> PerMinute:
     return tuple(rates.items())
 
 
-def per_minute_text(rates: PerMinute) -> str | None:
+def format_rate_limits(rates: PerMinute) -> str | None:
     """Format rate limits in the syntax of the configuration file."""
     return " ".join(f"{call}={most}" for call, most in rates) or None
 
@@ -201,7 +201,7 @@ def _pages(section: Section) -> tuple[tuple[str, str], ...]:
     for line in section.lines("pages").splitlines():
         name, _, url = line.rpartition(" ")
         if not name or not is_url(url):
-            section.refuse(
+            section.reject(
                 "pages", "expected lines such as: Imprint https://shop.example/imprint"
             )
         pages.append((name.strip(), url))
@@ -213,17 +213,17 @@ def _tax(section: Section) -> int | None:
     if text == "-":
         return None
     if not _RATE.fullmatch(text):
-        section.refuse("tax", f"expected per cent, a number from 0 to {TAX_MAX}")
-    return rate_of(text)
+        section.reject("tax", f"expected per cent, a number from 0 to {TAX_MAX}")
+    return parse_tax_rate(text)
 
 
-def rate_of(text: str) -> int:
+def parse_tax_rate(text: str) -> int:
     """Convert a percentage such as ``8.1`` to hundredths of a per cent."""
     rate = _RATE.fullmatch(text)
     assert rate is not None, "its form has been checked"
     return 100 * int(rate[1]) + int((rate[2] or "").ljust(2, "0"))
 
 
-def tax_text(tax: int) -> str:
+def format_tax_rate(tax: int) -> str:
     """Format a tax rate as a percentage with two decimals."""
     return f"{tax // 100}.{tax % 100:02}"

@@ -9,7 +9,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.endpoint_strings import tls_files
 
 
-def pinned(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
+def start_pinned_tls(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
     """Start TLS, and require the certificate that ``endpoint`` names.
 
     The certificate is compared byte for byte. Its host name and issuer are not checked.

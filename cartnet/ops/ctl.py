@@ -9,16 +9,16 @@ from typing import Final
 
 from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.config.configuration import Configuration
-from cartnet.ops.certificate_pin import pinned
+from cartnet.ops.certificate_pin import start_pinned_tls
 from cartnet.ops.errors import ToolError
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 
 CONNECT_SECONDS_MAX: Final = 3.0
 REPLY_SECONDS_MAX: Final = ADMIN_COMMAND_SECONDS_MAX + 5
 
 PROMPT: Final = b"> "
 
-_EVERYWHERE: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared with)
+_LOOPBACK_FOR_WILDCARD: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared with)
 
 
 def run(
@@ -39,29 +39,29 @@ def run(
             " --admin tells another endpoint"
         )
     with _connect(listen) as connection:
-        conversation = Conversation(connection, listen)
-        conversation.read_reply()
+        admin = AdminConnection(connection, listen)
+        admin.read_reply()
         if configuration.admin_password is not None:
-            reply = conversation.ask(f"password {configuration.admin_password}")
+            reply = admin.request(f"password {configuration.admin_password}")
             if _is_error(reply):
                 return reply, False
-        reply = conversation.ask(command)
+        reply = admin.request(command)
         return reply, not _is_error(reply)
 
 
-class Conversation:
+class AdminConnection:
     """A blocking connection to the admin port. A prompt ends each reply."""
 
     def __init__(self, connection: socket.socket, listen: str) -> None:
         self._connection = connection
         self._listen = listen
 
-    def ask(self, line: str) -> str:
+    def request(self, line: str) -> str:
         """Send one line and return the reply."""
         try:
             self._connection.sendall(line.encode() + b"\n")
         except OSError as error:
-            raise self._lost(str(error)) from None
+            raise self._connection_error(str(error)) from None
         return self.read_reply()
 
     def read_reply(self) -> str:
@@ -69,30 +69,30 @@ class Conversation:
         reply = b""
         while not (reply == PROMPT or reply.endswith(b"\n" + PROMPT)):
             try:
-                piece = self._connection.recv(65_536)
+                chunk = self._connection.recv(65_536)
             except OSError as error:
-                raise self._lost(str(error)) from None
-            if not piece:
+                raise self._connection_error(str(error)) from None
+            if not chunk:
                 if not reply:
-                    raise self._lost("the connection was closed")
+                    raise self._connection_error("the connection was closed")
                 return reply.decode("utf-8", "replace")
-            reply += piece
+            reply += chunk
         return reply[: -len(PROMPT)].decode("utf-8", "replace")
 
-    def _lost(self, why: str) -> ToolError:
-        return ToolError(f"no answer from the admin port at {self._listen}: {why}")
+    def _connection_error(self, reason: str) -> ToolError:
+        return ToolError(f"no answer from the admin port at {self._listen}: {reason}")
 
 
 def _connect(listen: str) -> socket.socket:
     try:
-        where = listening(listen)
+        endpoint = parse_endpoint(listen)
     except ValueError as error:
         raise ToolError(
             f"--admin {listen}: {error}; expected the admin port's [admin] listen,"
             " such as tcp:8023:interface=127.0.0.1"
         ) from None
     try:
-        if where.kind == "unix":
+        if endpoint.kind == "unix":
             connection = socket.socket(socket.AF_UNIX)
             connection.settimeout(REPLY_SECONDS_MAX)
             try:
@@ -101,16 +101,20 @@ def _connect(listen: str) -> socket.socket:
                 connection.close()
                 raise
             return connection
-        if where.kind not in ("tcp", "tcp6", "ssl") or not where.port:
+        if endpoint.kind not in ("tcp", "tcp6", "ssl") or not endpoint.port:
             raise ToolError(
                 f"ctl speaks to ssl:, tcp: and unix: endpoints, not to {listen}"
             )
-        host = _EVERYWHERE.get(where.host, where.host or "")
-        if where.kind == "tcp6" and where.host is None:
+        host = _LOOPBACK_FOR_WILDCARD.get(endpoint.host, endpoint.host or "")
+        if endpoint.kind == "tcp6" and endpoint.host is None:
             host = "::1"
-        connection = socket.create_connection((host, where.port), CONNECT_SECONDS_MAX)
+        connection = socket.create_connection(
+            (host, endpoint.port), CONNECT_SECONDS_MAX
+        )
         connection.settimeout(REPLY_SECONDS_MAX)
-        return pinned(connection, listen) if where.encrypted else connection
+        return (
+            start_pinned_tls(connection, listen) if endpoint.encrypted else connection
+        )
     except OSError as error:
         raise ToolError(
             f"nothing answers at the admin port, {listen}: {error.strerror or error};"

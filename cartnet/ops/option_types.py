@@ -7,14 +7,14 @@ import re
 from collections.abc import Callable
 
 
-def whole(least: int, most: int) -> Callable[[str], int]:
+def integer_between(minimum: int, maximum: int) -> Callable[[str], int]:
     """Return an argparse type for integers from ``minimum`` to ``maximum`` inclusive."""
 
-    def number(text: str) -> int:
-        if not re.fullmatch("[0-9]{1,20}", text) or not least <= int(text) <= most:
+    def parse(text: str) -> int:
+        if not re.fullmatch("[0-9]{1,20}", text) or not minimum <= int(text) <= maximum:
             raise argparse.ArgumentTypeError(
-                f"{text!r} is no number from {least} to {most}"
+                f"{text!r} is no number from {minimum} to {maximum}"
             )
         return int(text)
 
-    return number
+    return parse

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
 
 
-def present(configuration: Configuration) -> dict[str, Path]:
+def find_replica_files(configuration: Configuration) -> dict[str, Path]:
     """Return the path of each replica file that exists, by replica name.
 
     :raises ToolError: if there are no files, or the folder cannot be read.
@@ -36,10 +36,10 @@ def present(configuration: Configuration) -> dict[str, Path]:
             ) from None
         found[name] = path
     if not found:
-        raise nothing_in(configuration.data)
+        raise no_files_error(configuration.data)
     return found
 
 
-def nothing_in(data: Path) -> ToolError:
+def no_files_error(data: Path) -> ToolError:
     """Return the error for a data folder in which no replica has stored anything."""
     return ToolError(f"no replica has a file in {data}: has the cluster ever run here?")

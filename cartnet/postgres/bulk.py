@@ -25,12 +25,12 @@ if TYPE_CHECKING:
 _TYPES: Final = {"TEXT": "text", "BIGINT": "int8"}
 
 
-class Unusable(Exception):
+class DatabaseUnusable(Exception):
     """The database cannot be used. The message is meant to be shown to the user."""
 
 
 @contextmanager
-def opened(target: str, *, writes: bool) -> Iterator[Database]:
+def open_database(target: str, *, writes: bool) -> Iterator[BulkDatabase]:
     """Connect and run one repeatable-read transaction, rolling back on error.
 
     :param target: a libpq connection URL.
@@ -38,11 +38,11 @@ def opened(target: str, *, writes: bool) -> Iterator[Database]:
         statement fails.
     """
     try:
-        understood = conninfo_to_dict(target)
+        parsed = conninfo_to_dict(target)
     except psycopg.ProgrammingError:
-        understood = {}  # Hide the parser's error: it may quote the password.
-    if not understood:
-        raise Unusable("expected postgresql://USER@HOST:PORT/DATABASE")
+        parsed = {}  # Hide the parser's error: it may quote the password.
+    if not parsed:
+        raise DatabaseUnusable("expected postgresql://USER@HOST:PORT/DATABASE")
     try:
         with psycopg.connect(
             target,
@@ -54,12 +54,12 @@ def opened(target: str, *, writes: bool) -> Iterator[Database]:
         ) as connection:
             connection.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
             connection.read_only = not writes
-            yield Database(connection)
+            yield BulkDatabase(connection)
     except psycopg.Error as error:
-        raise Unusable(f"the database cannot be used: {error}") from None
+        raise DatabaseUnusable(f"the database cannot be used: {error}") from None
 
 
-class Database:
+class BulkDatabase:
     """The tables of all groups, within an open transaction."""
 
     def __init__(self, connection: psycopg.Connection[Any]) -> None:
@@ -67,8 +67,8 @@ class Database:
 
     def groups(self) -> set[str]:
         """Return the names of all schemas that have tables, not only the shop's."""
-        found = self._connection.execute("SELECT DISTINCT schemaname FROM pg_tables")
-        return {name for (name,) in found.fetchall()}
+        result = self._connection.execute("SELECT DISTINCT schemaname FROM pg_tables")
+        return {name for (name,) in result.fetchall()}
 
     def shards(self) -> set[str]:
         """Return the names of the shards that the database has."""
@@ -78,18 +78,18 @@ class Database:
         """Create the tables of all groups."""
         schema.create(topology, self._connection)
 
-    def in_use(self) -> bool:
+    def is_in_use(self) -> bool:
         """Return whether a cartnet process is connected to this database."""
         others = (
             "SELECT count(*) FROM pg_stat_activity"
             " WHERE application_name = 'cartnet' AND datname = current_database()"
         )
-        return _one(self._connection, others) > 0
+        return _fetch_int(self._connection, others) > 0
 
     def now(self) -> int:
         """Return the database's time, which all processes use, in Unix seconds."""
         now = "SELECT extract(epoch FROM clock_timestamp())::bigint"
-        return _one(self._connection, now)
+        return _fetch_int(self._connection, now)
 
     def group(self, name: str) -> GroupTables:
         return GroupTables(self._connection, name)
@@ -106,23 +106,26 @@ class GroupTables:
     def index(self) -> int:
         """An upper bound for every log index and revision in the group's rows."""
         # Sequences are not transactional, so this may be ahead of the snapshot.
-        drawn = f'SELECT last_value FROM "{self._name}".log_index'
+        last_index = f'SELECT last_value FROM "{self._name}".log_index'
         revision = f'SELECT revision FROM "{self._name}".counters'
-        return max(_one(self._connection, drawn), _one(self._connection, revision))
+        return max(
+            _fetch_int(self._connection, last_index),
+            _fetch_int(self._connection, revision),
+        )
 
-    def go_on_behind(self, index: int) -> None:
+    def resume_indexes_after(self, index: int) -> None:
         """Make future log indexes and revisions greater than ``index``."""
-        _one(
+        _fetch_int(
             self._connection, f"""SELECT setval('"{self._name}".log_index', {index})"""
         )
         self._connection.execute(
             f'UPDATE "{self._name}".counters SET revision = {index}'.encode()
         )
 
-    def number_behind(self, number: int) -> None:
+    def resume_order_numbers_after(self, number: int) -> None:
         """Give the next order ``number + 1``. Only valid for the inventory."""
-        next_one = f"""setval('"{self._name}".order_number', {number + 1}, false)"""
-        _one(self._connection, f"SELECT {next_one}")
+        set_next = f"""setval('"{self._name}".order_number', {number + 1}, false)"""
+        _fetch_int(self._connection, f"SELECT {set_next}")
 
     def read(self, table: Table) -> Generator[Row]:
         """Yield all rows of a table, in no particular order."""
@@ -137,12 +140,14 @@ class GroupTables:
             for row in rows:
                 copy.write_row(row)
 
-    def _copy(self, table: Table, where: str) -> AbstractContextManager[psycopg.Copy]:
+    def _copy(
+        self, table: Table, direction: str
+    ) -> AbstractContextManager[psycopg.Copy]:
         names = ", ".join(each.name for each in table.columns)
-        copy = f'COPY "{self._name}".{table.name} ({names}) {where}'
+        copy = f'COPY "{self._name}".{table.name} ({names}) {direction}'
         return self._connection.cursor().copy(copy.encode())
 
 
-def _one(connection: psycopg.Connection[Any], query: str) -> int:
+def _fetch_int(connection: psycopg.Connection[Any], query: str) -> int:
     ((value,),) = connection.execute(query.encode()).fetchall()
     return int(value)

@@ -9,8 +9,8 @@ from psycopg import Error
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.task import deferLater
 
-from cartnet.base.limits import DATABASE_NEWS_SECONDS, DATABASE_RETRY_SECONDS
-from cartnet.postgres.connection import Lost
+from cartnet.base.limits import DATABASE_NOTIFY_SECONDS, DATABASE_RETRY_SECONDS
+from cartnet.postgres.connection import DatabaseLost
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -18,16 +18,16 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.postgres.connection import Connection
-    from cartnet.postgres.connections import Connections
+    from cartnet.postgres.connection import DatabaseConnection
+    from cartnet.postgres.pool import ConnectionPool
 
 _LISTEN: Final = (b"LISTEN cartnet", ())
-_TELL: Final = b"SELECT pg_notify('cartnet', $1)"
+_NOTIFY: Final = b"SELECT pg_notify('cartnet', $1)"
 
 _RETRY_AFTER_ERROR_SECONDS: Final = 60.0
 
 
-class News:
+class ChangeNotifier:
     """Sends and receives notifications of which groups have changed.
 
     A notification is sent after the change has committed, not in its transaction,
@@ -36,76 +36,76 @@ class News:
 
     def __init__(
         self,
-        connections: Connections,
+        pool: ConnectionPool,
         clock: IReactorTime,
-        heard: Callable[[str], None],
+        on_change: Callable[[str], None],
         logger: Logger,
     ) -> None:
         """:param on_change: called with the name of each group that another process has
         changed.
         """
-        self._connections = connections
+        self._pool = pool
         self._clock = clock
-        self._heard = heard
+        self._on_change = on_change
         self._logger = logger
         self._last_error = ""
         self._changed: set[str] = set()
         self._sending = False
-        self._connection: Connection | None = None
-        self._listening: Deferred[None] | None = None
+        self._connection: DatabaseConnection | None = None
+        self._task: Deferred[None] | None = None
 
     @property
-    def comes(self) -> bool:
+    def is_listening(self) -> bool:
         """Whether notifications arrive. If not, the caller has to poll."""
         return self._connection is not None and not self._connection.pooled
 
     def start(self) -> None:
-        self._listening = Deferred.fromCoroutine(self._listen())
-        self._listening.addErrback(lambda failure: failure.trap(CancelledError))
+        self._task = Deferred.fromCoroutine(self._listen())
+        self._task.addErrback(lambda failure: failure.trap(CancelledError))
 
     def stop(self) -> None:
-        if self._listening is not None:
-            self._listening.cancel()
+        if self._task is not None:
+            self._task.cancel()
 
     async def _listen(self) -> None:
         """Listen whenever the database allows it. The heartbeat reports outages."""
         while True:
             try:
-                with suppress(Lost):
-                    await self._connections.lend(self._hear)
+                with suppress(DatabaseLost):
+                    await self._pool.run_unlimited(self._listen_on)
             except Error as error:
                 self._report(error)
                 await deferLater(self._clock, _RETRY_AFTER_ERROR_SECONDS)
             await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
 
     def _report(self, error: Error) -> None:
-        why = str(error).strip()
-        if why != self._last_error:
-            self._last_error = why
+        reason = str(error).strip()
+        if reason != self._last_error:
+            self._last_error = reason
             self._logger.warn(
                 "the database passes on no notifications, so processes see each other's"
                 " changes later: {why}",
-                why=why,
+                why=reason,
             )
 
-    async def _hear(self, connection: Connection) -> None:
+    async def _listen_on(self, connection: DatabaseConnection) -> None:
         # Behind a pooler this process polls, but still notifies those that listen.
         if not connection.pooled:
-            await connection.ask([_LISTEN])
-            connection.heard = self._take
+            await connection.execute([_LISTEN])
+            connection.on_notification = self._on_notification
         self._connection = connection
         self._changed.clear()
         try:
-            await connection.ended
+            await connection.closed
         finally:
             self._connection = None
             connection.close()  # Do not return a listening connection to the pool.
 
-    def _take(self, names: str) -> None:
+    def _on_notification(self, names: str) -> None:
         for name in names.split():
-            self._heard(name)
+            self._on_change(name)
 
-    def tell(self, name: str) -> None:
+    def notify(self, name: str) -> None:
         """Schedule a notification to the other processes that a group has changed."""
         if self._connection is None:
             return
@@ -120,15 +120,15 @@ class News:
         if self._changed and not self._sending:
             self._sending = True
             self._clock.callLater(
-                DATABASE_NEWS_SECONDS, lambda: Deferred.fromCoroutine(self._send())
+                DATABASE_NOTIFY_SECONDS, lambda: Deferred.fromCoroutine(self._send())
             )
 
     async def _send(self) -> None:
         names, self._changed = " ".join(sorted(self._changed)), set()
         try:
             if self._connection is not None:
-                with suppress(Lost):
-                    await self._connection.ask([(_TELL, (names,))])
+                with suppress(DatabaseLost):
+                    await self._connection.execute([(_NOTIFY, (names,))])
         except Error as error:
             self._report(error)
         self._sending = False

@@ -15,8 +15,8 @@ from msgspec.structs import replace
 
 from cartnet.postgres import restores
 from cartnet.postgres.dialect import GroupCursor
-from cartnet.postgres.locks import know, lock, lock_items
-from cartnet.postgres.objects import NEXT, Objects
+from cartnet.postgres.locks import lock, lock_items, prefetch
+from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
 from cartnet.replication.objects.group import group_id
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
@@ -24,13 +24,13 @@ from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.machines import state
 from cartnet.shop.machines.commands import (
     Decision,
-    FinishReturn,
-    Found,
-    NoteAhead,
-    Stamped,
+    FinishRestock,
+    InitGroup,
+    RecordClockSkew,
+    TimestampedCommand,
 )
-from cartnet.shop.machines.results import CheckoutBegun, Refusal, ReturnBegun
-from cartnet.shop.machines.state import Group, LastOrder, OrderCounts
+from cartnet.shop.machines.results import CheckoutBegun, CommandRejected, RestockBegun
+from cartnet.shop.machines.state import GroupRow, InventoryCountersRow, ShardCountersRow
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
@@ -38,14 +38,14 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster import topology
     from cartnet.replication.objects.machine import Machine
     from cartnet.shop.machines.commands import Command
-    from cartnet.shop.machines.results import Answer
+    from cartnet.shop.machines.results import CommandResult
 
 # This locks the counter's row until the commit, so feed offsets commit in order.
-_COUNT_PLACES: Final = """
+_NEXT_FEED_OFFSET: Final = """
 INSERT INTO order_counts (id, numbers, places) VALUES (1, 0, 1)
 ON CONFLICT (id) DO UPDATE SET places = order_counts.places + 1
 """
-_PLACE: Final = """
+_INSERT_FEED_OFFSET: Final = """
 INSERT INTO places (place, group_id, event, count)
 SELECT places, ?::text, (SELECT MAX(number) FROM "{}".order_events), 1
 FROM order_counts
@@ -55,23 +55,23 @@ _encode = msgspec.json.encode
 
 
 @dataclass(frozen=True)
-class _Part:
+class _Participant:
     """One group's state machine and objects within a transaction.
 
     :ivar index: the log index at which commands are applied.
     """
 
     machine: Machine
-    objects: Objects
+    objects: TransactionObjects
     index: int
     now: int
 
-    def apply(self, command: Command) -> Answer:
-        payload = _encode(Stamped(self.now, command))
+    def apply(self, command: Command) -> CommandResult:
+        payload = _encode(TimestampedCommand(self.now, command))
         return self.machine.apply(self.objects, self.index, payload)
 
 
-class Applying:
+class CommandRunner:
     """Applies the commands of one group."""
 
     def __init__(
@@ -83,76 +83,86 @@ class Applying:
         self._group = group
         self._machine = machine_for(group.kind)
         self._inventory = inventory
-        self._stock = machine_for("inventory")
+        self._inventory_machine = machine_for("inventory")
         self._terms = terms
         # A cache of each group's own row, which is constant once it has an id.
-        self._found: dict[str, Group] = {}
+        self._group_rows: dict[str, GroupRow] = {}
 
-    def apply(self, command: Any, now: int, transaction: Transaction) -> Answer:
+    def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
         """Apply a command, including the inventory's part of a checkout or restock.
 
         :raises Refused: if the transaction must be rolled back.
         :raises cartnet.postgres.restores.UncheckedServer: if the database may have been
             restored. Nothing has been changed.
         """
-        founds = isinstance(command, Found | NoteAhead)
-        objects = self._objects(transaction, self._group, now, founds=founds)
+        changes_group_row = isinstance(command, InitGroup | RecordClockSkew)
+        objects = self._objects(
+            transaction, self._group, now, changes_group_row=changes_group_row
+        )
         lock(objects, command)
         # Take the index after the lock, so that a user's later command gets a higher
         # one.
-        drawn = restores.draw_index(
+        fetch_index = restores.queue_next_index(
             objects.cursor, self._group.name, self._inventory.name
         )
-        know(objects, command)
-        index = drawn()
-        objects.know(LastOrder(events=NEXT - 1))
-        part = _Part(self._machine, objects, index, now)
-        answer = part.apply(command)
-        if isinstance(answer, CheckoutBegun | ReturnBegun):
-            answer = self._settle(answer, part, transaction)
+        prefetch(objects, command)
+        index = fetch_index()
+        objects.cache(ShardCountersRow(events=NEXT_EVENT_NUMBER - 1))
+        participant = _Participant(self._machine, objects, index, now)
+        answer = participant.apply(command)
+        if isinstance(answer, CheckoutBegun | RestockBegun):
+            answer = self._complete_saga(answer, participant, transaction)
         objects.flush()
-        last = objects.get(LastOrder, 1)
-        if last is not None and last.events == NEXT:  # A command has at most one event.
+        last = objects.get(ShardCountersRow, 1)
+        if (
+            last is not None and last.events == NEXT_EVENT_NUMBER
+        ):  # A command has at most one event.
             feed = GroupCursor(transaction, self._inventory.name)
-            feed.execute(_COUNT_PLACES)
-            feed.execute(_PLACE.format(self._group.name), (group_id(objects),))
+            feed.execute(_NEXT_FEED_OFFSET)
+            feed.execute(
+                _INSERT_FEED_OFFSET.format(self._group.name), (group_id(objects),)
+            )
         return answer
 
-    def _settle(
+    def _complete_saga(
         self,
-        begun: CheckoutBegun | ReturnBegun,
-        shard: _Part,
+        begun: CheckoutBegun | RestockBegun,
+        shard: _Participant,
         transaction: Transaction,
-    ) -> Answer:
+    ) -> CommandResult:
         """Apply the inventory's step, then finish the shard's checkout or restock."""
         stock = self._objects(transaction, self._inventory, shard.now)
-        inventory = _Part(self._stock, stock, shard.index, shard.now)
+        inventory = _Participant(self._inventory_machine, stock, shard.index, shard.now)
         if isinstance(begun, CheckoutBegun):
             answer = self._check_out(begun, shard, inventory)
         else:
-            answer = _take_back(begun, shard, inventory)
+            answer = _restock(begun, shard, inventory)
         # Write the inventory's rows last, since they lock the shared revision counter.
         shard.objects.flush()
-        if not isinstance(answer, Refusal):  # No retry can follow, so skip the record.
+        if not isinstance(
+            answer, CommandRejected
+        ):  # No retry can follow, so skip the record.
             stock.flush()
         return answer
 
     def _check_out(
-        self, begun: CheckoutBegun, shard: _Part, inventory: _Part
-    ) -> Answer:
+        self, begun: CheckoutBegun, shard: _Participant, inventory: _Participant
+    ) -> CommandResult:
         stock, shard_id = inventory.objects, group_id(shard.objects)
         assert shard_id is not None, "an order has begun"
-        drawn = stock.cursor.draw("order_number")
+        fetch_number = stock.cursor.queue_nextval("order_number")
         lock_items(stock, [line.item for line in begun.lines])
-        stock.know(OrderCounts(numbers=drawn() - 1))
-        allocation.know_none(stock, shard_id)
-        decision = inventory.apply(messages.taking(shard_id, begun, 0, self._terms))
-        if isinstance(decision, Refusal):
+        stock.cache(InventoryCountersRow(numbers=fetch_number() - 1))
+        allocation.cache_no_decisions(stock, shard_id)
+        decision = inventory.apply(
+            messages.allocate_command(shard_id, begun, 0, self._terms)
+        )
+        if isinstance(decision, CommandRejected):
             decision.raise_()
         assert isinstance(decision, Decision)
-        return shard.apply(messages.finishing(begun, decision, self._terms))
+        return shard.apply(messages.finish_command(begun, decision, self._terms))
 
-    def objects(self, transaction: Transaction, now: int) -> Objects:
+    def objects(self, transaction: Transaction, now: int) -> TransactionObjects:
         """Return the group's objects for a new transaction."""
         return self._objects(transaction, self._group, now)
 
@@ -162,27 +172,29 @@ class Applying:
         group: topology.Group,
         now: int,
         *,
-        founds: bool = False,
-    ) -> Objects:
+        changes_group_row: bool = False,
+    ) -> TransactionObjects:
         tables = GroupCursor(transaction, group.name)
-        found = None if founds else self._found.get(group.name)
-        if founds:
+        group_row = None if changes_group_row else self._group_rows.get(group.name)
+        if changes_group_row:
             tables.execute("SELECT id FROM machine FOR UPDATE")
-        if found is None:
-            found = Tables(tables).get(Group, 1)
-            assert found is not None, "it is there from the start"
-            if found.group_id is not None:
-                self._found[group.name] = found
-        if not founds:
-            found = replace(found, log_time=now + found.ahead)
-        return Objects(tables, found)
+        if group_row is None:
+            group_row = Tables(tables).get(GroupRow, 1)
+            assert group_row is not None, "it is there from the start"
+            if group_row.group_id is not None:
+                self._group_rows[group.name] = group_row
+        if not changes_group_row:
+            group_row = replace(group_row, log_time=now + group_row.ahead)
+        return TransactionObjects(tables, group_row)
 
 
-def _take_back(begun: ReturnBegun, shard: _Part, inventory: _Part) -> Answer:
-    order = shard.objects.get(state.Order, begun.index)
+def _restock(
+    begun: RestockBegun, shard: _Participant, inventory: _Participant
+) -> CommandResult:
+    order = shard.objects.get(state.OrderRow, begun.index)
     assert order is not None, "it has just been cancelled"
     lock_items(inventory.objects, [line.item for line in order.lines])
-    answer = inventory.apply(messages.returning(begun))
-    if isinstance(answer, Refusal):
+    answer = inventory.apply(messages.restock_command(begun))
+    if isinstance(answer, CommandRejected):
         answer.raise_()
-    return shard.apply(FinishReturn(begun.order))
+    return shard.apply(FinishRestock(begun.order))

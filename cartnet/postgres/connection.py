@@ -41,38 +41,38 @@ _LOADERS: Final[dict[int, Callable[[bytes], Any]]] = {
 """Converters for column values, by type OID. All other types are read as text."""
 
 
-class Lost(Exception):
+class DatabaseLost(Exception):
     """The connection was lost, or could not be opened.
 
     :ivar outcome_unknown: whether it was lost during a commit, so that the transaction
         may or may not have taken effect.
     """
 
-    def __init__(self, why: str = "", *, unknown: bool = False) -> None:
-        super().__init__(why)
-        self.unknown = unknown
+    def __init__(self, reason: str = "", *, outcome_unknown: bool = False) -> None:
+        super().__init__(reason)
+        self.outcome_unknown = outcome_unknown
 
 
-class ReadOnly(Lost):
+class DatabaseReadOnly(DatabaseLost):
     """The server responds, but does not accept writes."""
 
 
 @dataclass(eq=False)
-class _Question:
+class _Batch:
     """Statements that were sent together, and their results so far.
 
     :ivar expected: one entry for each outstanding result: the SQL of a statement that
         is being prepared, or None for a statement that is being executed.
     """
 
-    answered: Deferred[list[Rows]] = field(default_factory=Deferred)
+    done: Deferred[list[Rows]] = field(default_factory=Deferred)
     expected: deque[bytes | None] = field(default_factory=deque)
-    answers: list[Rows] = field(default_factory=list)
+    results: list[Rows] = field(default_factory=list)
     error: Error | None = None
 
 
 @implementer(IReadWriteDescriptor)
-class Connection:
+class DatabaseConnection:
     """A pipelined connection, which returns results in the order of the requests.
 
     :ivar is_open: whether the connection can still be used.
@@ -93,12 +93,12 @@ class Connection:
         # another thread may be given the same number a moment later.
         self._descriptor = os.dup(connection.fileno())
         self._prepared: dict[bytes, bytes] = {}
-        self._names = 0
-        self._questions: deque[_Question] = deque()
-        self._writes = False
-        self.ended: Deferred[None] = Deferred()
-        self.heard: Callable[[str], None] | None = None
-        self.open = True
+        self._prepared_count = 0
+        self._batches: deque[_Batch] = deque()
+        self._awaits_writable = False
+        self.closed: Deferred[None] = Deferred()
+        self.on_notification: Callable[[str], None] | None = None
+        self.is_open = True
         self.pooled = True  # The safe default, until `detect_pooler` has run.
         self.server_version = self._pgconn.server_version
         self._pgconn.nonblocking = 1
@@ -108,72 +108,72 @@ class Connection:
     async def detect_pooler(self) -> None:
         """Set :attr:`pooled`. A pooler gives itself away by announcing a fake pid."""
         announced = self._pgconn.backend_pid
-        (((actual,),),) = await self.ask([(BACKEND_PID, ())])
+        (((actual,),),) = await self.execute([(BACKEND_PID, ())])
         self.pooled = actual != announced
 
-    def ask(self, statements: Sequence[Statement]) -> Deferred[list[Rows]]:
+    def execute(self, statements: Sequence[Statement]) -> Deferred[list[Rows]]:
         """Send statements in one round trip, and fire with the rows of each.
 
         If a statement fails, the later ones are skipped and the result fails with
         psycopg's error. If the connection is lost, it fails with :class:`DatabaseLost`.
         """
-        question = _Question()
-        if not self.open:
-            return fail(Lost("it has ended before"))
-        self._questions.append(question)
+        batch = _Batch()
+        if not self.is_open:
+            return fail(DatabaseLost("it has ended before"))
+        self._batches.append(batch)
         try:
             for sql, parameters in statements:
-                self._send(question, sql, [_dumped(each) for each in parameters])
+                self._send(batch, sql, [_encode_parameter(each) for each in parameters])
             self._pgconn.pipeline_sync()
         except OperationalError as error:
-            self._end(str(error))
+            self._close(str(error))
         else:
             self.doWrite()
-        return question.answered
+        return batch.done
 
-    def _send(
-        self, question: _Question, sql: bytes, parameters: list[bytes | None]
-    ) -> None:
+    def _send(self, batch: _Batch, sql: bytes, parameters: list[bytes | None]) -> None:
         name = self._prepared.get(sql)
-        prepares = not self.pooled and self._names < DATABASE_STATEMENTS_PREPARED_MAX
-        if name is None and prepares:
-            self._names += 1
-            name = self._prepared[sql] = b"s%d" % self._names
+        can_prepare = (
+            not self.pooled and self._prepared_count < DATABASE_STATEMENTS_PREPARED_MAX
+        )
+        if name is None and can_prepare:
+            self._prepared_count += 1
+            name = self._prepared[sql] = b"s%d" % self._prepared_count
             self._pgconn.send_prepare(name, sql)
-            question.expected.append(sql)
+            batch.expected.append(sql)
         if name is None:
             self._pgconn.send_query_params(sql, parameters)
         else:
             self._pgconn.send_query_prepared(name, parameters)
-        question.expected.append(None)
+        batch.expected.append(None)
 
-    async def finish(self, statement: Statement) -> None:
+    async def end_transaction(self, statement: Statement) -> None:
         """End a transaction whose outcome does not matter, without waiting if possible.
 
         A pooler takes the session back when a transaction ends, so it must not have
         been sent part of the next transaction by then.
         """
-        asked = self.ask([statement])
-        asked.addErrback(lambda failure: failure.trap(Error, Lost))
+        done = self.execute([statement])
+        done.addErrback(lambda failure: failure.trap(Error, DatabaseLost))
         if self.pooled:
-            await asked
+            await done
 
     def close(self) -> None:
         """Close the connection. The server rolls back any open transaction."""
-        self._end("it was closed")
+        self._close("it was closed")
 
-    def _end(self, why: str) -> None:
-        if not self.open:
+    def _close(self, reason: str) -> None:
+        if not self.is_open:
             return
-        self.open = False
+        self.is_open = False
         self._reactor.removeReader(self)
         self._reactor.removeWriter(self)
         os.close(self._descriptor)
         self._connection.close()
-        questions, self._questions = self._questions, deque()
-        for question in questions:
-            question.answered.errback(Failure(Lost(why)))
-        self.ended.callback(None)
+        batches, self._batches = self._batches, deque()
+        for batch in batches:
+            batch.done.errback(Failure(DatabaseLost(reason)))
+        self.closed.callback(None)
 
     # --- IReadWriteDescriptor --------------------------------------------------------
 
@@ -184,17 +184,17 @@ class Connection:
         return "database"
 
     def connectionLost(self, reason: Failure) -> None:  # noqa: N802
-        self._end(reason.getErrorMessage())
+        self._close(reason.getErrorMessage())
 
     def doWrite(self) -> None:  # noqa: N802
         """Flush buffered output, and wait for the socket if some remains."""
         try:
             unsent = bool(self._pgconn.flush())
         except OperationalError as error:
-            self._end(str(error))
+            self._close(str(error))
             return
-        if unsent != self._writes:
-            self._writes = unsent
+        if unsent != self._awaits_writable:
+            self._awaits_writable = unsent
             change = self._reactor.addWriter if unsent else self._reactor.removeWriter
             change(self)
 
@@ -202,53 +202,55 @@ class Connection:
         """Read from the socket, and deliver completed batches and notifications."""
         try:
             self._pgconn.consume_input()
-            while self._questions and not self._pgconn.is_busy():
+            while self._batches and not self._pgconn.is_busy():
                 result = self._pgconn.get_result()
                 if result is not None:
-                    self._take(self._questions[0], result)
+                    self._on_result(self._batches[0], result)
                 elif self._pgconn.status == pq.ConnStatus.BAD:
-                    self._end("the other side has gone")
-            while self.heard is not None and (told := self._pgconn.notifies()):
-                if told.be_pid != self._pgconn.backend_pid:
-                    self.heard(told.extra.decode())
+                    self._close("the other side has gone")
+            while self.on_notification is not None and (
+                notification := self._pgconn.notifies()
+            ):
+                if notification.be_pid != self._pgconn.backend_pid:
+                    self.on_notification(notification.extra.decode())
         except OperationalError as error:
-            self._end(str(error))
+            self._close(str(error))
 
-    def _take(self, question: _Question, result: pq.abc.PGresult) -> None:
+    def _on_result(self, batch: _Batch, result: pq.abc.PGresult) -> None:
         status = result.status
         if status == pq.ExecStatus.PIPELINE_SYNC:
-            self._questions.popleft()
-            if question.error is None:
-                question.answered.callback(question.answers)
+            self._batches.popleft()
+            if batch.error is None:
+                batch.done.callback(batch.results)
             else:
-                question.answered.errback(Failure(question.error))
+                batch.done.errback(Failure(batch.error))
             return
         if status == pq.ExecStatus.FATAL_ERROR:
             severity = result.error_field(pq.DiagnosticField.SEVERITY_NONLOCALIZED)
             if severity != b"ERROR":  # FATAL or PANIC: the server is closing.
                 raise OperationalError(result.get_error_message())
-            question.error = _error(result)
-        preparing = question.expected.popleft()
+            batch.error = _decode_error(result)
+        preparing = batch.expected.popleft()
         if status in (pq.ExecStatus.TUPLES_OK, pq.ExecStatus.COMMAND_OK):
             if preparing is None:
-                question.answers.append(_rows(result))
+                batch.results.append(_decode_rows(result))
             return
         if preparing is not None:
             del self._prepared[preparing]
 
 
-def _dumped(value: Any) -> bytes | None:
+def _encode_parameter(value: Any) -> bytes | None:
     if value is None:
         return None
     if isinstance(value, list):
-        return f"{{{','.join(map(_element, value))}}}".encode()
+        return f"{{{','.join(map(_encode_element, value))}}}".encode()
     text = str(value).encode()
     # PostgreSQL would silently truncate the text at a NUL.
     assert b"\0" not in text, "a text has no NUL"
     return text
 
 
-def _element(value: str | int | None) -> str:
+def _encode_element(value: str | int | None) -> str:
     """Format one element of a PostgreSQL array literal."""
     if not isinstance(value, str):
         return "NULL" if value is None else str(value)
@@ -257,7 +259,7 @@ def _element(value: str | int | None) -> str:
     return f'"{escaped}"'
 
 
-def _rows(result: pq.abc.PGresult) -> Rows:
+def _decode_rows(result: pq.abc.PGresult) -> Rows:
     if not result.ntuples:
         return []
     get, columns = result.get_value, []
@@ -268,7 +270,7 @@ def _rows(result: pq.abc.PGresult) -> Rows:
     return list(zip(*columns, strict=True))
 
 
-def _error(result: pq.abc.PGresult) -> Error:
+def _decode_error(result: pq.abc.PGresult) -> Error:
     state = result.error_field(pq.DiagnosticField.SQLSTATE)
     kind: type[Error] = DatabaseError
     with suppress(KeyError):

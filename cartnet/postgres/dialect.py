@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 _TABLE: Final = re.compile(r"\b(FROM|INTO|JOIN|UPDATE) (?!SET\b|unnest\b)(\w+)")
 
-_ALL: Final = re.compile(r"SELECT \* FROM (\w+)")
+_SELECT_STAR: Final = re.compile(r"SELECT \* FROM (\w+)")
 
 _COLUMNS: Final = [column for table in TABLES.values() for column in table.columns]
 # Numbers take no collation, so a name that is a number in any table is left out.
@@ -42,18 +42,18 @@ one would stop them from using an index.
 
 
 @lru_cache(1_000)
-def translated(sql: str, schema: str) -> bytes:
+def translate(sql: str, schema: str) -> bytes:
     """Number the parameters, and qualify each table with its schema.
 
     ``SELECT *`` is expanded to the known columns, since a later release may add more.
     """
-    sql = _ALL.sub(_named, _bytewise(sql))
-    named = _TABLE.sub(rf'\1 "{schema}".\2', sql)
+    sql = _SELECT_STAR.sub(_expand_star, _compare_bytewise(sql))
+    qualified = _TABLE.sub(rf'\1 "{schema}".\2', sql)
     numbers = count(1)
-    return re.sub(r"\?", lambda _: f"${next(numbers)}", named).encode()
+    return re.sub(r"\?", lambda _: f"${next(numbers)}", qualified).encode()
 
 
-def _bytewise(sql: str) -> str:
+def _compare_bytewise(sql: str) -> str:
     """Treat text as SQLite does, whatever the database's collation and locale are.
 
     SQLite orders text by its bytes, knows the case of ASCII letters only, and ignores
@@ -63,9 +63,9 @@ def _bytewise(sql: str) -> str:
     return _COMPARED.sub(_BYTEWISE, sql).replace(" LIKE ", " ILIKE ")
 
 
-def _named(found: re.Match[str]) -> str:
-    names = ", ".join(each.name for each in TABLES[found[1]].columns)
-    return f"SELECT {names} FROM {found[1]}"
+def _expand_star(match: re.Match[str]) -> str:
+    names = ", ".join(each.name for each in TABLES[match[1]].columns)
+    return f"SELECT {names} FROM {match[1]}"
 
 
 class GroupCursor:
@@ -79,26 +79,28 @@ class GroupCursor:
 
     def execute(self, sql: str, parameters: Iterable[Any] = ()) -> None:
         """Queue a statement. It is sent when its rows, or later ones, are fetched."""
-        asked = translated(sql, self._schema)
-        self._statement = self._transaction.ask(asked, tuple(parameters))
+        translated_sql = translate(sql, self._schema)
+        self._statement = self._transaction.queue(translated_sql, tuple(parameters))
         self._fetched = 0
 
     def executemany(self, sql: str, parameters: Iterable[Iterable[Any]]) -> None:
         for each in parameters:
             self.execute(sql, each)
 
-    def ask(self, sql: str, parameters: Iterable[Any] = ()) -> Callable[[], list[Any]]:
+    def queue(
+        self, sql: str, parameters: Iterable[Any] = ()
+    ) -> Callable[[], list[Any]]:
         """Queue a statement, and return a function that fetches its rows.
 
         All statements that are queued before that fetch share one round trip.
         """
-        asked = translated(sql, self._schema)
-        statement = self._transaction.ask(asked, tuple(parameters))
+        translated_sql = translate(sql, self._schema)
+        statement = self._transaction.queue(translated_sql, tuple(parameters))
         return lambda: self._transaction.rows(statement)
 
-    def draw(self, sequence: str) -> Callable[[], int]:
+    def queue_nextval(self, sequence: str) -> Callable[[], int]:
         """Queue a ``nextval`` call, and return a function that fetches the number."""
-        rows = self.ask(f"""SELECT nextval('"{self._schema}".{sequence}')""")
+        rows = self.queue(f"""SELECT nextval('"{self._schema}".{sequence}')""")
         return lambda: int(rows()[0][0])
 
     def fetchone(self) -> Any:

@@ -10,15 +10,15 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.task import deferLater
 
 from cartnet.postgres import restores
-from cartnet.postgres.connection import Lost, ReadOnly
-from cartnet.postgres.transaction import WRITE, Transaction
+from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
+from cartnet.postgres.transaction import BEGIN_WRITE, Transaction
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.postgres.connection import Connection
-    from cartnet.postgres.connections import Connections
+    from cartnet.postgres.connection import DatabaseConnection
+    from cartnet.postgres.pool import ConnectionPool
     from cartnet.replication.cluster.topology import Topology
 
 INTERVAL_SECONDS: Final = 2.0
@@ -29,9 +29,11 @@ STALLED_SECONDS: Final = 5.0
 _STALLED: Final = "the database does not commit; its synchronous standby may be away"
 
 
-async def beat(topology: Topology, logger: Logger, connection: Connection) -> None:
+async def commit_heartbeat(
+    topology: Topology, logger: Logger, connection: DatabaseConnection
+) -> None:
     """Commit one heartbeat, which also makes a restored database safe to use."""
-    skipped = await Transaction(WRITE).run(
+    skipped = await Transaction(BEGIN_WRITE).run(
         connection, partial(restores.check, topology)
     )
     if skipped:
@@ -42,7 +44,7 @@ async def beat(topology: Topology, logger: Logger, connection: Connection) -> No
         )
 
 
-class Heartbeat:
+class DatabaseHeartbeat:
     """Keeps the pool's ``not_ready_reason`` up to date.
 
     Reads cannot show that a database is read-only or is waiting for a standby, so this
@@ -53,25 +55,25 @@ class Heartbeat:
     def __init__(
         self,
         topology: Topology,
-        connections: Connections,
+        pool: ConnectionPool,
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        self._beat = partial(beat, topology, logger)
-        self._connections = connections
+        self._beat = partial(commit_heartbeat, topology, logger)
+        self._pool = pool
         self._clock = clock
         self._logger = logger
-        self._running: Deferred[None] | None = None
+        self._task: Deferred[None] | None = None
         self._deadline: IDelayedCall | None = None
 
     def start(self) -> Deferred[None]:
         """Start the heartbeat. The result fails if an unexpected error ends it."""
-        self._running = Deferred.fromCoroutine(self._run())
-        return self._running.addErrback(lambda failure: failure.trap(CancelledError))
+        self._task = Deferred.fromCoroutine(self._run())
+        return self._task.addErrback(lambda failure: failure.trap(CancelledError))
 
     def stop(self) -> None:
-        if self._running is not None:
-            self._running.cancel()
+        if self._task is not None:
+            self._task.cancel()
         self._clear_deadline()
 
     async def _run(self) -> None:
@@ -82,12 +84,12 @@ class Heartbeat:
                 )
             try:
                 # Bypass the limit on writers: a busy process is still ready.
-                await self._connections.lend(self._beat)
+                await self._pool.run_unlimited(self._beat)
             except (errors.LockNotAvailable, errors.DeadlockDetected):
                 pass  # Another process's commit is waiting. The deadline keeps running.
-            except (Lost, Error) as error:
+            except (DatabaseLost, Error) as error:
                 self._clear_deadline()
-                self._report(_reason(error), str(error))
+                self._report(_describe_error(error), str(error))
             else:
                 self._clear_deadline()
                 self._report(None)
@@ -98,20 +100,20 @@ class Heartbeat:
         if deadline is not None and deadline.active():
             deadline.cancel()
 
-    def _report(self, trouble: str | None, detail: str = "") -> None:
-        if trouble == self._connections.trouble:
+    def _report(self, reason: str | None, detail: str = "") -> None:
+        if reason == self._pool.not_ready_reason:
             return
-        self._connections.trouble = trouble
-        if trouble is None:
+        self._pool.not_ready_reason = reason
+        if reason is None:
             self._logger.info("the database answers again")
         else:
-            why = f"{trouble}: {detail.strip()}" if detail else trouble
-            self._logger.warn("{why}", why=why)
+            message = f"{reason}: {detail.strip()}" if detail else reason
+            self._logger.warn("{why}", why=message)
 
 
-def _reason(error: Exception) -> str:
-    if isinstance(error, ReadOnly):
+def _describe_error(error: Exception) -> str:
+    if isinstance(error, DatabaseReadOnly):
         return "the database is read-only"
-    if isinstance(error, Lost):
+    if isinstance(error, DatabaseLost):
         return "the database does not answer"
     return "the database refuses writes"

@@ -18,7 +18,6 @@ from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import (
     AddToCart,
-    AllowReset,
     AssignShard,
     BeginCheckout,
     CancelOrder,
@@ -27,19 +26,20 @@ from cartnet.shop.machines.commands import (
     ConfirmPayment,
     ConfirmRefund,
     CreateAccount,
+    CreateGuest,
+    CreateResetToken,
     DeleteAccount,
     EndSessions,
     ExpireOrder,
+    ExtendSession,
     FinishCheckout,
-    FinishReturn,
-    Found,
-    KeepSession,
+    FinishRestock,
+    InitGroup,
     KeyedCommand,
     MarkOrder,
     MergeCart,
-    NoteAhead,
-    OpenGuest,
     OpenSession,
+    RecordClockSkew,
     RecordCurrency,
     RemoveFromCart,
     RevokeResets,
@@ -47,69 +47,69 @@ from cartnet.shop.machines.commands import (
     SetQuantity,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
+    AssignOffsets,
     ChangeItem,
     ChangeStock,
     CreateToken,
-    ForgetMail,
     ImportItems,
-    KeepReceivers,
-    NoteMail,
-    NoteReceiver,
-    PlaceEvents,
+    PruneSubscribers,
     PutItem,
     PutStaff,
+    RecordMailFailure,
     RemoveItem,
+    RemoveMailFailure,
     RemoveToken,
     ResetInventory,
+    Restock,
     RetryMail,
     SetOperatorPassword,
     SetStock,
     StageItems,
-    Take,
-    TakeBack,
+    UpdateSubscriber,
 )
-from cartnet.shop.machines.shard import OrderCommand, UserCommand
+from cartnet.shop.machines.shard import CartCommand, OrderCommand
 from cartnet.shop.machines.state import (
-    Cart,
-    CartLine,
-    Hold,
-    Item,
-    Order,
-    OrderEvent,
-    OrderLine,
-    Payment,
-    RecordedCurrency,
-    Session,
+    CartLineRow,
+    CartRow,
+    CurrencyRow,
+    HoldRow,
+    ItemRow,
+    OrderEventRow,
+    OrderLineRow,
+    OrderRow,
+    PaymentRow,
+    SessionRow,
 )
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.rules import index_in
+from cartnet.shop.orders.rules import parse_log_index
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.base.environment import Cursor
-    from cartnet.postgres.objects import Objects
+    from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import DirectoryCommand, ShardCommand
     from cartnet.shop.machines.inventory_commands import InventoryCommand
 
     AnyCommand = DirectoryCommand | ShardCommand | InventoryCommand
 
-_OF_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
-_USER = """
+_BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
+_SESSION_COLUMNS = """
 SELECT s.username, s.opened_index, s.ends_at, s.latest,
   (SELECT COALESCE(MAX(number), 0) FROM remembered_keys k
     WHERE k.username = s.username),
   (SELECT number FROM remembered_keys k WHERE k.username = s.username AND k.key = ?)
 """
-_OPERATOR = f"{_USER} FROM sessions s WHERE s.session = ?"
-_SHOPPER = f"""
-{_USER}, c.version, c.pending, l.item, l.added_index, l.quantity
+_SELECT_SESSION = f"{_SESSION_COLUMNS} FROM sessions s WHERE s.session = ?"
+_SELECT_SESSION_AND_CART = f"""
+{_SESSION_COLUMNS}, c.version, c.pending, l.item, l.added_index, l.quantity
 FROM sessions s LEFT JOIN carts c ON c.username = s.username
   LEFT JOIN cart_lines l ON l.username = s.username
 WHERE s.session = ? ORDER BY l.added_index
 """
-_OF_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
+_BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
 
 
 def lock(tables: Tables, command: AnyCommand) -> None:
@@ -122,19 +122,19 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             | RemoveFromCart()
             | MergeCart()
             | BeginCheckout()
-            | KeepSession()
+            | ExtendSession()
             | CloseSession()
         ):
-            _lock_account(cursor, _OF_SESSION, command.session)
+            _lock_account(cursor, _BY_SESSION, command.session)
         case CreateAccount():
             _lock_account(cursor, "username = ?", command.username)
             if command.guest_session is not None:
-                _lock_account(cursor, _OF_SESSION, command.guest_session)
+                _lock_account(cursor, _BY_SESSION, command.guest_session)
         case (
             OpenSession()
-            | OpenGuest()
+            | CreateGuest()
             | SetPassword()
-            | AllowReset()
+            | CreateResetToken()
             | RevokeResets()
             | ChangeAccount()
             | EndSessions()
@@ -150,8 +150,8 @@ def lock(tables: Tables, command: AnyCommand) -> None:
         ):
             # No row protects the idempotency keys of staff. If two commands with the
             # same key race, one fails on the unique index.
-            index = index_in(command.order)
-            _lock_account(cursor, _OF_ORDER, index)
+            index = parse_log_index(command.order)
+            _lock_account(cursor, _BY_ORDER, index)
             # Lock the order too, because its account may have been deleted.
             cursor.execute(
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
@@ -163,22 +163,28 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             pass  # Each part is a single row, which no other command writes.
         case ResetInventory() | ImportItems():
             _lock_staff(cursor, command.session)
-            _lock_and_know(tables, "TRUE", [])
+            _lock_and_cache_items(tables, "TRUE", [])
         case SetStock():
             lock_items(tables, [command.item])
         case SetOperatorPassword() | CreateToken() | RemoveToken() | PutStaff():
             _lock_account(cursor, "username = ?", OPERATOR)
-        case NoteReceiver() | NoteMail() | ForgetMail():
+        case UpdateSubscriber() | RecordMailFailure() | RemoveMailFailure():
             cursor.execute(
                 "SELECT name FROM receivers WHERE name = ? FOR UPDATE", (command.name,)
             )
-        case KeepReceivers() | RetryMail():
+        case PruneSubscribers() | RetryMail():
             cursor.execute("SELECT name FROM receivers ORDER BY name FOR UPDATE")
         case RecordCurrency():
             cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
-        case Found() | NoteAhead():
+        case InitGroup() | RecordClockSkew():
             pass  # The command runner locks the group's row before it reads it.
-        case FinishCheckout() | FinishReturn() | Take() | TakeBack() | PlaceEvents():
+        case (
+            FinishCheckout()
+            | FinishRestock()
+            | AllocateStock()
+            | Restock()
+            | AssignOffsets()
+        ):
             raise AssertionError("these are part of a shard's other commands")
         case AssignShard():
             # If two commands insert the same row, one fails, retries and finds it.
@@ -189,78 +195,81 @@ def lock(tables: Tables, command: AnyCommand) -> None:
 
 def lock_items(tables: Tables, items: Iterable[str]) -> None:
     """Lock the items that are about to be sold or changed, and cache their rows."""
-    wanted = sorted(items)
-    marks = ", ".join("?" * len(wanted))
-    for item in wanted:
-        tables.know_none(Item, item)
-    _lock_and_know(tables, f"item IN ({marks})", wanted)
+    ids = sorted(items)
+    placeholders = ", ".join("?" * len(ids))
+    for item in ids:
+        tables.cache_absent(ItemRow, item)
+    _lock_and_cache_items(tables, f"item IN ({placeholders})", ids)
 
 
-def _lock_and_know(tables: Tables, condition: str, items: list[str]) -> None:
+def _lock_and_cache_items(tables: Tables, condition: str, items: list[str]) -> None:
     cursor = tables.cursor
     cursor.execute(
         f"SELECT * FROM items WHERE {condition} ORDER BY item FOR UPDATE", items
     )
     for row in cursor.fetchall():
-        tables.know(Item(*row))
+        tables.cache(ItemRow(*row))
 
 
-def know(tables: Objects, command: AnyCommand) -> None:
+def prefetch(tables: TransactionObjects, command: AnyCommand) -> None:
     """Read the rows that a command needs in one round trip. Call this after locking."""
     if not isinstance(command, OrderCommand | ExpireOrder | BeginCheckout):
-        _know_objects(tables, command)
+        _prefetch_rows(tables, command)
         return
     # An order without a currency of its own is shown in the recorded one.
-    currency = tables.cursor.ask(LAYOUTS[RecordedCurrency].find, (1,))
-    _know_objects(tables, command)
-    tables.know_none(RecordedCurrency, 1)
+    currency = tables.cursor.queue(LAYOUTS[CurrencyRow].find, (1,))
+    _prefetch_rows(tables, command)
+    tables.cache_absent(CurrencyRow, 1)
     for row in currency():
-        tables.know(RecordedCurrency(*row))
+        tables.cache(CurrencyRow(*row))
 
 
-def _know_objects(tables: Objects, command: AnyCommand) -> None:
+def _prefetch_rows(tables: TransactionObjects, command: AnyCommand) -> None:
     if isinstance(command, OrderCommand | ExpireOrder):
-        _know_order(tables, command.order)
+        _prefetch_order(tables, command.order)
     if not isinstance(command, KeyedCommand) or command.session is None:
         return
-    shops = isinstance(command, UserCommand)
+    needs_cart = isinstance(command, CartCommand)
     tables.cursor.execute(
-        _SHOPPER if shops else _OPERATOR, (command.key, command.session)
+        _SELECT_SESSION_AND_CART if needs_cart else _SELECT_SESSION,
+        (command.key, command.session),
     )
     rows = tables.cursor.fetchall()
     if not rows:
-        tables.know_none(Session, command.session)
+        tables.cache_absent(SessionRow, command.session)
         return
     username, opened_index, ends_at, latest, last, number = rows[0][:6]
-    tables.know(Session(command.session, username, opened_index, ends_at, latest))
-    idempotency.know(tables, username, command.key, last, number)
-    if not shops:
+    tables.cache(SessionRow(command.session, username, opened_index, ends_at, latest))
+    idempotency.cache_key_numbers(tables, username, command.key, last, number)
+    if not needs_cart:
         return
     version, pending = rows[0][6:8]
     if version is None:
-        tables.know_none(Cart, username)
+        tables.cache_absent(CartRow, username)
     else:
-        lines = [CartLine(*row[8:]) for row in rows if row[8] is not None]
-        tables.know(Cart(username, version, pending, tuple(lines)))
+        lines = [CartLineRow(*row[8:]) for row in rows if row[8] is not None]
+        tables.cache(CartRow(username, version, pending, tuple(lines)))
 
 
-def _know_order(tables: Objects, order: str) -> None:
-    index = index_in(order)
+def _prefetch_order(tables: TransactionObjects, order: str) -> None:
+    index = parse_log_index(order)
     if index is None:
         return
-    layout, ask = LAYOUTS[Order], tables.cursor.ask
-    kinds: tuple[Any, ...] = (Order, Hold, Payment)
-    asked = [ask(LAYOUTS[kind].find, (index,)) for kind in kinds]
+    layout, ask = LAYOUTS[OrderRow], tables.cursor.queue
+    kinds: tuple[Any, ...] = (OrderRow, HoldRow, PaymentRow)
+    pending_rows = [ask(LAYOUTS[kind].find, (index,)) for kind in kinds]
     lines = ask(layout.find_lines, (index,))
-    events = ask(f"SELECT * FROM order_events WHERE {order_events.OF_ORDER}", (index,))
-    for kind, rows in zip(kinds, asked, strict=True):
-        tables.know_none(kind, index)
+    events = ask(f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", (index,))
+    for kind, rows in zip(kinds, pending_rows, strict=True):
+        tables.cache_absent(kind, index)
         for row in rows():
             found = kind(*row)
-            if kind is Order:
-                found = replace(found, lines=tuple([OrderLine(*ln) for ln in lines()]))
-            tables.know(found)
-    order_events.know(tables, index, [OrderEvent(*row) for row in events()])
+            if kind is OrderRow:
+                found = replace(
+                    found, lines=tuple([OrderLineRow(*ln) for ln in lines()])
+                )
+            tables.cache(found)
+    order_events.cache(tables, index, [OrderEventRow(*row) for row in events()])
 
 
 def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> None:
@@ -271,5 +280,5 @@ def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> No
 
 def _lock_staff(cursor: Cursor, session: str | None) -> None:
     """Lock the operator's account or the API token that ``session`` identifies."""
-    _lock_account(cursor, _OF_SESSION, session)
+    _lock_account(cursor, _BY_SESSION, session)
     cursor.execute("SELECT name FROM tokens WHERE session = ? FOR UPDATE", (session,))

@@ -10,49 +10,54 @@ from msgspec.structs import replace
 from typing_extensions import override
 
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.replication.objects.rows import differences
+from cartnet.replication.objects.rows import table_diffs
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines.state import (
-    Group,
-    Item,
-    LastOrder,
-    OrderCounts,
-    OrderEvent,
-    Payment,
+    GroupRow,
+    InventoryCountersRow,
+    ItemRow,
+    OrderEventRow,
+    PaymentRow,
+    ShardCountersRow,
 )
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.postgres.dialect import GroupCursor
     from cartnet.replication.objects.layout import Layout, Table
-    from cartnet.replication.objects.rows import Changes
+    from cartnet.replication.objects.rows import ObjectChanges
 
 S = TypeVar("S", bound=msgspec.Struct)
 
-_COUNT: Final = "UPDATE counters SET revision = revision + 1"
-_COUNTED: Final = "(SELECT revision FROM counters)"
+_INCREMENT_COUNTER: Final = "UPDATE counters SET revision = revision + 1"
+_COUNTER_VALUE: Final = "(SELECT revision FROM counters)"
 
-NEXT: Final = 2**63 - 1
+NEXT_EVENT_NUMBER: Final = 2**63 - 1
 """A placeholder for a new event's number, which the database fills in on insert."""
 
-_NUMBERED: Final = f"CASE {{}} WHEN {NEXT} THEN {_COUNTED} ELSE {{}} END"
+_FILL_EVENT_NUMBER: Final = (
+    f"CASE {{}} WHEN {NEXT_EVENT_NUMBER} THEN {_COUNTER_VALUE} ELSE {{}} END"
+)
 
-_COLUMNS: Final = {
-    LAYOUTS[Item].table: ("revision", _COUNTED),
-    LAYOUTS[OrderEvent].table: ("number", _NUMBERED.format(*2 * ["number"])),
-    LAYOUTS[Payment].table: ("event", _NUMBERED.format(*2 * ["event"])),
+_COUNTED_COLUMNS: Final = {
+    LAYOUTS[ItemRow].table: ("revision", _COUNTER_VALUE),
+    LAYOUTS[OrderEventRow].table: (
+        "number",
+        _FILL_EVENT_NUMBER.format(*2 * ["number"]),
+    ),
+    LAYOUTS[PaymentRow].table: ("event", _FILL_EVENT_NUMBER.format(*2 * ["event"])),
 }
 """For each table, the column that takes its value from the group's counter.
 
 The counter numbers the catalogue's revisions, or the events of a shard's orders.
 """
 
-_NOT_WRITTEN: Final = (LastOrder, OrderCounts)
+_NOT_WRITTEN: Final = (ShardCountersRow, InventoryCountersRow)
 """These rows would serialise all transactions, so sequences and counters replace them.
 """
 
 
-class Objects(Tables):
+class TransactionObjects(Tables):
     """A group's objects, as read and changed by one transaction.
 
     :param group: the group's own row. Its time must not be earlier than any command's
@@ -61,23 +66,25 @@ class Objects(Tables):
 
     cursor: GroupCursor
 
-    def __init__(self, cursor: GroupCursor, group: Group) -> None:
+    def __init__(self, cursor: GroupCursor, group: GroupRow) -> None:
         super().__init__(cursor)
-        self.know(group)
+        self.cache(group)
 
     @override
-    def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
+    def select_flushed(
+        self, kind: type[S], condition: str, *parameters: Any
+    ) -> list[S]:
         """Search, and fetch the lines of all results in one round trip."""
         layout = LAYOUTS[kind]
         if layout.lines is None or len(layout.table.key) > 1:
-            return super().search(kind, condition, *parameters)
+            return super().select_flushed(kind, condition, *parameters)
         self.cursor.execute(
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
         )
         found = [layout.kind(*row) for row in self.cursor.fetchall()]
-        known, keys = self._known[kind], list(map(layout.key, found))
+        known, keys = self._cache[kind], list(map(layout.key, found))
         lines: dict[Any, list[Any]] = {key: [] for key in keys}
-        self.cursor.execute(_find_lines(layout), (list(lines),))
+        self.cursor.execute(_select_lines_sql(layout), (list(lines),))
         for key, *line in self.cursor.fetchall():
             lines[key].append(layout.line(*line))
         for key, each in zip(keys, found, strict=True):
@@ -86,29 +93,31 @@ class Objects(Tables):
         return [known[key] for key in keys]
 
     @override
-    def write(self, cursor: Cursor, changes: Changes) -> None:
+    def write(self, cursor: Cursor, changes: ObjectChanges) -> None:
         kept = {kind: changes[kind] for kind in changes if kind not in _NOT_WRITTEN}
-        tables = list(differences(kept))
+        tables = list(table_diffs(kept))
         for each in tables:
             if keys := list(map(each.table.key_of, each.removed)):
                 cursor.executemany(each.table.delete(), keys)
         # If two transactions insert the same row, one of them fails. It is retried, and
         # then finds the row.
-        written = [(t.table, _insert(t.table), t.added) for t in tables if t.added]
-        written += [(t.table, _upsert(t.table), t.updated) for t in tables if t.updated]
+        written = [(t.table, _insert_sql(t.table), t.added) for t in tables if t.added]
+        written += [
+            (t.table, _upsert_sql(t.table), t.updated) for t in tables if t.updated
+        ]
         # Rows are locked in a fixed order, with the counter last. The counter stays
         # locked until the commit, so counted rows commit in the order of their numbers.
-        written.sort(key=lambda each: each[0] in _COLUMNS)
-        counts = False
-        for table, sql, found in written:
-            if table in _COLUMNS and not counts:
-                cursor.execute(_COUNT)
-                counts = True
-            cursor.execute(sql, [list(column) for column in zip(*found, strict=True)])
+        written.sort(key=lambda each: each[0] in _COUNTED_COLUMNS)
+        incremented = False
+        for table, sql, rows in written:
+            if table in _COUNTED_COLUMNS and not incremented:
+                cursor.execute(_INCREMENT_COUNTER)
+                incremented = True
+            cursor.execute(sql, [list(column) for column in zip(*rows, strict=True)])
 
 
 @cache
-def _find_lines(layout: Layout) -> str:
+def _select_lines_sql(layout: Layout) -> str:
     """Return the SQL that reads the lines of several objects by their keys."""
     assert layout.lines is not None
     (key,) = layout.table.key
@@ -121,21 +130,21 @@ def _find_lines(layout: Layout) -> str:
 
 
 @cache
-def _insert(table: Table) -> str:
+def _insert_sql(table: Table) -> str:
     names = ", ".join(each.name for each in table.columns)
-    return f"INSERT INTO {table.name} ({names}) {_rows(table)}"
+    return f"INSERT INTO {table.name} ({names}) {_unnest_sql(table)}"
 
 
 @cache
-def _upsert(table: Table) -> str:
-    marks = f"VALUES ({', '.join('?' * table.width)})"
-    return table.upsert(table.width).replace(marks, _rows(table))
+def _upsert_sql(table: Table) -> str:
+    placeholders = f"VALUES ({', '.join('?' * table.width)})"
+    return table.upsert(table.width).replace(placeholders, _unnest_sql(table))
 
 
-def _rows(table: Table) -> str:
+def _unnest_sql(table: Table) -> str:
     """Return a SELECT of any number of rows, given one array parameter per column."""
     names = ", ".join(each.name for each in table.columns)
-    column, counted = _COLUMNS.get(table, ("", ""))
+    column, counted = _COUNTED_COLUMNS.get(table, ("", ""))
     values = ", ".join(
         counted if each.name == column else each.name for each in table.columns
     )

@@ -20,10 +20,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.limits import (
-    ENTRIES_A_SECOND_MAX,
     ENTRIES_LOST_MAX,
+    ENTRIES_PER_SECOND_MAX,
     ORDER_NUMBERS_SKIPPED_MIN,
-    ORDERS_A_DAY_MAX,
+    ORDERS_PER_DAY_MAX,
 )
 from cartnet.postgres.dialect import GroupCursor
 
@@ -51,7 +51,7 @@ class UncheckedServer(Exception):
     """The database may have been restored: :func:`check` has to run first."""
 
 
-def definitions(inventory: str, *, new: bool) -> Iterator[str]:
+def create_statements(inventory: str, *, new: bool) -> Iterator[str]:
     """Yield the statements that create this module's tables.
 
     :param new: whether the shop is being created. An earlier release's shop may just
@@ -82,14 +82,16 @@ def _mark_checked(inventory: str) -> str:
     )
 
 
-def draw_index(cursor: GroupCursor, group: str, inventory: str) -> Callable[[], int]:
+def queue_next_index(
+    cursor: GroupCursor, group: str, inventory: str
+) -> Callable[[], int]:
     """Queue a query for a group's next log index, and return a function to fetch it.
 
     That function raises :class:`UncheckedServer` if the index may have been used
     before. Each transaction checks for itself, because a connection can outlive a
     restore or, through a pooler, the server.
     """
-    rows = cursor.ask(
+    rows = cursor.queue(
         f"""SELECT nextval('"{group}".log_index') FROM "{inventory}".checked_server"""
         f" WHERE started_at = {_STARTED} AND file = {_FILE.format(inventory)}"
     )
@@ -110,8 +112,8 @@ def check(topology: Topology, transaction: Transaction) -> int:
     name = topology.inventory.name
     inventory = GroupCursor(transaction, name)
     # The lock lets only one process skip.
-    heartbeat = inventory.ask(f"SELECT seen_at, {_NOW} FROM heartbeat FOR UPDATE")
-    checked = inventory.ask(
+    heartbeat = inventory.queue(f"SELECT seen_at, {_NOW} FROM heartbeat FOR UPDATE")
+    checked = inventory.queue(
         f"SELECT (started_at = {_STARTED})::int, (file = {_FILE.format(name)})::int"
         " FROM checked_server"
     )
@@ -137,8 +139,8 @@ def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
     They follow the clock, since a fixed gap would repeat if one backup is restored
     twice.
     """
-    last = _value(cursor, "SELECT last_value FROM log_index")
-    index = int(now * ENTRIES_A_SECOND_MAX)
+    last = _fetch_value(cursor, "SELECT last_value FROM log_index")
+    index = int(now * ENTRIES_PER_SECOND_MAX)
     if index <= last:
         index = last + ENTRIES_LOST_MAX + index % ENTRIES_LOST_MAX
     cursor.execute(f"""SELECT setval('"{group}".log_index', ?)""", (index,))
@@ -149,7 +151,7 @@ def _skip_revisions(inventory: GroupCursor, now: int) -> None:
     inventory.execute("SELECT item FROM items ORDER BY item FOR UPDATE")
     inventory.execute(
         "UPDATE counters SET revision = GREATEST(revision + ?, ?)",
-        (ENTRIES_LOST_MAX, now * ENTRIES_A_SECOND_MAX),
+        (ENTRIES_LOST_MAX, now * ENTRIES_PER_SECOND_MAX),
     )
     inventory.execute("UPDATE items SET revision = (SELECT revision FROM counters)")
 
@@ -163,14 +165,14 @@ def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:
         "INSERT INTO order_counts (id, numbers, places) VALUES (1, 0, 0)"
         " ON CONFLICT DO NOTHING"
     )
-    last = _value(inventory, "SELECT places FROM order_counts FOR UPDATE")
+    last = _fetch_value(inventory, "SELECT places FROM order_counts FOR UPDATE")
     gaps = max(1, now - _FEED_EPOCH - last // ENTRIES_LOST_MAX)
-    place = last + gaps * ENTRIES_LOST_MAX
-    inventory.execute("UPDATE order_counts SET places = ?", (place,))
+    offset = last + gaps * ENTRIES_LOST_MAX
+    inventory.execute("UPDATE order_counts SET places = ?", (offset,))
 
 
 def _skip_order_numbers(inventory: GroupCursor, name: str, lost_seconds: int) -> int:
-    gap = ORDER_NUMBERS_SKIPPED_MIN + lost_seconds * ORDERS_A_DAY_MAX // 86_400
+    gap = ORDER_NUMBERS_SKIPPED_MIN + lost_seconds * ORDERS_PER_DAY_MAX // 86_400
     inventory.execute(
         f"""SELECT setval('"{name}".order_number', last_value + ?, is_called)"""
         " FROM order_number",
@@ -179,5 +181,5 @@ def _skip_order_numbers(inventory: GroupCursor, name: str, lost_seconds: int) ->
     return gap
 
 
-def _value(cursor: GroupCursor, query: str) -> Any:
-    return cursor.ask(query)()[0][0]
+def _fetch_value(cursor: GroupCursor, query: str) -> Any:
+    return cursor.queue(query)()[0][0]

@@ -11,7 +11,7 @@ from cartnet.postgres import restores
 from cartnet.postgres.transaction import set_timeouts
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.machine import machine_for
-from cartnet.shop.machines.state import Group
+from cartnet.shop.machines.state import GroupRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 
 
-class OtherShards(Exception):
+class ShardMismatch(Exception):
     """The shards in the database differ from those in the configuration."""
 
 
@@ -46,7 +46,7 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
         version = _version(connection, group)
         if version >= versions.NEWEST:
             continue
-        statements = [each.encode() for each in _statements(group, version)]
+        statements = [each.encode() for each in _migration_statements(group, version)]
         # Migrate in one transaction per statement, so that others wait for only one
         # table at a time. Each sets its own timeouts, since a pooler keeps none for the
         # session.
@@ -59,21 +59,21 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
 
 def shards(connection: Connection[Any]) -> set[str]:
     """Return the names of the shards that the database has."""
-    found = connection.execute(
+    result = connection.execute(
         "SELECT table_schema FROM information_schema.tables"
         " WHERE table_name IN ('remembered_keys', 'cart_lines')"
         " GROUP BY table_schema HAVING count(*) = 2"
     )
-    return {schema for (schema,) in found.fetchall()}
+    return {schema for (schema,) in result.fetchall()}
 
 
 def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> None:
-    there = sorted(shards(connection))
-    named = sorted(shard.name for shard in topology.shards)
-    if there and there != named:
-        raise OtherShards(
-            f"its shop has the shards {', '.join(there)}, and the configuration"
-            f" {', '.join(named)}: name them in [shard:...] sections"
+    existing = sorted(shards(connection))
+    configured = sorted(shard.name for shard in topology.shards)
+    if existing and existing != configured:
+        raise ShardMismatch(
+            f"its shop has the shards {', '.join(existing)}, and the configuration"
+            f" {', '.join(configured)}: name them in [shard:...] sections"
         )
 
 
@@ -92,7 +92,7 @@ def _version(connection: Connection[Any], group: groups.Group) -> int:
     return 0 if row is None else int(row[0])
 
 
-def _statements(group: groups.Group, version: int) -> Iterator[str]:
+def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
     """Yield the idempotent statements that bring a group's tables up to date."""
     schema = f'"{group.name}"'
     kinds = [LAYOUTS[kind] for kind in machine_for(group.kind).kinds]
@@ -108,16 +108,16 @@ def _statements(group: groups.Group, version: int) -> Iterator[str]:
     )
     yield f"INSERT INTO {schema}.counters VALUES (1, 0) ON CONFLICT DO NOTHING"
     for table in tables:
-        yield _made(schema, table)
+        yield _create_table_sql(schema, table)
         if version:
-            yield from _widened(schema, table, version)
+            yield from _add_column_statements(schema, table, version)
         for index in table.indexes:
             name, _, on = index.partition(" ON ")
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
     if group.kind == "inventory":
-        yield from restores.definitions(group.name, new=not version)
+        yield from restores.create_statements(group.name, new=not version)
     # Write the version last, since it marks the schema as complete.
-    row = replace(Group(), version=versions.NEWEST)
+    row = replace(GroupRow(), version=versions.NEWEST)
     yield (
         f"INSERT INTO {schema}.machine (id, log_time, version, ahead)"
         f" VALUES ({row.id}, {row.log_time}, {row.version}, {row.ahead})"
@@ -125,24 +125,24 @@ def _statements(group: groups.Group, version: int) -> Iterator[str]:
     )
 
 
-def _made(schema: str, table: Table) -> str:
-    parts = [_defined(column) for column in table.columns]
+def _create_table_sql(schema: str, table: Table) -> str:
+    parts = [_column_sql(column) for column in table.columns]
     parts.append(f"PRIMARY KEY ({', '.join(table.primary)})")
     parts += [f"UNIQUE ({columns})" for columns in table.unique]
     return f"CREATE TABLE IF NOT EXISTS {schema}.{table.name} ({', '.join(parts)})"
 
 
-def _widened(schema: str, table: Table, version: int) -> Iterator[str]:
+def _add_column_statements(schema: str, table: Table, version: int) -> Iterator[str]:
     """Yield the statements that add the columns introduced after ``version``."""
     for column in table.columns:
         if column.since > version:
             yield (
                 f"ALTER TABLE {schema}.{table.name}"
-                f" ADD COLUMN IF NOT EXISTS {_defined(column)}"
+                f" ADD COLUMN IF NOT EXISTS {_column_sql(column)}"
             )
 
 
-def _defined(column: Column) -> str:
+def _column_sql(column: Column) -> str:
     """Return a column's definition. Newer columns get a default for older releases."""
     parts = [column.name, _TYPES[column.type]]
     if column.required:

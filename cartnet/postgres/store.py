@@ -12,13 +12,18 @@ from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS, DATABASE_TRIES_MAX
-from cartnet.postgres.command_runner import Applying
-from cartnet.postgres.connection import Connection, Lost
-from cartnet.postgres.heartbeat import beat
+from cartnet.postgres.command_runner import CommandRunner
+from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
+from cartnet.postgres.heartbeat import commit_heartbeat
 from cartnet.postgres.restores import UncheckedServer
-from cartnet.postgres.transaction import READ, TIDY, WRITE, Transaction
+from cartnet.postgres.transaction import (
+    BEGIN_CLEANUP,
+    BEGIN_READ,
+    BEGIN_WRITE,
+    Transaction,
+)
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.machines import idempotency
@@ -30,7 +35,7 @@ from cartnet.shop.machines.commands import (
     ConfirmRefund,
     ExpireOrder,
     KeyedCommand,
-    NoteAhead,
+    RecordClockSkew,
 )
 from cartnet.shop.machines.inventory_commands import (
     CreateToken,
@@ -48,18 +53,18 @@ if TYPE_CHECKING:
 
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.shop import Terms
-    from cartnet.postgres.connections import Connections, Job
+    from cartnet.postgres.pool import ConnectionPool, Job
     from cartnet.replication.cluster import topology as groups
-    from cartnet.replication.objects.machine import Answer
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import Command
 
 T = TypeVar("T")
 
-_IN_THE_WAY: Final = (
+_CONFLICTS: Final = (
     errors.SerializationFailure,
     errors.DeadlockDetected,
     errors.UniqueViolation,
@@ -73,8 +78,8 @@ class DatabaseStore:
     :ivar name: the name of this process, for the logs.
     """
 
-    settles = True
-    leads = True
+    atomic_checkout = True
+    is_leader = True
     version = versions.NEWEST
 
     def __init__(
@@ -82,10 +87,10 @@ class DatabaseStore:
         name: str,
         group: groups.Group,
         topology: groups.Topology,
-        connections: Connections,
-        seams: Seams,
+        pool: ConnectionPool,
+        environment: Environment,
         request_timeout: float,
-        changed: Callable[[groups.Group], None],
+        on_change: Callable[[groups.Group], None],
         logger: Logger,
         terms: Terms,
     ) -> None:
@@ -97,172 +102,191 @@ class DatabaseStore:
         self.name = name
         self.group = group
         self._topology = topology
-        self._applying = Applying(group, topology.inventory, terms)
-        self._connections = connections
-        self._clock = seams.clock
+        self._runner = CommandRunner(group, topology.inventory, terms)
+        self._pool = pool
+        self._clock = environment.clock
         self._request_timeout = request_timeout
-        self._changed = changed
+        self._on_change = on_change
         self._logger = logger
 
     @property
     def leader(self) -> str | None:
-        return self.name if self._connections.reachable else None
+        return self.name if self._pool.reachable else None
 
     @property
-    def trouble(self) -> str | None:
+    def not_ready_reason(self) -> str | None:
         """The reason why the database does not accept writes, or None if it does."""
-        return self._connections.trouble
+        return self._pool.not_ready_reason
 
     def now(self) -> int:
-        return self._connections.now()
+        return self._pool.now()
 
-    def ahead(self, seconds: int) -> None:
+    def report_clock_skew(self, seconds: int) -> None:
         """Do nothing: all processes use the database's clock, so there is no skew."""
 
-    def propose(self, command: Command) -> Deferred[Answer]:
+    def propose(self, command: Command) -> Deferred[CommandResult]:
         """See :meth:`cartnet.replication.objects.store.Store.propose`."""
-        again = _repeatable(command)
-        asked = self._asked(partial(self._transact, command), again=again, writes=True)
-        return asked.addCallback(self._proposed, command)
+        idempotent = _is_idempotent(command)
+        pending = self._run_with_timeout(
+            partial(self._transact, command), idempotent=idempotent, writes=True
+        )
+        return pending.addCallback(self._on_committed, command)
 
-    def _proposed(self, answer: Answer, command: Command) -> Answer:
-        self._changed(self.group)
+    def _on_committed(self, answer: CommandResult, command: Command) -> CommandResult:
+        self._on_change(self.group)
         if isinstance(command, BeginCheckout | OrderCommand | ExpireOrder):
-            self._changed(self._topology.inventory)  # The stock or the feed changed.
+            self._on_change(self._topology.inventory)  # The stock or the feed changed.
         return answer
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
         """Run a query on a consistent snapshot. Reads are never stale here."""
-        return self._asked(partial(self._query, query), again=True, writes=False)
+        return self._run_with_timeout(
+            partial(self._query, query), idempotent=True, writes=False
+        )
 
-    def _asked(
+    def _run_with_timeout(
         self,
         job: Job[T],
         *,
-        again: bool,
+        idempotent: bool,
         writes: bool,
     ) -> Deferred[T]:
         """Run a job with retries, and time out even if the job itself hangs."""
 
         def translate(outcome: T | Failure, _: float) -> T | Failure:
             if isinstance(outcome, Failure) and outcome.check(CancelledError):
-                raise (_unknown() if writes else _unavailable()) from None
+                raise (
+                    _outcome_unknown_error() if writes else _unavailable_error()
+                ) from None
             return outcome
 
-        asked = Deferred.fromCoroutine(self._ask(job, again=again, writes=writes))
-        return asked.addTimeout(
+        pending = Deferred.fromCoroutine(
+            self._run_with_reconnect(job, idempotent=idempotent, writes=writes)
+        )
+        return pending.addTimeout(
             self._request_timeout + 1, self._clock, onTimeoutCancel=translate
         )
 
-    async def _ask(self, job: Job[T], *, again: bool, writes: bool) -> T:
+    async def _run_with_reconnect(
+        self, job: Job[T], *, idempotent: bool, writes: bool
+    ) -> T:
         """Run a job, and retry on a new connection if its connection is lost.
 
         :param idempotent: whether the job is safe to repeat after a commit whose
             outcome is unknown.
         """
         deadline = self._clock.seconds() + self._request_timeout
-        unknown = False
+        outcome_unknown = False
         while True:
             try:
-                result = await self._connections.use(job, writes=writes)
-            except Lost as lost:
-                self._connections.reachable = False
-                unknown = unknown or lost.unknown
-                late = self._clock.seconds() >= deadline
-                if unknown and (late or not again):
-                    raise _unknown() from None
-                if late:
-                    raise _unavailable() from None
+                result = await self._pool.run(job, writes=writes)
+            except DatabaseLost as lost:
+                self._pool.reachable = False
+                outcome_unknown = outcome_unknown or lost.outcome_unknown
+                timed_out = self._clock.seconds() >= deadline
+                if outcome_unknown and (timed_out or not idempotent):
+                    raise _outcome_unknown_error() from None
+                if timed_out:
+                    raise _unavailable_error() from None
                 await deferLater(self._clock, DATABASE_RETRY_SECONDS)
-            except Refused:
-                if unknown:
+            except ApiError:
+                if outcome_unknown:
                     # The first attempt may have committed and caused this rejection.
-                    raise _unknown() from None
+                    raise _outcome_unknown_error() from None
                 raise
             except Error as error:
                 # For example, the disk is full or an administrator cancelled the query.
                 self._logger.warn("the database says: {error}", error=error)
-                if unknown:
-                    raise _unknown() from None
-                raise Refused(
+                if outcome_unknown:
+                    raise _outcome_unknown_error() from None
+                raise ApiError(
                     "unavailable", "the database refuses it; the log here says why"
                 ) from None
             else:
-                self._connections.reachable = True
-                if unknown and result == accounts.UNAUTHENTICATED:
-                    raise _unknown()  # The session may have ended after the commit.
+                self._pool.reachable = True
+                if outcome_unknown and result == accounts.UNAUTHENTICATED:
+                    raise _outcome_unknown_error()  # The session may have ended after the commit.
                 return result
 
-    async def tidy(self) -> None:
+    async def clean_up(self) -> None:
         """Expire a batch of sessions, idempotency keys and unpaid orders.
 
         Several processes may do this at the same time.
         """
-        await self._asked(self._forget, again=True, writes=True)
+        await self._run_with_timeout(self._delete_expired, idempotent=True, writes=True)
         if self.group.kind == "shard":
             now = self.now()
-            unpaid = await self.read(lambda t: orders.returning(t, time_at(t, now)))
+            unpaid = await self.read(
+                lambda t: orders.due_for_restock(t, time_at(t, now))
+            )
             for each in unpaid:
-                with suppress(Refused):  # The next clean-up tries again.
+                with suppress(ApiError):  # The next clean-up tries again.
                     await self.propose(ExpireOrder(each.order))
 
     # --- jobs that run on a connection -----------------------------------------------
 
-    async def _query(self, query: Callable[[Tables], T], connection: Connection) -> T:
-        def act(transaction: Transaction) -> T:
-            return query(self._applying.objects(transaction, self.now()))
+    async def _query(
+        self, query: Callable[[Tables], T], connection: DatabaseConnection
+    ) -> T:
+        def body(transaction: Transaction) -> T:
+            return query(self._runner.objects(transaction, self.now()))
 
-        return await self._run(READ, act, connection)
+        return await self._run_transaction(BEGIN_READ, body, connection)
 
-    async def _transact(self, command: Command, connection: Connection) -> Answer:
-        def act(transaction: Transaction) -> Answer:
-            return self._applying.apply(command, self.now(), transaction)
+    async def _transact(
+        self, command: Command, connection: DatabaseConnection
+    ) -> CommandResult:
+        def body(transaction: Transaction) -> CommandResult:
+            return self._runner.apply(command, self.now(), transaction)
 
         while True:
             with suppress(UncheckedServer):
-                return await self._run(WRITE, act, connection)
+                return await self._run_transaction(BEGIN_WRITE, body, connection)
             try:
-                await beat(self._topology, self._logger, connection)
-            except Lost as lost:
-                raise Lost(str(lost)) from None  # The command has not run yet.
+                await commit_heartbeat(self._topology, self._logger, connection)
+            except DatabaseLost as lost:
+                raise DatabaseLost(str(lost)) from None  # The command has not run yet.
 
-    async def _run(
-        self, begin: bytes, act: Callable[[Transaction], T], connection: Connection
+    async def _run_transaction(
+        self,
+        begin: bytes,
+        body: Callable[[Transaction], T],
+        connection: DatabaseConnection,
     ) -> T:
-        last: Error | None = None
+        last_error: Error | None = None
         for _ in range(DATABASE_TRIES_MAX):
             try:
-                return await Transaction(begin).run(connection, act)
-            except _IN_THE_WAY as error:
-                last = error
+                return await Transaction(begin).run(connection, body)
+            except _CONFLICTS as error:
+                last_error = error
             except errors.LockNotAvailable:
-                raise Refused(
+                raise ApiError(
                     "unavailable", "another transaction is in the way: try again"
                 ) from None
-        self._logger.warn("others are always quicker: {error}", error=last)
-        raise Refused("overloaded", "others are always quicker here: try again")
+        self._logger.warn("others are always quicker: {error}", error=last_error)
+        raise ApiError("overloaded", "others are always quicker here: try again")
 
-    async def _forget(self, connection: Connection) -> None:
-        def act(transaction: Transaction) -> None:
+    async def _delete_expired(self, connection: DatabaseConnection) -> None:
+        def body(transaction: Transaction) -> None:
             now = self.now()
-            objects = self._applying.objects(transaction, now)
-            accounts.forget_ended(objects, now)
-            idempotency.forget_lapsed(objects, now)
+            objects = self._runner.objects(transaction, now)
+            accounts.delete_expired_sessions(objects, now)
+            idempotency.delete_expired(objects, now)
             objects.flush()
 
-        await self._connections.look_at_clock(connection)
+        await self._pool.sync_clock(connection)
         # A key that is reused meanwhile causes a conflict, so it is not deleted.
-        with suppress(*_IN_THE_WAY, errors.LockNotAvailable):
-            await Transaction(TIDY).run(connection, act)
+        with suppress(*_CONFLICTS, errors.LockNotAvailable):
+            await Transaction(BEGIN_CLEANUP).run(connection, body)
 
 
-def _repeatable(command: Command) -> bool:
+def _is_idempotent(command: Command) -> bool:
     """Return whether a command is safe to propose a second time."""
-    if isinstance(command, CloseSession | RemoveToken | NoteAhead | SetStock):
+    if isinstance(command, CloseSession | RemoveToken | RecordClockSkew | SetStock):
         return False
     # A repeat is recognised by its idempotency key, its order, or the random id of its
     # session, token or import.
-    once = (
+    self_identifying = (
         CancelOrder
         | ConfirmPayment
         | ConfirmRefund
@@ -272,19 +296,19 @@ def _repeatable(command: Command) -> bool:
         | PutStaff
     )
     return not isinstance(command, KeyedCommand) or (
-        command.key is not None or isinstance(command, once)
+        command.key is not None or isinstance(command, self_identifying)
     )
 
 
-def _unknown() -> Refused:
-    return Refused(
+def _outcome_unknown_error() -> ApiError:
+    return ApiError(
         "timeout",
         "the database has not said whether it was done; the same key finds out",
     )
 
 
-def _unavailable() -> Refused:
-    return Refused("unavailable", "the database cannot be reached: try again")
+def _unavailable_error() -> ApiError:
+    return ApiError("unavailable", "the database cannot be reached: try again")
 
 
 if TYPE_CHECKING:

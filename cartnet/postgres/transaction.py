@@ -13,22 +13,22 @@ from greenlet import getcurrent, greenlet
 from psycopg import errors
 
 from cartnet.base.limits import DATABASE_LOCK_SECONDS_MAX, DATABASE_SILENCE_SECONDS_MAX
-from cartnet.postgres.connection import Lost, ReadOnly
+from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.postgres.connection import Connection, Rows, Statement
+    from cartnet.postgres.connection import DatabaseConnection, Rows, Statement
 
 T = TypeVar("T")
 
-READ: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"
+BEGIN_READ: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"
 """Begins a read, in which all statements see the same snapshot."""
 
-TIDY: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ"
+BEGIN_CLEANUP: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ"
 """Begins a clean-up, which fails if another transaction changes the same rows."""
 
-WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
+BEGIN_WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
 """Begins a command. After waiting for a lock, it sees what the holder committed."""
 
 _COMMIT: Final = (b"COMMIT", ())
@@ -52,68 +52,70 @@ def set_timeouts(*, local: bool) -> bytes:
 _LOCAL_TIMEOUTS: Final = set_timeouts(local=True)
 
 
-def _pause() -> None:
+def _suspend() -> None:
     """Suspend the transaction's greenlet, and switch back to the reactor."""
-    beginner = getcurrent().parent
-    assert beginner is not None, "a transaction's function runs in one"
-    beginner.switch()
+    parent = getcurrent().parent
+    assert parent is not None, "a transaction's function runs in one"
+    parent.switch()
 
 
 class Transaction:
     """The queued statements and received results of one transaction."""
 
     def __init__(self, begin: bytes) -> None:
-        self._reads = begin == READ
+        self._read_only = begin == BEGIN_READ
         self._unsent: list[Statement] = [(begin, ())]
-        self._answers: list[Rows] = []
+        self._results: list[Rows] = []
 
-    def ask(self, sql: bytes, parameters: tuple[Any, ...] = ()) -> int:
+    def queue(self, sql: bytes, parameters: tuple[Any, ...] = ()) -> int:
         """Queue a statement, and return its number for :meth:`rows`."""
         self._unsent.append((sql, parameters))
-        return len(self._answers) + len(self._unsent) - 1
+        return len(self._results) + len(self._unsent) - 1
 
     def rows(self, number: int) -> Rows:
         """Return a statement's rows, suspending until they have arrived."""
-        if number >= len(self._answers):
-            _pause()
-        return self._answers[number]
+        if number >= len(self._results):
+            _suspend()
+        return self._results[number]
 
-    async def run(self, connection: Connection, act: Callable[[Transaction], T]) -> T:
+    async def run(
+        self, connection: DatabaseConnection, body: Callable[[Transaction], T]
+    ) -> T:
         """Call ``body`` with this transaction, and commit.
 
         If it raises or a statement fails, the transaction is rolled back.
 
         :raises DatabaseLost: if the connection is lost.
         """
-        ends = begun = False
+        committing = begun = False
         if connection.pooled:
-            self.ask(_LOCAL_TIMEOUTS)
-        acting = greenlet(act)
+            self.queue(_LOCAL_TIMEOUTS)
+        task = greenlet(body)
         try:
-            result = acting.switch(self)
-            while not acting.dead:
+            result = task.switch(self)
+            while not task.dead:
                 begun = True
-                self._answers += await connection.ask(self._taken())
-                result = acting.switch()
-            if self._reads:
+                self._results += await connection.execute(self._take_unsent())
+                result = task.switch()
+            if self._read_only:
                 # Nothing was written, so there is no need to wait for the commit.
                 if begun:
-                    await connection.finish(_COMMIT)
+                    await connection.end_transaction(_COMMIT)
             else:
-                ends = begun = True
-                await connection.ask([*self._taken(), _COMMIT])
-        except Lost as lost:
-            raise Lost(str(lost), unknown=ends) from None
+                committing = begun = True
+                await connection.execute([*self._take_unsent(), _COMMIT])
+        except DatabaseLost as lost:
+            raise DatabaseLost(str(lost), outcome_unknown=committing) from None
         except errors.ReadOnlySqlTransaction as error:
             connection.close()  # The server is no longer the primary.
-            raise ReadOnly(str(error)) from None
+            raise DatabaseReadOnly(str(error)) from None
         except Exception:
             if begun:
-                await connection.finish(_ROLLBACK)
+                await connection.end_transaction(_ROLLBACK)
             raise
         return cast("T", result)
 
-    def _taken(self) -> list[Statement]:
+    def _take_unsent(self) -> list[Statement]:
         """Return the queued statements, and clear the queue."""
         unsent, self._unsent = self._unsent, []
         return unsent

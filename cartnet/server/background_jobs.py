@@ -9,7 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from cartnet.shop.api.leader_tasks import Together
+from cartnet.shop.api.leader_tasks import TaskGroup
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -17,62 +17,64 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.ops.backups.schedule import Schedule
+    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.shop.accounts.handlers import MailLink
-    from cartnet.shop.api.leader_tasks import Leading
+    from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.api.missing_shards import ShardCheck
 
 
-def link_mail(
-    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
+def make_reset_mailer(
+    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
 ) -> MailLink | None:
     """Return the sender of password reset mails, or None if it is not configured."""
-    if configuration.mail is None or not configuration.mails_links:
+    if configuration.mail is None or not configuration.can_mail_links:
         return None
     # Imported here because it is slow to import.
-    from cartnet.shop.notifications.reset_mail import LinkMail
+    from cartnet.shop.notifications.reset_mail import ResetMailer
 
-    return LinkMail(configuration.shop, configuration.mail, reactor, seams, logger)
+    return ResetMailer(
+        configuration.shop, configuration.mail, reactor, environment, logger
+    )
 
 
-def beside_inventory(
+def make_leader_jobs(
     configuration: Configuration,
     reactor: Any,
-    seams: Seams,
+    environment: Environment,
     clients: Mapping[str, Client],
     store: Store,
     logger: Logger,
     broken: Callable[[Failure], None],
     *,
-    schedule: Schedule | None,
+    schedule: BackupSchedule | None,
     shard_check: ShardCheck | None = None,
-) -> Leading | None:
+) -> LeaderTask | None:
     """Return the jobs that the inventory's leader runs, or None if there are none."""
-    parts: list[Leading] = []
-    telling = _deliveries(
-        configuration, reactor, seams, clients, store, logger, broken, shard_check
+    jobs: list[LeaderTask] = []
+    notifications = _make_notification_job(
+        configuration, reactor, environment, clients, store, logger, broken, shard_check
     )
-    if telling is not None:
-        parts.append(telling)
+    if notifications is not None:
+        jobs.append(notifications)
     if schedule is not None:
-        parts.append(schedule.leader_task())
-    return Together(*parts) if parts else None
+        jobs.append(schedule.leader_task())
+    return TaskGroup(*jobs) if jobs else None
 
 
-def _deliveries(
+def _make_notification_job(
     configuration: Configuration,
     reactor: Any,
-    seams: Seams,
+    environment: Environment,
     clients: Mapping[str, Client],
     store: Store,
     logger: Logger,
     broken: Callable[[Failure], None],
     shard_check: ShardCheck | None,
-) -> Leading | None:
+) -> LeaderTask | None:
     """Return the job that delivers order events, or None if nobody subscribes.
 
     :param clients: a client for every group, by name.
@@ -80,24 +82,30 @@ def _deliveries(
     if not configuration.webhooks and configuration.mail is None:
         return None
     # Imported here because they are slow to import.
-    from cartnet.shop.notifications.delivery import Delivery
-    from cartnet.shop.notifications.subscribers import Deliveries, receivers, warning
+    from cartnet.shop.notifications.delivery import SubscriberDelivery
+    from cartnet.shop.notifications.subscribers import (
+        NotificationJob,
+        make_subscribers,
+        make_suspension_alert,
+    )
     from cartnet.shop.orders.feed import OrderFeed
     from cartnet.shop.orders.shard_ids import ShardIds
 
     topology, timeout = configuration.topology, configuration.timing.request_timeout
     shards = {shard.name: clients[shard.name] for shard in topology.shards}
     inventory, ids = clients[topology.inventory.name], ShardIds(shards, shard_check)
-    feed = OrderFeed(inventory, ids, seams.clock, timeout)
-    mail_feed = OrderFeed(inventory, ids, seams.clock, timeout, with_access_keys=True)
-    found = receivers(configuration, reactor, seams, logger)
-    begin = partial(
-        Delivery,
+    feed = OrderFeed(inventory, ids, environment.clock, timeout)
+    mail_feed = OrderFeed(
+        inventory, ids, environment.clock, timeout, with_access_keys=True
+    )
+    subscribers = make_subscribers(configuration, reactor, environment, logger)
+    make_delivery = partial(
+        SubscriberDelivery,
         store=store,
-        seams=seams,
+        environment=environment,
         request_timeout=timeout,
         logger=logger,
         broken=broken,
-        given_up=warning(configuration, reactor, seams, logger),
+        on_suspended=make_suspension_alert(configuration, reactor, environment, logger),
     )
-    return Deliveries(found, feed, mail_feed, begin)
+    return NotificationJob(subscribers, feed, mail_feed, make_delivery)

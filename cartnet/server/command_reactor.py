@@ -13,17 +13,17 @@ from twisted.internet.task import react
 from cartnet.ops.errors import ToolError
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.replication.cluster.membership_view import Book
+    from cartnet.replication.cluster.membership_view import MembershipView
 
-ENDINGS: Final = (SIGINT, SIGTERM, SIGHUP)
+STOP_SIGNALS: Final = (SIGINT, SIGTERM, SIGHUP)
 """The signals that stop a command. Twisted itself handles only the first two."""
 
 T = TypeVar("T")
 
 
-def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
+def run_reactor(command: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     """Start a reactor, run ``command(reactor)``, and return its result.
 
     :raises KeyboardInterrupt: if a signal stopped the reactor first.
@@ -37,7 +37,7 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
         if handlers[SIGHUP] is SIG_DFL:
             signal(SIGHUP, reactor.sigTerm)
         try:
-            outcome.append(await tool(reactor))
+            outcome.append(await command(reactor))
         except Exception as error:
             failure.append(error)
 
@@ -45,7 +45,7 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
         started.append(Deferred.fromCoroutine(main(reactor)))
         return started[0]
 
-    handlers = {each: getsignal(each) for each in ENDINGS}
+    handlers = {each: getsignal(each) for each in STOP_SIGNALS}
     try:
         with suppress(SystemExit):  # `react` always ends by raising it.
             react(start)
@@ -64,7 +64,9 @@ def run(tool: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
     return outcome[0]
 
 
-def seams_among(configuration: Configuration, reactor: Any, book: Book) -> Seams:
+def client_environment(
+    configuration: Configuration, reactor: Any, book: MembershipView
+) -> Environment:
     """Return the environment for a command that connects to replicas.
 
     The command uses the console's TLS certificate.
@@ -73,10 +75,10 @@ def seams_among(configuration: Configuration, reactor: Any, book: Book) -> Seams
     """
     # Imported here because most commands do not need it.
     from cartnet.replication.storage.owner import StartError
-    from cartnet.server.roles import secured
-    from cartnet.server.system_environment import outside
+    from cartnet.server.roles import with_tls
+    from cartnet.server.system_environment import system_environment
 
     try:
-        return secured(configuration, outside(reactor), "console", book)
+        return with_tls(configuration, system_environment(reactor), "console", book)
     except StartError as error:
         raise ToolError(str(error)) from None

@@ -9,28 +9,28 @@ from typing import TYPE_CHECKING, Any
 from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall, deferLater
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    DATABASE_LOOK_SECONDS,
-    DATABASE_LOOKS_SKIPPED,
+    DATABASE_CLEANUP_SECONDS,
+    DATABASE_POLL_SECONDS,
+    DATABASE_POLLS_SKIPPED,
     DATABASE_RETRY_SECONDS,
-    DATABASE_TIDY_SECONDS,
 )
-from cartnet.base.logs.terminal import complain
-from cartnet.postgres.change_notifier import News
-from cartnet.postgres.connections import Connections
+from cartnet.base.logs.terminal import print_error
+from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
-from cartnet.postgres.heartbeat import Heartbeat
-from cartnet.postgres.leadership import Leadership
-from cartnet.postgres.schema import OtherShards, create
+from cartnet.postgres.heartbeat import DatabaseHeartbeat
+from cartnet.postgres.leader_election import LeaderElection
+from cartnet.postgres.pool import ConnectionPool
+from cartnet.postgres.schema import ShardMismatch, create
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.storage.folders import make_folder
 from cartnet.shop.accounts.password_file import PasswordFile
-from cartnet.shop.api.directory_handlers import DirectoryCalls, located_by
-from cartnet.shop.api.inventory_handlers import InventoryCalls
+from cartnet.shop.api.directory_handlers import DirectoryHandlers, local_locator
+from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.router import Router
-from cartnet.shop.api.shard_handlers import ShardCalls
-from cartnet.shop.catalogue.cache import Catalogue
+from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.catalogue.cache import CatalogueCache
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -38,13 +38,13 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.leader_tasks import Leading
+    from cartnet.shop.api.leader_tasks import LeaderTask
 
 
 class DatabaseGroups:
@@ -60,11 +60,11 @@ class DatabaseGroups:
         name: str,
         configuration: Configuration,
         reactor: Any,
-        seams: Seams,
+        environment: Environment,
         passwords: Passwords,
         logger: Logger,
         broken: Callable[[Failure], None],
-        beside_inventory: Callable[..., Leading | None],
+        make_leader_jobs: Callable[..., LeaderTask | None],
         mail_link: MailLink | None,
     ) -> None:
         """:param name: this process's name, unique among those that share a data
@@ -77,24 +77,30 @@ class DatabaseGroups:
         self._terms = configuration.shop.terms
         self._topology = topology = configuration.topology
         self._timeout = configuration.timing.request_timeout
-        self._clock = seams.clock
-        self._in_thread = seams.in_thread
+        self._clock = environment.clock
+        self._in_thread = environment.in_thread
         self._data = configuration.data
-        self._connections = Connections(reactor, seams.in_thread, configuration.engine)
-        self._news = News(self._connections, seams.clock, self._heard, logger)
-        self._heartbeat = Heartbeat(topology, self._connections, seams.clock, logger)
-        self._looks = 0
+        self._pool = ConnectionPool(
+            reactor, environment.in_thread, configuration.engine
+        )
+        self._notifier = ChangeNotifier(
+            self._pool, environment.clock, self._on_remote_change, logger
+        )
+        self._heartbeat = DatabaseHeartbeat(
+            topology, self._pool, environment.clock, logger
+        )
+        self._poll_count = 0
         self._logger = logger
         self._broken = broken
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
-        self._calls: dict[str, Calls] = {}
+        self._calls: dict[str, RequestHandler] = {}
         self._stores: list[DatabaseStore] = []
         self.clients: dict[str, LocalClient] = {}
-        inventory = self._store(topology.inventory, seams)
-        stock = InventoryCalls(
+        inventory = self._store(topology.inventory, environment)
+        stock = InventoryHandlers(
             inventory,
-            seams,
+            environment,
             passwords,
             self._timeout,
             logger,
@@ -103,14 +109,14 @@ class DatabaseGroups:
             first_password=PasswordFile(
                 configuration.operator_password_file, inventory.name
             ),
-            receivers=configuration.receivers,
+            receivers=configuration.subscriber_names,
             shop=configuration.shop,
         )
         self._add(topology.inventory, stock)
         for group in topology.shards:
-            shard = ShardCalls(
-                self._store(group, seams),
-                seams,
+            shard = ShardHandlers(
+                self._store(group, environment),
+                environment,
                 self.clients[topology.inventory.name],
                 passwords,
                 self._timeout,
@@ -120,93 +126,97 @@ class DatabaseGroups:
                 mail_link,
             )
             self._add(group, shard)
-        beside = beside_inventory(
-            configuration, reactor, seams, self.clients, inventory, logger, broken
+        beside = make_leader_jobs(
+            configuration, reactor, environment, self.clients, inventory, logger, broken
         )
-        self._leadership: Leadership | None = None
+        self._election: LeaderElection | None = None
         if beside is not None:
-            self._leadership = Leadership(
-                self._connections, seams.clock, beside.led, beside.deposed, logger
+            self._election = LeaderElection(
+                self._pool,
+                environment.clock,
+                beside.on_elected,
+                beside.on_step_down,
+                logger,
             )
-        self.directory = self._store(topology.balancers, seams)
+        self.directory = self._store(topology.balancers, environment)
         # The router and the balancers' handlers need each other, so the handlers are
         # filled in below.
         homes = self.clients[topology.balancers.name] = LocalClient(
-            topology.balancers, stock, seams.clock
+            topology.balancers, stock, environment.clock
         )
-        self._catalogue = Catalogue(self.clients[topology.inventory.name])
-        located = located_by(self.directory, seams.clock)
+        self._catalogue = CatalogueCache(self.clients[topology.inventory.name])
+        located = local_locator(self.directory, environment.clock)
         router = Router(
             topology,
             self.clients,
             self._catalogue,
-            seams,
+            environment,
             self._timeout,
             logger,
             located,
             shop=configuration.shop,
-            mail=configuration.mails_links,
+            mail=configuration.can_mail_links,
         )
         names = [shard.name for shard in topology.shards]
-        self.balancers = homes.calls = DirectoryCalls(
-            self.directory, router, names, seams, self._timeout, logger, broken
+        self.balancers = homes.calls = DirectoryHandlers(
+            self.directory, router, names, environment, self._timeout, logger, broken
         )
         self._calls[topology.balancers.name] = self.balancers
-        self._looking = LoopingCall(self._look)
-        self._tidying = LoopingCall(self._tidy)
-        self._looking.clock = self._tidying.clock = seams.clock
+        self._poll_loop = LoopingCall(self._poll)
+        self._cleanup_loop = LoopingCall(self._clean_up)
+        self._poll_loop.clock = self._cleanup_loop.clock = environment.clock
 
-    def _store(self, group: Group, seams: Seams) -> DatabaseStore:
+    def _store(self, group: Group, environment: Environment) -> DatabaseStore:
         store = DatabaseStore(
             self._name,
             group,
             self._topology,
-            self._connections,
-            seams,
+            self._pool,
+            environment,
             self._timeout,
-            self._changed,
+            self._on_local_change,
             self._logger,
             self._terms,
         )
         self._stores.append(store)
         return store
 
-    async def _tidy(self) -> None:
+    async def _clean_up(self) -> None:
         for store in self._stores:
             if store.group.kind != "balancer":
-                with suppress(Refused):
-                    await store.tidy()
+                with suppress(ApiError):
+                    await store.clean_up()
 
-    def _add(self, group: Group, calls: Calls) -> None:
+    def _add(self, group: Group, calls: RequestHandler) -> None:
         self._calls[group.name] = calls
         self.clients[group.name] = LocalClient(group, calls, self._clock)
 
-    def _changed(self, group: Group) -> None:
+    def _on_local_change(self, group: Group) -> None:
         """Wake the subscribers of a group, in this process and in the others."""
-        self._calls[group.name].applied(0)
-        self._news.tell(group.name)
+        self._calls[group.name].on_applied(0)
+        self._notifier.notify(group.name)
 
-    def _heard(self, name: str) -> None:
+    def _on_remote_change(self, name: str) -> None:
         """Wake a group's subscribers, unless this process lacks that group."""
         if name in self._calls:
-            self._calls[name].applied(0)
+            self._calls[name].on_applied(0)
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         """Wake all subscribers, in case another process has changed something.
 
         After an outage all watches are resubscribed, because a new server may lack the
         old one's last commits.
         """
-        reachable = self._connections.reachable
+        reachable = self._pool.reachable
         if reachable and not self._was_reachable:
             for client in self.clients.values():
-                client.renew()
+                client.resubscribe_all()
         self._was_reachable = reachable
-        self._looks += 1
-        if self._news.comes and self._looks % DATABASE_LOOKS_SKIPPED:
+        self._poll_count += 1
+        if self._notifier.is_listening and self._poll_count % DATABASE_POLLS_SKIPPED:
             return
         for calls in self._calls.values():
-            calls.applied(0)
+            calls.on_applied(0)
 
     def open(self) -> Deferred[None]:
         """Start the groups on the first call, and fire once the tables exist."""
@@ -215,14 +225,14 @@ class DatabaseGroups:
             self._opening.addErrback(self._broken)
         opened: Deferred[None] = Deferred()
 
-        def tell(result: None) -> None:
+        def on_opened(result: None) -> None:
             opened.callback(None)
 
-        self._opening.addCallback(tell)
+        self._opening.addCallback(on_opened)
         return opened
 
     async def _open(self) -> None:
-        told, prepare = "", self._connections.prepare
+        last_error, prepare = "", self._pool.prepare
         while True:
             try:
                 # The generated operator password is stored in this directory.
@@ -232,35 +242,39 @@ class DatabaseGroups:
             except Exception as error:
                 # The database may still be starting, or another process may be creating
                 # the tables.
-                if isinstance(error, OtherShards):  # Other errors may name hosts.
-                    self._connections.trouble = f"the database does not fit: {error}"
-                if str(error) != told:
-                    told = str(error)
-                    self._logger.warn("the database is waited for: {why}", why=told)
-                    complain(f"cartnet: the database is waited for: {told.strip()}")
+                if isinstance(error, ShardMismatch):  # Other errors may name hosts.
+                    self._pool.not_ready_reason = f"the database does not fit: {error}"
+                if str(error) != last_error:
+                    last_error = str(error)
+                    self._logger.warn(
+                        "the database is waited for: {why}", why=last_error
+                    )
+                    print_error(
+                        f"cartnet: the database is waited for: {last_error.strip()}"
+                    )
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
-        self._connections.trouble = None
+        self._pool.not_ready_reason = None
         for calls in self._calls.values():
-            calls.led()
+            calls.on_elected()
         self._was_reachable = True
         self._heartbeat.start().addErrback(self._broken)
         self._catalogue.start()
-        self._news.start()
-        if self._leadership is not None:
-            self._leadership.start()
-        self._looking.start(DATABASE_LOOK_SECONDS).addErrback(self._broken)
-        self._tidying.start(DATABASE_TIDY_SECONDS).addErrback(self._broken)
+        self._notifier.start()
+        if self._election is not None:
+            self._election.start()
+        self._poll_loop.start(DATABASE_POLL_SECONDS).addErrback(self._broken)
+        self._cleanup_loop.start(DATABASE_CLEANUP_SECONDS).addErrback(self._broken)
 
     def stop(self) -> None:
         """Stop all tasks and close the connections, after the last request."""
-        for loop in (self._looking, self._tidying):
+        for loop in (self._poll_loop, self._cleanup_loop):
             if loop.running:
                 loop.stop()
         self._heartbeat.stop()
         self._catalogue.stop()
-        self._news.stop()
-        if self._leadership is not None:
-            self._leadership.stop()
+        self._notifier.stop()
+        if self._election is not None:
+            self._election.stop()
         for calls in self._calls.values():
             calls.stop()
-        self._connections.stop()
+        self._pool.stop()

@@ -1,8 +1,8 @@
 """Creates the services of a process from its plan.
 
-Start reading here. A :class:`~cartnet.config.placement.Plan` lists what this process
-runs. Each of its replicas is assembled from a storage file, a Raft node, a port and the
-call handlers of its group.
+Start reading here. A :class:`~cartnet.config.placement.ProcessPlan` lists what this
+process runs. Each of its replicas is assembled from a storage file, a Raft node, a port
+and the call handlers of its group.
 
 Modules that only some processes need are imported where they are used, because imports
 take most of the start-up time.
@@ -20,49 +20,49 @@ from twisted.internet.defer import Deferred, DeferredLock, succeed
 from twisted.logger import Logger
 
 from cartnet.base.limits import (
-    CHECKED_FIRST_BYTES_MAX,
+    STARTUP_SCRUB_BYTES_MAX,
     SWITCH_INTERVAL_SECONDS,
     TICK_SECONDS,
 )
 from cartnet.base.logs.files import LoggedService, Logs
 from cartnet.base.logs.terminal import warn
-from cartnet.replication.client.discovery import Finding, tell_differences
+from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
-from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.timing import Ticks
-from cartnet.replication.replica.config import Membership
-from cartnet.replication.replica.fault_gate import Gate
-from cartnet.replication.replica.gated_environment import gated
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.gated_environment import apply_gate
 from cartnet.replication.rpc.tls.expiry import certificate_expiries, expiry_warnings
 from cartnet.replication.storage.owner import Owner, StartError
-from cartnet.server.background_jobs import beside_inventory, link_mail
+from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
 from cartnet.server.process import Process
-from cartnet.server.system_environment import outside
+from cartnet.server.system_environment import system_environment
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.api.missing_shards import ShardCheck
-from cartnet.shop.catalogue.cache import Catalogue
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.supervisor.child import command
-from cartnet.supervisor.child_processes import ChildProcesses
+from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.cluster import Cluster
 from cartnet.supervisor.health import ProcessHealth
-from cartnet.supervisor.in_process import InProcess
-from cartnet.supervisor.membership_admin import Seating, warn_of_other_members
+from cartnet.supervisor.in_process import InProcessSupervisor
+from cartnet.supervisor.membership_admin import MembershipAdmin, warn_on_member_mismatch
 
 if TYPE_CHECKING:
     from twisted.application.service import IService
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.config.placement import Plan
-    from cartnet.ops.backups.schedule import Schedule
+    from cartnet.config.placement import ProcessPlan
+    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.postgres.gateway.local_client import LocalClient
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.objects.store import Store
-    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.replication.replica.replica import Replica
     from cartnet.replication.rpc.handshake import Purpose
     from cartnet.server.postgres_groups import DatabaseGroups
@@ -71,7 +71,7 @@ if TYPE_CHECKING:
     from cartnet.web.console import Console
 
 
-def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
+def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IService:
     """Create the service that ``twistd`` runs.
 
     :param background: whether the process will detach from its terminal.
@@ -81,27 +81,31 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
     try:
         logs = Logs(configuration.logs)
     except OSError as error:
-        raise _no_log(error) from None
-    bare = outside(reactor, plan.interfaces, plan.bound)
-    book = Book(configuration.topology)
-    seams = secured(configuration, bare, (*plan.replicas, "console")[0], book)
+        raise _log_error(error) from None
+    plain_environment = system_environment(
+        reactor, plan.interfaces, plan.bind_addresses
+    )
+    book = MembershipView(configuration.topology)
+    environment = with_tls(
+        configuration, plain_environment, (*plan.replicas, "console")[0], book
+    )
     logger = Logger("cartnet.process", observer=logs.process)
-    read_log = partial(seams.in_thread, logs.tail)
-    health = process_health(plan, reactor, seams, book, logger)
+    read_log = partial(environment.in_thread, logs.tail)
+    health = process_health(plan, reactor, environment, book, logger)
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = database_groups(
             plan,
             reactor,
-            seams,
+            environment,
             health.schedule,
             logger,
-            lambda why: process.broken(why),
+            lambda reason: process.on_fatal_error(reason),
         )
-    supervisor: InProcess | ChildProcesses
+    supervisor: InProcessSupervisor | ChildProcessSupervisor
     if plan.processes:
-        supervisor = ChildProcesses(
-            seams.clock,
+        supervisor = ChildProcessSupervisor(
+            environment.clock,
             reactor,
             configuration.topology,
             plan.replicas,
@@ -113,47 +117,53 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         # A dozen writer threads and the reactor compete for the GIL, and each switch
         # can wait for a whole interval.
         sys.setswitchinterval(SWITCH_INTERVAL_SECONDS)
-        replicas = Replicas(
-            plan, bare, logs, groups=groups, reactor=reactor, book=book, health=health
+        replicas = ReplicaFactory(
+            plan,
+            plain_environment,
+            logs,
+            groups=groups,
+            reactor=reactor,
+            book=book,
+            health=health,
         )
-        supervisor = replicas.supervisor = InProcess(
-            seams.clock,
+        supervisor = replicas.supervisor = InProcessSupervisor(
+            environment.clock,
             configuration.topology,
             plan.replicas,
             replicas.assemble,
             read_log,
             logger,
-            emptied=lambda why: process.emptied(why),
+            on_empty=lambda reason: process.on_last_replica_died(reason),
             chaos=configuration.chaos,
-            complete=health.added_to,
+            add_health=health.add_to_status,
         )
 
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
         if groups is not None:
             return groups.clients
-        return group_clients(configuration, seams, name, book=book)
+        return group_clients(configuration, environment, name, book=book)
 
     if health.schedule is not None:
         inventory = clients("backup")[configuration.topology.inventory.name]
         _run_schedule(health.schedule, inventory, groups, reactor)
-    asked = group_clients(configuration, seams, "admin", book=book)
-    seen: Mapping[str, GroupClient | LocalClient] = asked
+    admin_clients = group_clients(configuration, environment, "admin", book=book)
+    visible_clients: Mapping[str, GroupClient | LocalClient] = admin_clients
     if groups is None:
-        tell_differences(book, configuration.source, logger)
-        warn_of_other_members(book, configuration.source, partial(warn, logger))
-        finding = Finding(book, asked, seams.clock)
-        reactor.callWhenRunning(finding.start)
-        reactor.addSystemEventTrigger("during", "shutdown", finding.stop)
+        log_membership_changes(book, configuration.source, logger)
+        warn_on_member_mismatch(book, configuration.source, partial(warn, logger))
+        discovery = Discovery(book, admin_clients, environment.clock)
+        reactor.callWhenRunning(discovery.start)
+        reactor.addSystemEventTrigger("during", "shutdown", discovery.stop)
     else:
         # Use real connections for the balancers, to get the status of other processes.
         balancers = configuration.topology.balancers.name
-        seen = {**groups.clients, balancers: asked[balancers]}
-    cluster = cluster_view(plan, seams, supervisor, seen, book)
-    console = make_console(plan, reactor, seams, cluster, clients, health, logger)
+        visible_clients = {**groups.clients, balancers: admin_clients[balancers]}
+    cluster = cluster_view(plan, environment, supervisor, visible_clients, book)
+    console = make_console(plan, reactor, environment, cluster, clients, health, logger)
     process = Process(
         plan,
         reactor,
-        seams,
+        environment,
         supervisor,
         cluster,
         console,
@@ -162,36 +172,43 @@ def make_service(plan: Plan, reactor: Any, *, background: bool) -> IService:
         background=background,
     )
     service = LoggedService(logs.process, process)
-    expiry_warnings(plan, seams, logger).setServiceParent(service)
+    expiry_warnings(plan, environment, logger).setServiceParent(service)
     return service
 
 
 def process_health(
-    plan: Plan, reactor: Any, seams: Seams, book: Book, logger: Logger
+    plan: ProcessPlan,
+    reactor: Any,
+    environment: Environment,
+    book: MembershipView,
+    logger: Logger,
 ) -> ProcessHealth:
     """Assemble the health checks of this process. The caller starts the backups."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_check = schedule = None
     if configuration.engine is None:
-        clients = group_clients(configuration, seams, "admin", book=book)
+        clients = group_clients(configuration, environment, "admin", book=book)
         witnesses = [clients[topology.balancers.name], clients[topology.inventory.name]]
-        shard_check = ShardCheck(configuration, witnesses, seams, logger)
+        shard_check = ShardCheck(configuration, witnesses, environment, logger)
         reactor.callWhenRunning(shard_check.start)
         reactor.addSystemEventTrigger("before", "shutdown", shard_check.stop)
     hosts_inventory = not plan.processes and {*plan.replicas} & {
         *topology.inventory.names
     }
     if configuration.backups and (configuration.engine is not None or hosts_inventory):
-        from cartnet.ops.backups.schedule import Schedule
+        from cartnet.ops.backups.schedule import BackupSchedule
 
-        schedule = Schedule(configuration, reactor, seams, logger)
+        schedule = BackupSchedule(configuration, reactor, environment, logger)
     return ProcessHealth(
-        seams, shard_check, schedule, partial(certificate_expiries, plan)
+        environment, shard_check, schedule, partial(certificate_expiries, plan)
     )
 
 
 def _run_schedule(
-    schedule: Schedule, inventory: Client, groups: DatabaseGroups | None, reactor: Any
+    schedule: BackupSchedule,
+    inventory: Client,
+    groups: DatabaseGroups | None,
+    reactor: Any,
 ) -> None:
     """Start the backup schedule as soon as the inventory can be called."""
 
@@ -203,16 +220,19 @@ def _run_schedule(
     reactor.addSystemEventTrigger("before", "shutdown", schedule.stop)
 
 
-def secured(
-    configuration: Configuration, seams: Seams, name: str, book: Book | None = None
-) -> Seams:
+def with_tls(
+    configuration: Configuration,
+    environment: Environment,
+    name: str,
+    book: MembershipView | None = None,
+) -> Environment:
     """Return the environment with TLS between replicas, if that is configured.
 
     :param name: the replica, or ``console``, whose certificate is used.
     :raises StartError: if the certificate cannot be loaded.
     """
     if configuration.tls is None:
-        return seams
+        return environment
     from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
 
     try:
@@ -223,16 +243,19 @@ def secured(
             f" tls_authority are of no use to {name}: {error}"
         ) from None
     network = SecureNetwork(
-        seams.network, credentials, book or Book(configuration.topology), seams.clock
+        environment.network,
+        credentials,
+        book or MembershipView(configuration.topology),
+        environment.clock,
     )
-    return replace(seams, network=network, edge=credentials)
+    return replace(environment, network=network, server_tls=credentials)
 
 
 def database_groups(
-    plan: Plan,
+    plan: ProcessPlan,
     reactor: Any,
-    seams: Seams,
-    schedule: Schedule | None,
+    environment: Environment,
+    schedule: BackupSchedule | None,
     logger: Logger,
     broken: Callable[[Failure], None],
 ) -> DatabaseGroups:
@@ -249,18 +272,20 @@ def database_groups(
             " pip install '.[postgresql]' in the checkout of cartnet"
         ) from None
 
-    passwords = Passwords(Argon2Hasher(), seams.in_thread, seams.token_bytes)
+    passwords = Passwords(
+        Argon2Hasher(), environment.in_thread, environment.token_bytes
+    )
     name = plan.replicas[0] if plan.replicas else "console"
     groups = DatabaseGroups(
         name,
         plan.configuration,
         reactor,
-        seams,
+        environment,
         passwords,
         logger,
         broken,
-        partial(beside_inventory, schedule=schedule),
-        link_mail(plan.configuration, reactor, seams, logger),
+        partial(make_leader_jobs, schedule=schedule),
+        make_reset_mailer(plan.configuration, reactor, environment, logger),
     )
     reactor.callWhenRunning(groups.open)
     reactor.addSystemEventTrigger("after", "shutdown", groups.stop)
@@ -268,35 +293,35 @@ def database_groups(
 
 
 def cluster_view(
-    plan: Plan,
-    seams: Seams,
+    plan: ProcessPlan,
+    environment: Environment,
     supervisor: Supervisor,
     clients: Mapping[str, GroupClient | LocalClient],
-    book: Book,
+    book: MembershipView,
 ) -> Cluster:
     """Create the admin line's view of all replicas, local and remote."""
 
     def run_command(name: str) -> str:
-        options = plan.options(name) if name in book.filed.names else ()
+        options = plan.options(name) if name in book.configured.names else ()
         return " ".join([RUN_REPLICA, name, *options])
 
     return Cluster(
-        seams.clock,
-        seams.network,
+        environment.clock,
+        environment.network,
         book,
-        Seating(plan, book, clients),
+        MembershipAdmin(plan, book, clients),
         supervisor,
         clients,
         run_command,
-        group_clients(plan.configuration, seams, "admin", "supervisor", book),
+        group_clients(plan.configuration, environment, "admin", "supervisor", book),
         chaos=plan.configuration.chaos,
     )
 
 
 def make_console(
-    plan: Plan,
+    plan: ProcessPlan,
     reactor: Any,
-    seams: Seams,
+    environment: Environment,
     cluster: Cluster,
     clients: Callable[[str], Mapping[str, GroupClient | LocalClient]],
     health: ProcessHealth,
@@ -312,7 +337,7 @@ def make_console(
         plan.console,
         plan.configuration,
         reactor,
-        seams,
+        environment,
         cluster,
         clients("console"),
         health,
@@ -322,16 +347,16 @@ def make_console(
 
 def group_clients(
     configuration: Configuration,
-    seams: Seams,
+    environment: Environment,
     name: str,
     purpose: Purpose = "client",
-    book: Book | None = None,
+    book: MembershipView | None = None,
 ) -> dict[str, GroupClient]:
     """Return a client for every group, by group name, that calls as ``name``."""
     return {
         group.name: GroupClient(
             group,
-            seams,
+            environment,
             configuration.topology.cluster,
             configuration.secrets,
             name,
@@ -343,31 +368,31 @@ def group_clients(
     }
 
 
-def _no_log(error: OSError) -> StartError:
+def _log_error(error: OSError) -> StartError:
     return StartError(
         f"cannot write logs into {error.filename}: {error.strerror}; change `logs` in"
         " the configuration, or its permissions"
     )
 
 
-class Replicas:
+class ReplicaFactory:
     """Creates the replicas of this process, once for each start or restart.
 
     :ivar supervisor: runs the supervisor commands that other processes send to them.
     """
 
-    supervisor: InProcess
+    supervisor: InProcessSupervisor
 
     def __init__(
         self,
-        plan: Plan,
-        seams: Seams,
+        plan: ProcessPlan,
+        environment: Environment,
         logs: Logs,
         hasher: Hasher | None = None,
         groups: DatabaseGroups | None = None,
         reactor: Any = None,
-        checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
-        book: Book | None = None,
+        checked_first_bytes: int = STARTUP_SCRUB_BYTES_MAX,
+        book: MembershipView | None = None,
         health: ProcessHealth | None = None,
     ) -> None:
         """:param reactor: used to connect to webhooks and mail servers, if there are
@@ -382,17 +407,17 @@ class Replicas:
         """
         self._shard_check = health.shard_check if health else None
         self._schedule = health.schedule if health else None
-        self._book = book or Book(plan.configuration.topology)
+        self._book = book or MembershipView(plan.configuration.topology)
         self._checked_first_bytes = checked_first_bytes
         self._reactor = reactor
         self._groups = groups
         self._plan = plan
-        self._seams = seams
+        self._environment = environment
         self._logs = logs
         self._passwords = Passwords(
-            hasher or Argon2Hasher(), seams.in_thread, seams.token_bytes
+            hasher or Argon2Hasher(), environment.in_thread, environment.token_bytes
         )
-        self._recounts = DeferredLock()
+        self._scrub_lock = DeferredLock()
 
     def assemble(self, name: str) -> HostedReplica:
         """Create the replica called ``name``, or its gateway on PostgreSQL.
@@ -401,16 +426,16 @@ class Replicas:
         """
         if self._groups is None:
             return self.make(name)
-        from cartnet.postgres.gateway.gateway import Front
+        from cartnet.postgres.gateway.gateway import Gateway
 
         configuration = self._plan.configuration
-        seams = secured(configuration, self._seams, name)
-        return Front(
+        environment = with_tls(configuration, self._environment, name)
+        return Gateway(
             name,
             self._groups.directory,
             self._groups.balancers,
             self._groups.open,
-            seams,
+            environment,
             configuration.topology.cluster,
             configuration.secrets,
             configuration.timing.request_timeout,
@@ -422,7 +447,7 @@ class Replicas:
         try:
             return self._logs.replica_logger(name, term)
         except OSError as error:
-            raise _no_log(error) from None
+            raise _log_error(error) from None
 
     def make(self, name: str) -> Replica:
         """Create a replica. Until it is claimed, it opens nothing but its log file.
@@ -436,9 +461,11 @@ class Replicas:
         timing = configuration.timing
         group = configuration.topology.group_of(name)
         logger = self._logger(name, lambda: replica.term)
-        gate = Gate(name, self._seams.clock, logger)
-        seams = gated(secured(configuration, self._seams, name, self._book), gate)
-        membership = Membership(
+        gate = FaultGate(name, self._environment.clock, logger)
+        environment = apply_gate(
+            with_tls(configuration, self._environment, name, self._book), gate
+        )
+        membership = ReplicaConfig(
             cluster=configuration.topology.cluster,
             group=group,
             name=name,
@@ -451,21 +478,21 @@ class Replicas:
         )
         storage = Storage(
             self._plan.database(name),
-            seams.disk,
+            environment.disk,
             machine_for(group.kind),
             Owner.of(configuration.topology.cluster, group, name),
-            seams.token_bytes,
+            environment.token_bytes,
             self._checked_first_bytes,
         )
-        clients = group_clients(configuration, seams, name, book=self._book)
-        catalogue = Catalogue(clients[configuration.topology.inventory.name])
+        clients = group_clients(configuration, environment, name, book=self._book)
+        catalogue = CatalogueCache(clients[configuration.topology.inventory.name])
         replica = Replica(
             membership,
-            seams,
+            environment,
             storage,
-            partial(self._calls, group, seams, clients, catalogue, logger),
+            partial(self._calls, group, environment, clients, catalogue, logger),
             partial(self._supervise, name),
-            self._recounts,
+            self._scrub_lock,
             logger,
             clients=tuple(clients.values()),
             started=catalogue.start if group.kind == "balancer" else None,
@@ -473,79 +500,81 @@ class Replicas:
         )
         return replica
 
-    def _supervise(self, via: str, asked: Supervise) -> Deferred[object]:
+    def _supervise(self, via: str, request: Supervise) -> Deferred[object]:
         """Run a supervisor command that arrived on the port of the replica ``via``."""
         return Deferred.fromCoroutine(
             self.supervisor.call(
-                asked.command,
-                asked.replica or via,
+                request.command,
+                request.replica or via,
                 via=via,
-                target=asked.target,
-                lines=asked.lines,
+                target=request.target,
+                lines=request.lines,
             )
         )
 
     def _calls(
         self,
         group: Group,
-        seams: Seams,
+        environment: Environment,
         clients: Mapping[str, GroupClient],
-        catalogue: Catalogue,
+        catalogue: CatalogueCache,
         logger: Logger,
         store: Store,
         broken: Callable[[Failure], None],
-    ) -> Calls:
+    ) -> RequestHandler:
         """Create the call handlers for a replica of ``group``."""
         configuration = self._plan.configuration
         topology, timeout = configuration.topology, configuration.timing.request_timeout
         match group.kind:
             case "balancer":
                 from cartnet.shop.api.directory_handlers import (
-                    DirectoryCalls,
-                    located_by,
+                    DirectoryHandlers,
+                    local_locator,
                 )
                 from cartnet.shop.api.router import Router
 
-                located = located_by(store, seams.clock)
+                located = local_locator(store, environment.clock)
                 router = Router(
                     topology,
                     clients,
                     catalogue,
-                    seams,
+                    environment,
                     timeout,
                     logger,
                     located,
                     lambda: store.version,
                     configuration.shop,
-                    configuration.mails_links,
+                    configuration.can_mail_links,
                     self._shard_check,
                 )
                 shards = [shard.name for shard in topology.shards]
-                return DirectoryCalls(
-                    store, router, shards, seams, timeout, logger, broken
+                return DirectoryHandlers(
+                    store, router, shards, environment, timeout, logger, broken
                 )
             case "shard":
-                from cartnet.shop.api.shard_handlers import ShardCalls
+                from cartnet.shop.api.shard_handlers import ShardHandlers
 
                 inventory = clients[topology.inventory.name]
-                return ShardCalls(
+                return ShardHandlers(
                     store,
-                    seams,
+                    environment,
                     inventory,
                     self._passwords,
                     timeout,
                     logger,
                     broken,
                     configuration.shop,
-                    link_mail(configuration, self._reactor, seams, logger),
+                    make_reset_mailer(
+                        configuration, self._reactor, environment, logger
+                    ),
                 )
             case "inventory":
                 from cartnet.shop.accounts.password_file import PasswordFile
-                from cartnet.shop.api.inventory_handlers import InventoryCalls
+                from cartnet.shop.api.inventory_handlers import InventoryHandlers
 
-                return InventoryCalls(
+                return InventoryHandlers(
                     store,
-                    seams,
+                    environment,
                     self._passwords,
                     timeout,
                     logger,
@@ -554,10 +583,10 @@ class Replicas:
                     first_password=PasswordFile(
                         configuration.operator_password_file, store.name
                     ),
-                    beside=beside_inventory(
+                    leader_task=make_leader_jobs(
                         configuration,
                         self._reactor,
-                        seams,
+                        environment,
                         clients,
                         store,
                         logger,
@@ -565,7 +594,7 @@ class Replicas:
                         schedule=self._schedule,
                         shard_check=self._shard_check,
                     ),
-                    receivers=configuration.receivers,
+                    receivers=configuration.subscriber_names,
                     shop=configuration.shop,
                 )
             case _:

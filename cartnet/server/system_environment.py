@@ -30,19 +30,19 @@ from twisted.logger import Logger
 from twisted.python import log
 from zope.interface import implementer
 
-from cartnet.base.environment import Seams
+from cartnet.base.environment import Environment
 from cartnet.base.limits import (
     BACKLOG_CONNECTIONS_MAX,
     CONNECT_SECONDS_MAX,
-    DESCRIPTORS_KEPT,
-    DESCRIPTORS_SHARE_KEPT,
+    DESCRIPTORS_RESERVED,
+    DESCRIPTORS_RESERVED_SHARE_MAX,
     KEEP_ALIVE_IDLE_SECONDS,
     KEEP_ALIVE_INTERVAL_SECONDS,
     KEEP_ALIVE_PROBES_MAX,
     UNACKNOWLEDGED_SECONDS_MAX,
 )
 from cartnet.replication.cluster.address import split
-from cartnet.replication.rpc.resolver import Names
+from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.replication.storage.database import ThreadedDisk
 
 if TYPE_CHECKING:
@@ -62,7 +62,7 @@ class SocketNetwork:
         self,
         reactor: Any,
         interfaces: Mapping[str, str] | None = None,
-        names: Names | None = None,
+        names: HostResolver | None = None,
         bound: Mapping[str, tuple[str, int]] | None = None,
     ) -> None:
         """:param interfaces: maps host names to the local IP addresses to listen on. A
@@ -74,7 +74,7 @@ class SocketNetwork:
         self._bound = bound or {}
         self._reactor = reactor
         self._interfaces = interfaces or {}
-        self._names = names or Names(reactor)
+        self._names = names or HostResolver(reactor)
 
     def client(self, address: str) -> IStreamClientEndpoint:
         # Connect to our own replicas directly, since not every NAT supports
@@ -87,7 +87,7 @@ class SocketNetwork:
         host, port = self._bound.get(address) or split(address)
         interface = self._interfaces.get(host, host)
         endpoint = TCP6ServerEndpoint if ":" in interface else TCP4ServerEndpoint
-        return _WatchfulEndpoint(
+        return _KeepAliveEndpoint(
             endpoint(
                 self._reactor,
                 port,
@@ -104,7 +104,7 @@ class _ClientEndpoint:
     Its connections time out when the other host vanishes, if the system supports that.
     """
 
-    def __init__(self, reactor: Any, names: Names, host: str, port: int) -> None:
+    def __init__(self, reactor: Any, names: HostResolver, host: str, port: int) -> None:
         self._reactor = reactor
         self._names = names
         self._host = host
@@ -127,7 +127,7 @@ class _ClientEndpoint:
                 each for each in group.failures if each.check(NothingListensError)
             ]
             (refused or group.failures)[0].raiseException()
-        return _do_not_wait_for_long(protocol)
+        return _set_dead_peer_timeouts(protocol)
 
     def _dial(self, address: str, factory: IProtocolFactory) -> Deferred[Any]:
         endpoint = TCP6ClientEndpoint if ":" in address else TCP4ClientEndpoint
@@ -138,10 +138,10 @@ class _ClientEndpoint:
         return dialled
 
 
-def _do_not_wait_for_long(protocol: Any) -> Any:
+def _set_dead_peer_timeouts(protocol: Any) -> Any:
     if ISystemHandle.providedBy(protocol.transport):
         handle: Any = protocol.transport.getHandle()
-        _probe_soon(handle)
+        _set_keep_alive_timers(handle)
         option = getattr(socket, "TCP_USER_TIMEOUT", None)
         if option is not None:
             milliseconds = round(1000 * UNACKNOWLEDGED_SECONDS_MAX)
@@ -150,7 +150,7 @@ def _do_not_wait_for_long(protocol: Any) -> Any:
 
 
 @implementer(IStreamServerEndpoint)
-class _WatchfulEndpoint:
+class _KeepAliveEndpoint:
     """A server endpoint whose connections send keep-alive probes early, if enabled."""
 
     def __init__(self, endpoint: IStreamServerEndpoint) -> None:
@@ -160,16 +160,16 @@ class _WatchfulEndpoint:
         self,
         protocolFactory: IProtocolFactory,  # noqa: N803 # Twisted's name
     ) -> Deferred[IListeningPort]:
-        def listens(port: Any) -> Any:
+        def on_listening(port: Any) -> Any:
             # Accepted sockets inherit the options of the listening socket.
-            _probe_soon(port.socket)
+            _set_keep_alive_timers(port.socket)
             return port
 
         listening: Deferred[Any] = self._endpoint.listen(protocolFactory)
-        return listening.addCallback(listens)
+        return listening.addCallback(on_listening)
 
 
-def _probe_soon(handle: socket.socket) -> None:
+def _set_keep_alive_timers(handle: socket.socket) -> None:
     """Shorten the keep-alive timers, which default to two hours."""
     for names, value in (
         # macOS uses the second name.
@@ -191,53 +191,55 @@ class Uptime:
         return time.clock_gettime(self._CLOCK)
 
 
-class Descriptors:
+class DescriptorMonitor:
     """Watches how close this process is to its limit on file descriptors."""
 
     def __init__(self) -> None:
         self._logger = Logger(namespace="cartnet.process")
-        self._told = False
+        self._warned = False
 
-    def crowded(self) -> bool:
+    def is_near_limit(self) -> bool:
         """Return whether only the reserved descriptors are left, warning once."""
-        most, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
-        if most == resource.RLIM_INFINITY:
+        limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+        if limit == resource.RLIM_INFINITY:
             return False
-        kept = min(DESCRIPTORS_KEPT, int(most * DESCRIPTORS_SHARE_KEPT))
-        if _lowest_free_descriptor(most) < most - kept:
+        reserved = min(
+            DESCRIPTORS_RESERVED, int(limit * DESCRIPTORS_RESERVED_SHARE_MAX)
+        )
+        if _lowest_free_descriptor(limit) < limit - reserved:
             return False
-        if not self._told:
-            self._told = True
+        if not self._warned:
+            self._warned = True
             self._logger.warn(
                 "{used} of {most} descriptors are in use, and the rest is kept for the"
                 " cluster itself: from now on new clients take the places of the oldest"
                 " ones; `ulimit -n`, or LimitNOFILE= of systemd, allows more",
-                used=most - kept,
-                most=most,
+                used=limit - reserved,
+                most=limit,
             )
         return True
 
 
-def _lowest_free_descriptor(most: int) -> int:
+def _lowest_free_descriptor(limit: int) -> int:
     """Return the lowest unused file descriptor, or ``limit`` if all are in use."""
     try:
         # POSIX guarantees that open() returns the lowest unused descriptor.
         descriptor = os.open(os.devnull, os.O_RDONLY)
     except OSError:
-        return most
+        return limit
     os.close(descriptor)
     return descriptor
 
 
-def allow_descriptors() -> None:
+def raise_descriptor_limit() -> None:
     """Raise this process's soft limit on file descriptors to the hard limit.
 
     The usual soft limit of 1,024 exists only for programs that use select(2).
     """
     _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    for most in (hard, _MACOS_DESCRIPTORS_MAX):
+    for limit in (hard, _MACOS_DESCRIPTORS_MAX):
         with suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_NOFILE, (most, hard))
+            resource.setrlimit(resource.RLIMIT_NOFILE, (limit, hard))
             return
 
 
@@ -245,7 +247,7 @@ _MACOS_DESCRIPTORS_MAX: Final = 10_240
 """The real limit on macOS when it reports the hard limit as unlimited."""
 
 
-def keep_steady_time(reactor: Any) -> None:
+def use_monotonic_clock(reactor: Any) -> None:
     """Switch a reactor to the monotonic clock. Call this before setting any timer.
 
     Twisted uses the wall clock, so setting that back by a minute would delay all timers
@@ -255,7 +257,7 @@ def keep_steady_time(reactor: Any) -> None:
     reactor.seconds = time.monotonic
 
 
-def spare_log_context(reactor: Any) -> None:
+def skip_log_context(reactor: Any) -> None:
     """Stop the reactor from setting up a legacy log context for each socket event.
 
     cartnet never reads that context, and it accounts for a tenth of a request's cost.
@@ -273,11 +275,11 @@ def spare_log_context(reactor: Any) -> None:
         module["log"] = SimpleNamespace(callWithLogger=call, msg=log.msg, err=log.err)
 
 
-def outside(
+def system_environment(
     reactor: Any,
     interfaces: Mapping[str, str] | None = None,
     bound: Mapping[str, tuple[str, int]] | None = None,
-) -> Seams:
+) -> Environment:
     """Build the real environment from the reactor and the operating system.
 
     See :class:`SocketNetwork` for ``interfaces`` and ``bound``.
@@ -286,11 +288,11 @@ def outside(
     def in_thread(function: Callable[..., Any], *args: Any) -> Deferred[Any]:
         return deferToThreadPool(reactor, reactor.getThreadPool(), function, *args)
 
-    return Seams(
+    return Environment(
         clock=reactor,
         uptime=Uptime(),
         wall=time.time,
-        crowded=Descriptors().crowded,
+        is_low_on_descriptors=DescriptorMonitor().is_near_limit,
         random=random.Random(os.urandom(16)),
         token_bytes=os.urandom,
         network=SocketNetwork(reactor, interfaces, bound=bound),

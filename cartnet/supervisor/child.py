@@ -26,7 +26,7 @@ def main() -> None:
     # Leave the process group, so that Ctrl-C reaches only the supervisor. It then stops
     # its children.
     os.setpgid(0, 0)
-    lifeline.hold()
+    lifeline.exit_with_parent()
 
     from twisted.scripts.twistd import run
 

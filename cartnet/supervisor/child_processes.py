@@ -18,7 +18,7 @@ from twisted.internet.protocol import ProcessProtocol
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CHILD_LINE_CHARACTERS_MAX,
     CHILD_START_SECONDS_MAX,
@@ -40,11 +40,11 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.fault_gate import Fault
 
 
-class Child(ProcessProtocol):
+class ChildProtocol(ProcessProtocol):
     """The process protocol of one child process.
 
     :ivar started: fires when the child reports that its replica has started. It fails
-        with :class:`~cartnet.base.errors.Refused` if the child exits first.
+        with :class:`~cartnet.base.errors.ApiError` if the child exits first.
     :ivar ended: fires when the child has exited, for any reason.
     :ivar exit_expected: whether the supervisor has told the child to exit.
     """
@@ -53,7 +53,7 @@ class Child(ProcessProtocol):
         self.name = name
         self.started: Deferred[None] = Deferred()
         self.ended: Deferred[None] = Deferred()
-        self.expected = False
+        self.exit_expected = False
         self._logger = logger
         self._has_started = False
         self._unfinished: dict[int, bytes] = {}
@@ -63,9 +63,9 @@ class Child(ProcessProtocol):
     def _process(self) -> IProcessTransport:
         return cast("IProcessTransport", self.transport)
 
-    def end(self, number: int = SIGKILL) -> None:
+    def terminate(self, number: int = SIGKILL) -> None:
         """Send a signal that ends the child, and mark its exit as expected."""
-        self.expected = True
+        self.exit_expected = True
         self.signal(number)
 
     def signal(self, number: int) -> None:
@@ -81,16 +81,16 @@ class Child(ProcessProtocol):
         self._unfinished[childFD] = lines.pop()[-CHILD_LINE_CHARACTERS_MAX:]
         for line in lines:
             if childFD == STARTED_FD:
-                self._has_said(line + b"\n")
+                self._on_status_line(line + b"\n")
             else:
-                self._has_printed(line)
+                self._on_output_line(line)
 
-    def _has_said(self, line: bytes) -> None:
+    def _on_status_line(self, line: bytes) -> None:
         if line == STARTED and not self._has_started:
             self._has_started = True
             self.started.callback(None)
 
-    def _has_printed(self, line: bytes) -> None:
+    def _on_output_line(self, line: bytes) -> None:
         text = line.decode("utf-8", "replace")[:CHILD_LINE_CHARACTERS_MAX].strip()
         if text:
             self._last_lines.append(text)
@@ -100,35 +100,37 @@ class Child(ProcessProtocol):
     def processEnded(self, reason: Failure) -> None:
         for fd, rest in self._unfinished.items():
             if fd != STARTED_FD:
-                self._has_printed(rest)
-        how = reason.getErrorMessage()
-        if not self.expected:
-            self._logger.error("{name} ended by itself: {how}", name=self.name, how=how)
+                self._on_output_line(rest)
+        cause = reason.getErrorMessage()
+        if not self.exit_expected:
+            self._logger.error(
+                "{name} ended by itself: {how}", name=self.name, how=cause
+            )
         # Fire ``ended`` first, so that the slot is free when ``started`` fails.
         self.ended.callback(None)
         if not self._has_started:
             self._has_started = True
-            line = self._last_lines[0] if self._last_lines else how
+            line = self._last_lines[0] if self._last_lines else cause
             self.started.errback(
-                Refused("unavailable", f"{self.name} did not start: {line}")
+                ApiError("unavailable", f"{self.name} did not start: {line}")
             )
 
 
 @dataclass
-class _Place:
+class _ChildSlot:
     """The state of one replica across its successive child processes.
 
     :ivar child: the running child process, if any.
     :ivar start_cancelled: whether the replica was killed or stopped while starting.
     """
 
-    child: Child | None
+    child: ChildProtocol | None
     ended: Deferred[None]
     starting: bool = False
-    unwanted: bool = False
+    start_cancelled: bool = False
 
 
-class ChildProcesses:
+class ChildProcessSupervisor:
     """Runs each replica in its own child process.
 
     :ivar names: the supervised replicas, whether running or not.
@@ -157,7 +159,7 @@ class ChildProcesses:
         self._read_log = read_log
         self._logger = logger
         self._stopping = False
-        self._places = {name: _Place(None, succeed(None)) for name in names}
+        self._slots = {name: _ChildSlot(None, succeed(None)) for name in names}
 
     async def start_all(self) -> None:
         """Start all replicas concurrently.
@@ -168,42 +170,42 @@ class ChildProcesses:
         started = DeferredList([self.start(n) for n in self.names], consumeErrors=True)
         results: list[tuple[bool, Any]] = await started
         for name, (_, result) in zip(self.names, results, strict=True):
-            if isinstance(result, Failure) and not self._places[name].unwanted:
+            if isinstance(result, Failure) and not self._slots[name].start_cancelled:
                 result.raiseException()
 
     def stop(self) -> Deferred[None]:
         self._stopping = True
-        stopped = [self._stop_one(p) for p in self._places.values()]
-        waited = DeferredList([Deferred.fromCoroutine(each) for each in stopped])
-        return waited.addCallback(lambda _: None)
+        stopped = [self._stop_one(p) for p in self._slots.values()]
+        all_stopped = DeferredList([Deferred.fromCoroutine(each) for each in stopped])
+        return all_stopped.addCallback(lambda _: None)
 
-    async def _stop_one(self, place: _Place) -> None:
-        place.unwanted = place.starting
-        child = place.child
+    async def _stop_one(self, slot: _ChildSlot) -> None:
+        slot.start_cancelled = slot.starting
+        child = slot.child
         if child is None:
             return
-        child.end(SIGTERM)
+        child.terminate(SIGTERM)
         # The child has the same deadline itself, so it is killed only if it hangs.
-        cut_off = self._clock.callLater(STOP_SECONDS_MAX, child.end)
-        await observe(place.ended)
-        if cut_off.active():
-            cut_off.cancel()
+        kill_timer = self._clock.callLater(STOP_SECONDS_MAX, child.terminate)
+        await observe(slot.ended)
+        if kill_timer.active():
+            kill_timer.cancel()
 
     def signal(self, number: int) -> None:
         """Send a signal to each child that has started and so has its signal handlers."""
-        for place in self._places.values():
-            if place.child is not None and not place.starting:
-                place.child.signal(number)
+        for slot in self._slots.values():
+            if slot.child is not None and not slot.starting:
+                slot.child.signal(number)
 
     def status(self, name: str) -> Status | None:
         require_hosted(name, self.names)
-        if self._places[name].child is None:
+        if self._slots[name].child is None:
             return not_alive(self._topology, name, "dead")
         return None
 
     def pid(self, name: str) -> int | None:
         """Return the id of the replica's process, or None if it is not running."""
-        child = self._places[name].child
+        child = self._slots[name].child
         return None if child is None else child._process.pid
 
     def kill(self, name: str) -> Deferred[None]:
@@ -211,36 +213,36 @@ class ChildProcesses:
 
     async def _kill(self, name: str) -> None:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.child is None:
-            raise Refused("conflict", f"{name} is dead already")
-        place.unwanted = place.starting
-        await self._end(place)
+        slot = self._slots[name]
+        if slot.child is None:
+            raise ApiError("conflict", f"{name} is dead already")
+        slot.start_cancelled = slot.starting
+        await self._kill_child(slot)
 
     def start(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._start(name))
 
     async def _start(self, name: str) -> None:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.starting:
-            raise Refused("conflict", f"{name} is being started already")
-        if place.child is not None:
-            raise Refused("conflict", f"{name} is alive")
-        place.starting, place.unwanted = True, False
+        slot = self._slots[name]
+        if slot.starting:
+            raise ApiError("conflict", f"{name} is being started already")
+        if slot.child is not None:
+            raise ApiError("conflict", f"{name} is alive")
+        slot.starting, slot.start_cancelled = True, False
         try:
-            await observe(place.ended)
-            child = self._spawn(name, place)
-            late = self._clock.callLater(
-                CHILD_START_SECONDS_MAX, self._start_is_late, child
+            await observe(slot.ended)
+            child = self._spawn(name, slot)
+            start_timer = self._clock.callLater(
+                CHILD_START_SECONDS_MAX, self._on_start_timeout, child
             )
             try:
                 await child.started
             finally:
-                if late.active():
-                    late.cancel()
+                if start_timer.active():
+                    start_timer.cancel()
         finally:
-            place.starting = False
+            slot.starting = False
         self._logger.info("{name} is started", name=name)
 
     def restart(self, name: str) -> Deferred[None]:
@@ -248,9 +250,9 @@ class ChildProcesses:
 
     async def _restart(self, name: str) -> None:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.child is not None:
-            await self._end(place)
+        slot = self._slots[name]
+        if slot.child is not None:
+            await self._kill_child(slot)
         await self._start(name)
 
     def inject(self, fault: Fault, name: str) -> bool:
@@ -267,15 +269,15 @@ class ChildProcesses:
 
     def _require_alive(self, name: str) -> None:
         require_hosted(name, self.names)
-        if self._places[name].child is None:
-            raise Refused("conflict", f"{name} is dead")
+        if self._slots[name].child is None:
+            raise ApiError("conflict", f"{name} is dead")
 
     # --- Processes -------------------------------------------------------------------
 
-    def _spawn(self, name: str, place: _Place) -> Child:
+    def _spawn(self, name: str, slot: _ChildSlot) -> ChildProtocol:
         if self._stopping:
-            raise Refused("unavailable", "this process is stopping")
-        child = Child(name, self._logger)
+            raise ApiError("unavailable", "this process is stopping")
+        child = ChildProtocol(name, self._logger)
         arguments = list(self._command(name))
         self._processes.spawnProcess(
             child,
@@ -284,22 +286,22 @@ class ChildProcesses:
             env={**os.environ, SUPERVISED: "1"},
             childFDs={0: "w", 1: "r", 2: "r", STARTED_FD: "r"},
         )
-        place.child, place.ended = child, child.ended
+        slot.child, slot.ended = child, child.ended
 
-        def has_ended(_: None) -> None:
-            assert place.child is child
-            place.child = None
+        def on_ended(_: None) -> None:
+            assert slot.child is child
+            slot.child = None
 
         # This must be the first callback, so that later ones find the slot free.
-        child.ended.addCallback(has_ended)
+        child.ended.addCallback(on_ended)
         return child
 
-    def _start_is_late(self, child: Child) -> None:
+    def _on_start_timeout(self, child: ChildProtocol) -> None:
         self._logger.error("{name} does not start: it is killed", name=child.name)
-        child.end()
+        child.terminate()
 
-    async def _end(self, place: _Place) -> None:
-        assert place.child is not None
-        self._logger.info("{name} is killed", name=place.child.name)
-        place.child.end()
-        await observe(place.ended)
+    async def _kill_child(self, slot: _ChildSlot) -> None:
+        assert slot.child is not None
+        self._logger.info("{name} is killed", name=slot.child.name)
+        slot.child.terminate()
+        await observe(slot.ended)

@@ -19,7 +19,7 @@ from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     STATUS_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
@@ -35,17 +35,20 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Network
     from cartnet.replication.client.interfaces import GroupCalls
-    from cartnet.replication.cluster.membership_view import Book, Seats
+    from cartnet.replication.cluster.membership_view import (
+        MembershipReport,
+        MembershipView,
+    )
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.supervisor.interfaces import Supervisor
-    from cartnet.supervisor.membership_admin import Changed, Seating
+    from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
 
 
 class _Lines(msgspec.Struct):
     lines: list[str]
 
 
-class Knock(Protocol):
+class PortProbe(Protocol):
     """A connection that closes at once. It tests whether a port is listening."""
 
     @override
@@ -61,12 +64,12 @@ class Cluster:
         self,
         clock: IReactorTime,
         network: Network,
-        book: Book,
-        seating: Seating,
+        membership: MembershipView,
+        membership_admin: MembershipAdmin,
         supervisor: Supervisor,
         groups: Mapping[str, GroupCalls],
         run_command: Callable[[str], str],
-        doors: Mapping[str, GroupCalls] | None = None,
+        supervise_clients: Mapping[str, GroupCalls] | None = None,
         *,
         chaos: bool = False,
     ) -> None:
@@ -78,21 +81,23 @@ class Cluster:
             ``supervise`` calls, which even a paused or isolated replica accepts.
             Defaults to ``groups``.
         """
-        self._book = book
-        self._seating = seating
+        self._membership = membership
+        self._membership_admin = membership_admin
         self._clock = clock
         self._network = network
         self._supervisor = supervisor
         self._groups = groups
-        self._doors = groups if doors is None else doors
-        self._clients = [*groups.values(), *(doors or {}).values()]
+        self._supervise_clients = (
+            groups if supervise_clients is None else supervise_clients
+        )
+        self._clients = [*groups.values(), *(supervise_clients or {}).values()]
         self.chaos = chaos
         self._run_command = run_command
 
     @property
     def topology(self) -> Topology:
         """The groups and their currently known members."""
-        return self._book.topology
+        return self._membership.topology
 
     @property
     def everyone(self) -> Topology:
@@ -100,14 +105,14 @@ class Cluster:
 
         Those replicas are not members, but they may be running.
         """
-        return self._book.everyone
+        return self._membership.combined
 
-    def seats(self, group: str) -> Seats | None:
+    def seats(self, group: str) -> MembershipReport | None:
         """Return a group's members according to its log, or None if not yet known."""
-        return self._book.seats(group)
+        return self._membership.latest_report(group)
 
     @property
-    def here(self) -> Sequence[str]:
+    def local_names(self) -> Sequence[str]:
         """The names of this process's replicas."""
         return self._supervisor.names
 
@@ -128,14 +133,14 @@ class Cluster:
         Each query has a short timeout. If two replicas claim to lead a group, only the
         one with the higher term is reported as leader.
         """
-        asked = self.everyone.names if names is None else names
+        selected = self.everyone.names if names is None else names
         found = await gatherResults(
-            [Deferred.fromCoroutine(self._status(name)) for name in asked]
+            [Deferred.fromCoroutine(self._status(name)) for name in selected]
         )
-        return with_one_leader(
+        return demote_stale_leaders(
             [
                 msgspec.structs.replace(status, removed=True)
-                if self._book.is_removed(status.name)
+                if self._membership.is_removed(status.name)
                 else status
                 for status in found
             ]
@@ -156,35 +161,35 @@ class Cluster:
         return _leader_of(await self.group_statuses(group))
 
     async def _status(self, name: str) -> Status:
-        if name in self.here:
+        if name in self.local_names:
             known = self._supervisor.status(name)
             if known is not None:
                 return known
-        return await self._own_word(name)
+        return await self._probe_status(name)
 
-    async def _own_word(self, name: str) -> Status:
+    async def _probe_status(self, name: str) -> Status:
         """Query a replica on its own port, or report it as dead or unreachable."""
         # Keep the topology now, because the replica may be removed during the wait.
         known = self.everyone
-        answer = await self._answer(name)
-        if answer is not None:
-            return answer
+        response = await self._try_status(name)
+        if response is not None:
+            return response
         # The request can fail in the same way whether the replica is dead or hung, so
         # probe the port with a new connection.
-        dead = await self._is_refused(name)
+        dead = await self._is_port_closed(name)
         return not_alive(known, name, "dead" if dead else "unreachable")
 
-    async def _answer(self, name: str) -> Status | None:
+    async def _try_status(self, name: str) -> Status | None:
         """Query a replica on its own port, and return None if that fails."""
         try:
-            return await self._status_by(name, name)
-        except Refused:
+            return await self._status_via(name, name)
+        except ApiError:
             return None
 
-    async def _is_refused(self, name: str) -> bool:
+    async def _is_port_closed(self, name: str) -> bool:
         """Return whether connections to a replica's port are refused."""
-        endpoint = self._network.client(self._book.address_of(name))
-        connecting = endpoint.connect(Factory.forProtocol(Knock))
+        endpoint = self._network.client(self._membership.address_of(name))
+        connecting = endpoint.connect(Factory.forProtocol(PortProbe))
         try:
             await connecting.addTimeout(STATUS_SECONDS_MAX, self._clock)
         except NothingListensError:
@@ -193,13 +198,13 @@ class Cluster:
             return False
         return False
 
-    async def _status_by(self, via: str, name: str) -> Status:
+    async def _status_via(self, via: str, name: str) -> Status:
         """Request the status of replica ``name`` through the port of replica ``via``."""
-        answer = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
+        response = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
         try:
-            return msgspec.json.decode(answer, type=Status)
+            return msgspec.json.decode(response, type=Status)
         except msgspec.MsgspecError:
-            raise Refused("timeout", f"{via} answered what is no status") from None
+            raise ApiError("timeout", f"{via} answered what is no status") from None
 
     async def log_lines(self, name: str, lines: int) -> list[str]:
         """Read the last lines of a replica's log, through the process that runs it.
@@ -207,28 +212,29 @@ class Cluster:
         :raises Refused: ``not_found`` for an unknown replica, or ``unavailable`` if its
             process does not respond.
         """
-        self._require(name)
-        if name in self.here:
+        self._require_replica(name)
+        if name in self.local_names:
             return await self._supervisor.log_lines(name, lines)
-        lives = await self._answer(name) is not None
-        via = name if lives else await self._host_of(name)
+        is_alive = await self._try_status(name) is not None
+        via = name if is_alive else await self._find_sibling(name)
         if via is None:
-            raise Refused("unavailable", f"no process that runs {name} answers")
-        answer = await self._supervise(
+            raise ApiError("unavailable", f"no process that runs {name} answers")
+        response = await self._supervise(
             via, "log", name, SUPERVISE_SECONDS_MAX, {"lines": lines}
         )
-        return msgspec.json.decode(answer, type=_Lines).lines
+        return msgspec.json.decode(response, type=_Lines).lines
 
     # --- Killing, starting and membership --------------------------------------------
 
     async def control(self, verb: str, name: str) -> None:
-        """Run one of :data:`cartnet.shop.api.admin_commands.CONTROLS` on a replica.
+        """Run one of :data:`cartnet.shop.api.admin_commands.REPLICA_CONTROLS` on a
+        replica.
 
         Raises the same errors as the method that implements the command.
         """
-        own = {"kill": self.kill, "start": self.start, "restart": self.restart}
-        if verb in own:
-            await own[verb](name)
+        methods = {"kill": self.kill, "start": self.start, "restart": self.restart}
+        if verb in methods:
+            await methods[verb](name)
         else:
             await self.inject(cast("Fault", verb), name)
 
@@ -238,14 +244,14 @@ class Cluster:
         :raises Refused: ``not_found`` for an unknown replica, ``conflict`` if it is
             already dead, or ``unavailable`` if its process does not respond.
         """
-        self._require(name)
-        if name in self.here:
+        self._require_replica(name)
+        if name in self.local_names:
             await self._supervisor.kill(name)
-        elif via := await self._host_of(name):
+        elif via := await self._find_sibling(name):
             await self._supervise(via, "kill", name, SUPERVISE_SECONDS_MAX)
         else:
-            await self._through_its_own_port("kill", name)
-            await self._until(name, alive=False)
+            await self._send_deferred_command("kill", name)
+            await self._wait_for_state(name, alive=False)
 
     async def start(self, name: str) -> None:
         """Start a dead replica.
@@ -254,45 +260,47 @@ class Cluster:
             alive, or ``unavailable`` if it fails to start or no running process hosts
             it.
         """
-        self._require(name)
-        if name in self.here and self._supervisor.status(name) is not None:
+        self._require_replica(name)
+        if name in self.local_names and self._supervisor.status(name) is not None:
             await self._supervisor.start(name)
-        elif via := await self._host_of(name):
+        elif via := await self._find_sibling(name):
             await self._supervise(via, "start", name, SUPERVISE_SECONDS_MAX)
-        elif (answer := await self._answer(name)) is None:
-            raise self._nobody_starts(name)
-        elif answer.waits is None:
-            raise Refused("conflict", f"{name} is alive")
+        elif (response := await self._try_status(name)) is None:
+            raise self._no_host_error(name)
+        elif response.waits is None:
+            raise ApiError("conflict", f"{name} is alive")
         else:
-            await self._through_its_own_port("start", name)
-            await self._until(name, alive=True)
+            await self._send_deferred_command("start", name)
+            await self._wait_for_state(name, alive=True)
 
     async def restart(self, name: str) -> None:
         """Kill a replica if it is alive, then start it.
 
         Raises the same errors as :meth:`kill` and :meth:`start`.
         """
-        self._require(name)
-        if name in self.here:
+        self._require_replica(name)
+        if name in self.local_names:
             await self._supervisor.restart(name)
-        elif via := await self._host_of(name):
+        elif via := await self._find_sibling(name):
             await self._supervise(via, "restart", name, SUPERVISE_SECONDS_MAX)
-        elif (own := await self._own_word(name)).state == "dead" and own.waits is None:
-            raise self._nobody_starts(name)
+        elif (
+            status := await self._probe_status(name)
+        ).state == "dead" and status.waits is None:
+            raise self._no_host_error(name)
         else:
-            await self._through_its_own_port("restart", name)
-            await self._until(name, alive=True)
+            await self._send_deferred_command("restart", name)
+            await self._wait_for_state(name, alive=True)
 
-    async def add_replica(self, group: str, address: str) -> Changed:
+    async def add_replica(self, group: str, address: str) -> MembershipChange:
         """Add a replica to a group. See :meth:`MembershipAdmin.add`.
 
         :raises Refused: ``not_found`` if there is no such group.
         """
-        return await self._seating.add(self._group(group).name, address)
+        return await self._membership_admin.add(self._group(group).name, address)
 
-    async def remove_replica(self, name: str) -> Changed:
+    async def remove_replica(self, name: str) -> MembershipChange:
         """Remove a replica from its group. See :meth:`MembershipAdmin.remove`."""
-        return await self._seating.remove(name)
+        return await self._membership_admin.remove(name)
 
     # --- Fault injection and leadership transfer -------------------------------------
 
@@ -303,10 +311,10 @@ class Cluster:
             injection is disabled, ``conflict`` if the replica is dead or already in
             that state, or ``unavailable`` if its process does not respond.
         """
-        self._require(name)
+        self._require_replica(name)
         require_chaos(self.chaos, fault)
-        if name not in self.here or not self._supervisor.inject(fault, name):
-            await self._directly(fault, name)
+        if name not in self.local_names or not self._supervisor.inject(fault, name):
+            await self._send_to_replica(fault, name)
 
     async def heal_all(self) -> list[str]:
         """Heal all isolated replicas and return their names.
@@ -322,7 +330,7 @@ class Cluster:
         # Errors are expected from replicas that are not isolated, dead or unreachable.
         outcomes: list[tuple[bool, Any]] = list(healed)
         for _, outcome in outcomes:
-            if isinstance(outcome, Failure) and not outcome.check(Refused):
+            if isinstance(outcome, Failure) and not outcome.check(ApiError):
                 outcome.raiseException()
         return [name for name, (done, _) in zip(names, outcomes, strict=True) if done]
 
@@ -335,81 +343,85 @@ class Cluster:
             not take over in time.
         """
         group = self._group(group_name)
-        self._require(target)
+        self._require_replica(target)
         if target not in group.names:
             members = ", ".join(group.names)
-            raise Refused(
+            raise ApiError(
                 "bad_request",
                 f"{target} is no member of {group_name}; its members are {members}",
             )
         statuses = {each.name: each for each in await self.statuses(group.names)}
         if statuses[target].state != "alive":
-            raise Refused("conflict", f"{target} is {statuses[target].state}")
+            raise ApiError("conflict", f"{target} is {statuses[target].state}")
         leader = _leader_of(statuses.values())
         if leader is None:
-            raise Refused("unavailable", f"{group_name} has no leader at the moment")
+            raise ApiError("unavailable", f"{group_name} has no leader at the moment")
         if leader == target:
-            raise Refused("conflict", f"{target} leads {group_name} already")
-        if leader not in self.here or not self._supervisor.transfer(leader, target):
-            await self._directly("transfer", leader, {"target": target})
-        await self._until_leads(group_name, target)
+            raise ApiError("conflict", f"{target} leads {group_name} already")
+        if leader not in self.local_names or not self._supervisor.transfer(
+            leader, target
+        ):
+            await self._send_to_replica("transfer", leader, {"target": target})
+        await self._wait_for_leader(group_name, target)
 
-    async def _until_leads(self, group: str, target: str) -> None:
+    async def _wait_for_leader(self, group: str, target: str) -> None:
         deadline = self._clock.seconds() + TRANSFER_SECONDS_MAX
         while (leader := await self.leader(group)) != target:
             if self._clock.seconds() > deadline:
                 now = f"{leader} leads" if leader else "nobody leads at the moment"
-                raise Refused("timeout", f"{target} did not take over in time; {now}")
+                raise ApiError("timeout", f"{target} did not take over in time; {now}")
             await deferLater(self._clock, TRANSFER_POLL_SECONDS)
 
-    async def _directly(
-        self, command: str, name: str, more: dict[str, Any] | None = None
+    async def _send_to_replica(
+        self, command: str, name: str, extra_arguments: dict[str, Any] | None = None
     ) -> None:
         """Send a ``supervise`` command for replica ``name`` to that replica's own port."""
-        if await self._answer(name) is None:
-            raise await self._unanswered(name, "dead")
-        await self._supervise(name, command, name, SUPERVISE_SECONDS_MAX, more)
+        if await self._try_status(name) is None:
+            raise await self._no_response_error(name, "dead")
+        await self._supervise(
+            name, command, name, SUPERVISE_SECONDS_MAX, extra_arguments
+        )
 
-    async def _host_of(self, name: str) -> str | None:
+    async def _find_sibling(self, name: str) -> str | None:
         """Find another live replica in the same process as ``name``, or return None."""
         others = [
             other
             for other in self.everyone.names
-            if other != name and other not in self.here
+            if other != name and other not in self.local_names
         ]
         if not others:
             return None
         # The configuration does not say which process runs which replica, so try all.
-        asked = [
-            Deferred.fromCoroutine(self._status_by(other, name)) for other in others
+        requests = [
+            Deferred.fromCoroutine(self._status_via(other, name)) for other in others
         ]
         found: Any = await DeferredList(
-            asked, fireOnOneCallback=True, consumeErrors=True
+            requests, fireOnOneCallback=True, consumeErrors=True
         )
         # DeferredList gives a tuple for the first success, or a list if all failed.
         return others[found[1]] if isinstance(found, tuple) else None
 
-    async def _through_its_own_port(self, command: str, name: str) -> None:
-        if await self._answer(name) is None:
-            raise await self._unanswered(name, "dead already")
+    async def _send_deferred_command(self, command: str, name: str) -> None:
+        if await self._try_status(name) is None:
+            raise await self._no_response_error(name, "dead already")
         await self._supervise(name, command, name, SUPERVISE_SECONDS_MAX)
         # The replica replies before it acts, so give it time to act.
         await deferLater(self._clock, 2 * SUPERVISE_REPLY_SECONDS)
 
-    async def _unanswered(self, name: str, dead: str) -> Refused:
+    async def _no_response_error(self, name: str, dead: str) -> ApiError:
         """Return the error for a replica that does not respond: dead or unreachable."""
-        if await self._is_refused(name):
-            return Refused("conflict", f"{name} is {dead}")
-        address = self._book.address_of(name)
-        return Refused("unavailable", f"{name} at {address} does not answer")
+        if await self._is_port_closed(name):
+            return ApiError("conflict", f"{name} is {dead}")
+        address = self._membership.address_of(name)
+        return ApiError("unavailable", f"{name} at {address} does not answer")
 
-    async def _until(self, name: str, *, alive: bool) -> None:
+    async def _wait_for_state(self, name: str, *, alive: bool) -> None:
         """Wait until a replica is alive (or not alive), or raise ``timeout``."""
         deadline = self._clock.seconds() + SUPERVISE_SECONDS_MAX
-        while ((await self._own_word(name)).state == "alive") is not alive:
+        while ((await self._probe_status(name)).state == "alive") is not alive:
             if self._clock.seconds() > deadline:
                 word = "does not come back" if alive else "does not end"
-                raise Refused("timeout", f"{name} {word}")
+                raise ApiError("timeout", f"{name} {word}")
             await deferLater(self._clock, SUPERVISE_REPLY_SECONDS)
 
     # --- Remote calls and lookups ----------------------------------------------------
@@ -420,35 +432,35 @@ class Cluster:
         command: str,
         name: str,
         seconds: float,
-        more: dict[str, Any] | None = None,
+        extra_arguments: dict[str, Any] | None = None,
     ) -> msgspec.Raw:
-        self._require(via)
-        group = self._doors[self.everyone.group_of(via).name]
-        arguments = {"command": command, "replica": name, **(more or {})}
-        asked = Deferred.fromCoroutine(
+        self._require_replica(via)
+        group = self._supervise_clients[self.everyone.group_of(via).name]
+        arguments = {"command": command, "replica": name, **(extra_arguments or {})}
+        request = Deferred.fromCoroutine(
             group.call_member(via, "supervise", arguments, timeout=seconds)
         )
         try:
-            return await asked.addTimeout(seconds, self._clock)
+            return await request.addTimeout(seconds, self._clock)
         except DeferredTimeoutError:
-            raise Refused("timeout", f"{via} does not answer") from None
+            raise ApiError("timeout", f"{via} does not answer") from None
 
-    def _require(self, name: str) -> None:
+    def _require_replica(self, name: str) -> None:
         if name not in self.everyone.names:
-            raise Refused("not_found", f"no replica is called {name}")
+            raise ApiError("not_found", f"no replica is called {name}")
 
     def _group(self, name: str) -> Group:
         try:
             return self.topology.group(name)
         except KeyError:
             listed = ", ".join(group.name for group in self.topology.groups)
-            raise Refused(
+            raise ApiError(
                 "not_found", f"no group is called {name}; there are {listed}"
             ) from None
 
-    def _nobody_starts(self, name: str) -> Refused:
-        address = self._book.address_of(name)
-        return Refused(
+    def _no_host_error(self, name: str) -> ApiError:
+        address = self._membership.address_of(name)
+        return ApiError(
             "unavailable",
             f"no process that runs {name} answers; on the host of {address} run: "
             + self._run_command(name),
@@ -459,7 +471,7 @@ def _leader_of(statuses: Iterable[Status]) -> str | None:
     return next((each.name for each in statuses if each.role == "leader"), None)
 
 
-def with_one_leader(statuses: list[Status]) -> list[Status]:
+def demote_stale_leaders(statuses: list[Status]) -> list[Status]:
     """Clear the role of any leader whose group has a leader with a higher term."""
     terms: dict[str, int] = {}
     for status in statuses:

@@ -12,8 +12,8 @@ from cartnet.replication.replica.status import CertificateStatus
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
-    from cartnet.base.environment import Seams
-    from cartnet.ops.backups.schedule import Schedule
+    from cartnet.base.environment import Environment
+    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.replica.status import BackupStatus, Status
     from cartnet.replication.rpc.tls.expiry import Expiry
     from cartnet.shop.api.missing_shards import ShardCheck
@@ -32,9 +32,9 @@ class ProcessHealth:
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
     """
 
-    seams: Seams
+    environment: Environment
     shard_check: ShardCheck | None
-    schedule: Schedule | None
+    schedule: BackupSchedule | None
     read_expiries: Callable[[], Sequence[Expiry]]
     _certificates: tuple[CertificateStatus, ...] = ()
     _read_at: float = float("-inf")
@@ -49,7 +49,7 @@ class ProcessHealth:
 
     def certificates(self) -> tuple[CertificateStatus, ...]:
         """Return the expiry of each certificate that this process uses."""
-        now = self.seams.clock.seconds()
+        now = self.environment.clock.seconds()
         if now - self._read_at >= CERTIFICATES_CACHED_SECONDS:
             self._read_at = now
             self._certificates = tuple(
@@ -57,13 +57,13 @@ class ProcessHealth:
                     each.kind,
                     each.name,
                     int(each.expires_at.timestamp()),
-                    each.is_near(self.seams.wall()),
+                    each.is_near(self.environment.wall()),
                 )
                 for each in self.read_expiries()
             )
         return self._certificates
 
-    def added_to(self, status: Status) -> Status:
+    def add_to_status(self, status: Status) -> Status:
         """Return a replica's status with the process's health added.
 
         The certificates of other replicas in the process are left out.

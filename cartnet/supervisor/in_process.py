@@ -13,7 +13,7 @@ from twisted.internet.defer import Deferred, DeferredList, maybeDeferred, succee
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     LOG_LINES_DEFAULT,
@@ -42,7 +42,7 @@ _FAULTS: Final[dict[str, Fault]] = {fault: fault for fault in FAULTS}
 
 
 @dataclass
-class _Place:
+class _ReplicaSlot:
     """The state of one replica across its successive incarnations.
 
     :ivar replica: the current incarnation, if any.
@@ -58,20 +58,20 @@ class _Place:
     ended: Deferred[None]
     starting: bool = False
     started: Deferred[None] | None = None
-    due: IDelayedCall | None = None
-    pause: tuple[float, float] = (0.0, 0.0)
+    start_timer: IDelayedCall | None = None
+    backoff: tuple[float, float] = (0.0, 0.0)
 
     @property
-    def waits(self) -> bool:
+    def is_start_delayed(self) -> bool:
         """Whether the replica is claimed and waiting for a delayed start."""
-        return self.due is not None and self.due.active()
+        return self.start_timer is not None and self.start_timer.active()
 
-    def wait_no_longer(self) -> None:
-        if self.due is not None and self.due.active():
-            self.due.cancel()
+    def cancel_delayed_start(self) -> None:
+        if self.start_timer is not None and self.start_timer.active():
+            self.start_timer.cancel()
 
 
-class InProcess:
+class InProcessSupervisor:
     """Runs replicas in this process's reactor, creating them with ``make``.
 
     :ivar names: the hosted replicas, whether running or not.
@@ -86,10 +86,10 @@ class InProcess:
         make: Callable[[str], HostedReplica],
         read_log: ReadLog,
         logger: Logger,
-        emptied: Callable[[str | None], None] | None = None,
+        on_empty: Callable[[str | None], None] | None = None,
         *,
         chaos: bool = False,
-        complete: Callable[[Status], Status] = lambda status: status,
+        add_health: Callable[[Status], Status] = lambda status: status,
     ) -> None:
         """Host the replicas ``names``, without starting them yet.
 
@@ -104,11 +104,11 @@ class InProcess:
         self._make = make
         self._read_log = read_log
         self._logger = logger
-        self._emptied = emptied
-        self._complete = complete
+        self._on_empty = on_empty
+        self._add_health = add_health
         self.chaos = chaos
         self._stopping = False
-        self._places = {name: _Place(None, succeed(None)) for name in names}
+        self._slots = {name: _ReplicaSlot(None, succeed(None)) for name in names}
 
     # --- Process start and shutdown --------------------------------------------------
 
@@ -120,12 +120,12 @@ class InProcess:
         """
         try:
             for name in self.names:
-                replica = self._places[name].replica = self._make(name)
+                replica = self._slots[name].replica = self._make(name)
                 replica.claim()
         except Exception:
-            for place in self._places.values():
-                if place.replica is not None:
-                    self._crash(place)
+            for slot in self._slots.values():
+                if slot.replica is not None:
+                    self._crash(slot)
             raise
 
     async def start_claimed(self) -> None:
@@ -134,9 +134,9 @@ class InProcess:
         :raises Exception: the first replica's failure, after all starts have finished.
         """
         claimed = [
-            (name, place.replica)
-            for name, place in self._places.items()
-            if place.replica is not None
+            (name, slot.replica)
+            for name, slot in self._slots.items()
+            if slot.replica is not None
         ]
         started = DeferredList(
             [maybeDeferred(self._run, name, replica) for name, replica in claimed],
@@ -155,35 +155,36 @@ class InProcess:
     async def _stop(self) -> None:
         # Drain all before stopping any: an in-flight request may need the others.
         deadline = self._clock.seconds() + STOP_SECONDS_MAX
-        living = [p.replica for p in self._places.values() if p.replica is not None]
+        running = [p.replica for p in self._slots.values() if p.replica is not None]
         drained = DeferredList(
-            [replica.drain() for replica in living], consumeErrors=True
+            [replica.drain() for replica in running], consumeErrors=True
         )
         drained.addTimeout(DRAIN_SECONDS_MAX, self._clock)
         drained.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
         await drained
         stopped = [
-            self._stop_one(name, place, deadline)
-            for name, place in self._places.items()
+            self._stop_one(name, slot, deadline) for name, slot in self._slots.items()
         ]
         await DeferredList([Deferred.fromCoroutine(each) for each in stopped])
 
-    async def _stop_one(self, name: str, place: _Place, deadline: float) -> None:
-        replica, place.replica = place.replica, None
-        place.wait_no_longer()
+    async def _stop_one(self, name: str, slot: _ReplicaSlot, deadline: float) -> None:
+        replica, slot.replica = slot.replica, None
+        slot.cancel_delayed_start()
         try:
             if replica is None:
-                waited: Deferred[None] = observe(place.ended)
+                stopping: Deferred[None] = observe(slot.ended)
             else:
-                waited = maybeDeferred(replica.stop, hand_over=self._shared(name))
+                stopping = maybeDeferred(
+                    replica.stop, hand_over=self._has_remote_peers(name)
+                )
             seconds = max(0, deadline - self._clock.seconds())
-            await waited.addTimeout(seconds, self._clock)
+            await stopping.addTimeout(seconds, self._clock)
         except Exception:
             self._logger.failure("{name} did not stop in order", name=name)
             if replica is not None:
-                maybeDeferred(replica.crash).addErrback(self._unexpected)
+                maybeDeferred(replica.crash).addErrback(self._log_failure)
 
-    def _shared(self, name: str) -> bool:
+    def _has_remote_peers(self, name: str) -> bool:
         """Return whether another process runs a member of this replica's group."""
         return not {*self._topology.group_of(name).names} <= {*self.names}
 
@@ -191,20 +192,20 @@ class InProcess:
 
     def status(self, name: str) -> Status | None:
         require_hosted(name, self.names)
-        replica = self._places[name].replica
+        replica = self._slots[name].replica
         if replica is None:
             return not_alive(self._topology, name, "dead")
-        return self._complete(replica.status())
+        return self._add_health(replica.status())
 
     def kill(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._kill(name))
 
     async def _kill(self, name: str) -> None:
-        place = self._alive(name)
+        slot = self._occupied_slot(name)
         self._logger.info("{name} is killed", name=name)
-        self._crash(place)
-        self._tell_if_emptied()
-        await observe(place.ended)
+        self._crash(slot)
+        self._notify_if_empty()
+        await observe(slot.ended)
 
     def start(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._start(name))
@@ -212,39 +213,39 @@ class InProcess:
     async def _start(self, name: str, waits: str | None = None) -> None:
         """Start a replica. If ``waits`` gives a reason to wait, back off first."""
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.waits:
+        slot = self._slots[name]
+        if slot.is_start_delayed:
             # An explicit start replaces a pending delayed start.
-            self._crash(place)
-        if place.replica is not None:
-            raise Refused("conflict", f"{name} is alive")
-        if place.starting:
-            raise Refused("conflict", f"{name} is being started already")
+            self._crash(slot)
+        if slot.replica is not None:
+            raise ApiError("conflict", f"{name} is alive")
+        if slot.starting:
+            raise ApiError("conflict", f"{name} is being started already")
         if self._stopping:
-            raise Refused("unavailable", "this process is stopping")
-        place.starting = True
+            raise ApiError("unavailable", "this process is stopping")
+        slot.starting = True
         try:
             # Two incarnations must never have the same file open.
-            await observe(place.ended)
+            await observe(slot.ended)
             if self._stopping:
-                raise Refused("unavailable", "this process is stopping")
+                raise ApiError("unavailable", "this process is stopping")
         finally:
-            place.starting = False
+            slot.starting = False
         replica: HostedReplica | None = None
         try:
-            replica = place.replica = self._make(name)
+            replica = slot.replica = self._make(name)
             replica.claim()
             replica.waits = waits
-            await self._until_started(place, replica, name)
+            await self._start_and_wait(slot, replica, name)
         except Exception as error:
-            if place.replica is replica:
+            if slot.replica is replica:
                 if replica is not None:
-                    self._crash(place)
+                    self._crash(slot)
                 self._logger.error("{name} did not start: {why}", name=name, why=error)
-                self._tell_if_emptied(f"{name} did not start: {error}")
-            if isinstance(error, Refused):
+                self._notify_if_empty(f"{name} did not start: {error}")
+            if isinstance(error, ApiError):
                 raise
-            raise Refused("unavailable", f"{name} did not start: {error}") from error
+            raise ApiError("unavailable", f"{name} did not start: {error}") from error
         self._logger.info("{name} is started", name=name)
 
     def restart(self, name: str) -> Deferred[None]:
@@ -252,22 +253,22 @@ class InProcess:
 
     async def _restart(self, name: str) -> None:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.replica is not None:
+        slot = self._slots[name]
+        if slot.replica is not None:
             self._logger.info("{name} is killed, to be restarted", name=name)
-            self._crash(place)
+            self._crash(slot)
         await self._start(name)
 
     def inject(self, fault: Fault, name: str) -> bool:
         require_chaos(self.chaos, fault)
-        self._living(name).gate.inject(fault)
+        self._running_replica(name).gate.inject(fault)
         return True
 
     def transfer(self, name: str, target: str) -> bool:
-        replica = self._living(name)
+        replica = self._running_replica(name)
         state = replica.status().state
         if state != "alive":
-            raise Refused("conflict", f"{name} is {state}")
+            raise ApiError("conflict", f"{name} is {state}")
         replica.transfer(target)
         return True
 
@@ -275,12 +276,12 @@ class InProcess:
         require_hosted(name, self.names)
         return self._read_log(name, lines)
 
-    def _living(self, name: str) -> HostedReplica:
+    def _running_replica(self, name: str) -> HostedReplica:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.replica is None or place.waits:
-            raise Refused("conflict", f"{name} is dead")
-        return place.replica
+        slot = self._slots[name]
+        if slot.replica is None or slot.is_start_delayed:
+            raise ApiError("conflict", f"{name} is dead")
+        return slot.replica
 
     # --- Requests from other processes -----------------------------------------------
 
@@ -301,7 +302,7 @@ class InProcess:
             error.
         """
         if replica is None:
-            raise Refused("bad_request", f"supervise {command} needs a replica's name")
+            raise ApiError("bad_request", f"supervise {command} needs a replica's name")
         require_hosted(replica, self.names)
         match command:
             case "status":
@@ -309,17 +310,17 @@ class InProcess:
             case "log":
                 return {"lines": await self.log_lines(replica, lines)}
             case "start" if via == replica:
-                self._later(lambda: self.start(replica))
+                self._run_after_reply(lambda: self.start(replica))
             case "start":
                 await self.start(replica)
             case "kill" if via == replica:
-                self._alive(replica)
-                self._later(lambda: self.kill(replica))
+                self._occupied_slot(replica)
+                self._run_after_reply(lambda: self.kill(replica))
             case "kill":
                 await self.kill(replica)
             case "restart" if via == replica:
-                self._alive(replica)
-                self._later(lambda: self.restart(replica))
+                self._occupied_slot(replica)
+                self._run_after_reply(lambda: self.restart(replica))
             case "restart":
                 await self.restart(replica)
             case "transfer" if target is not None:
@@ -327,52 +328,52 @@ class InProcess:
             case _ if (fault := _FAULTS.get(command)) is not None:
                 self.inject(fault, replica)
             case _:
-                raise Refused("bad_request", f"supervise does not know {command}")
+                raise ApiError("bad_request", f"supervise does not know {command}")
         return {"replica": replica}
 
-    def _later(self, act: Callable[[], Deferred[None]]) -> None:
-        async def acted() -> None:
+    def _run_after_reply(self, action: Callable[[], Deferred[None]]) -> None:
+        async def run_action() -> None:
             try:
-                await act()
-            except Refused as refused:
-                self._logger.info("{message}", message=refused.message)
+                await action()
+            except ApiError as error:
+                self._logger.info("{message}", message=error.message)
 
-        def due() -> None:
-            Deferred.fromCoroutine(acted()).addErrback(self._unexpected)
+        def on_timer() -> None:
+            Deferred.fromCoroutine(run_action()).addErrback(self._log_failure)
 
-        self._clock.callLater(SUPERVISE_REPLY_SECONDS, due)
+        self._clock.callLater(SUPERVISE_REPLY_SECONDS, on_timer)
 
     # --- Incarnations ----------------------------------------------------------------
 
-    def _alive(self, name: str) -> _Place:
+    def _occupied_slot(self, name: str) -> _ReplicaSlot:
         require_hosted(name, self.names)
-        place = self._places[name]
-        if place.replica is None:
-            raise Refused("conflict", f"{name} is dead already")
-        return place
+        slot = self._slots[name]
+        if slot.replica is None:
+            raise ApiError("conflict", f"{name} is dead already")
+        return slot
 
     def _run(self, name: str, replica: HostedReplica) -> Deferred[None]:
-        def has_failed(reason: Any) -> None:
-            place = self._places[name]
-            if place.replica is replica:
-                broken = isinstance(reason, Failure)
-                why = reason.getErrorMessage() if broken else reason
+        def on_failed(reason: Any) -> None:
+            slot = self._slots[name]
+            if slot.replica is replica:
+                is_exception = isinstance(reason, Failure)
+                why = reason.getErrorMessage() if is_exception else reason
                 stopped = f"{name} stopped itself: {why}"
                 self._logger.error("{stopped}", stopped=stopped)
-                self._crash(place, stopped)
-                if replica.begins_anew:
-                    self.start(name).addErrback(self._unexpected)
-                elif replica.tries_again:
+                self._crash(slot, stopped)
+                if replica.restart_at_once:
+                    self.start(name).addErrback(self._log_failure)
+                elif replica.restart_later:
                     waits = Deferred.fromCoroutine(self._start(name, str(why)))
-                    waits.addErrback(lambda failure: failure.trap(Refused))
+                    waits.addErrback(lambda failure: failure.trap(ApiError))
                 else:
-                    self._tell_if_emptied(stopped)
+                    self._notify_if_empty(stopped)
 
-        replica.failed.addBoth(has_failed)
+        replica.failed.addBoth(on_failed)
         return replica.start()
 
-    async def _until_started(
-        self, place: _Place, replica: HostedReplica, name: str
+    async def _start_and_wait(
+        self, slot: _ReplicaSlot, replica: HostedReplica, name: str
     ) -> None:
         """Start the replica, and wait until it has started or is killed.
 
@@ -381,7 +382,7 @@ class InProcess:
 
         :raises Refused: ``unavailable`` if the replica is killed while starting.
         """
-        place.started = started = Deferred[None]()
+        slot.started = started = Deferred[None]()
 
         def done(result: Any) -> None:
             if not started.called:
@@ -394,38 +395,38 @@ class InProcess:
         if replica.waits is None:
             run()
         else:
-            place.due = self._clock.callLater(self._next_pause(place), run)
+            slot.start_timer = self._clock.callLater(self._next_backoff(slot), run)
         await started
 
-    def _next_pause(self, place: _Place) -> float:
+    def _next_backoff(self, slot: _ReplicaSlot) -> float:
         """Return the next start delay: double the last one, unless that was long ago."""
         now = self._clock.seconds()
-        seconds, until = place.pause
+        seconds, until = slot.backoff
         seconds = 0.0 if now > until + REOPEN_SECONDS_MAX else 2 * seconds
         seconds = min(max(seconds, REOPEN_SECONDS_MIN), REOPEN_SECONDS_MAX)
-        place.pause = seconds, now + seconds
+        slot.backoff = seconds, now + seconds
         return seconds
 
     def _crash(
-        self, place: _Place, why: str = "it was killed before it had started"
+        self, slot: _ReplicaSlot, reason: str = "it was killed before it had started"
     ) -> None:
         """Crash the current incarnation. ``slot.ended`` fires once it is released.
 
         :param reason: the error message for a caller that is waiting for it to start.
         """
-        place.wait_no_longer()
-        replica, place.replica = place.replica, None
+        slot.cancel_delayed_start()
+        replica, slot.replica = slot.replica, None
         assert replica is not None
-        place.ended = maybeDeferred(replica.crash).addErrback(self._unexpected)
+        slot.ended = maybeDeferred(replica.crash).addErrback(self._log_failure)
         # Do this after setting ``ended``: the caller may start a new incarnation at
         # once.
-        if place.started is not None and not place.started.called:
-            place.started.errback(Failure(Refused("unavailable", why)))
+        if slot.started is not None and not slot.started.called:
+            slot.started.errback(Failure(ApiError("unavailable", reason)))
 
-    def _unexpected(self, failure: Failure) -> None:
+    def _log_failure(self, failure: Failure) -> None:
         self._logger.failure("a replica did not end as it should", failure)
 
-    def _tell_if_emptied(self, why: str | None = None) -> None:
-        living = any(place.replica is not None for place in self._places.values())
-        if self._emptied is not None and not living and not self._stopping:
-            self._emptied(why)
+    def _notify_if_empty(self, reason: str | None = None) -> None:
+        running = any(slot.replica is not None for slot in self._slots.values())
+        if self._on_empty is not None and not running and not self._stopping:
+            self._on_empty(reason)

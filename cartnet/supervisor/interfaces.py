@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeAlias, TypeVar
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
-    from cartnet.replication.replica.fault_gate import Fault, Gate
+    from cartnet.replication.replica.fault_gate import Fault, FaultGate
     from cartnet.replication.replica.status import Status
 
 T = TypeVar("T")
@@ -32,15 +32,15 @@ class HostedReplica(Protocol):
         """
 
     @property
-    def gate(self) -> Gate:
+    def gate(self) -> FaultGate:
         """The gate through which the replica is paused and isolated."""
 
     @property
-    def begins_anew(self) -> bool:
+    def restart_at_once(self) -> bool:
         """Whether to start a new incarnation immediately after this one has failed."""
 
     @property
-    def tries_again(self) -> bool:
+    def restart_later(self) -> bool:
         """Whether to start a new incarnation, with backoff, after this one has failed."""
 
     waits: str | None
@@ -78,7 +78,7 @@ class HostedReplica(Protocol):
         """Return the status. Its ``state`` is ``dead`` only while the start is delayed."""
 
     def transfer(self, target: str) -> None:
-        """Begin a leadership transfer, or raise ``Refused`` if that is not possible."""
+        """Begin a leadership transfer, or raise ``ApiError`` if that is not possible."""
 
 
 class Supervisor(Protocol):
@@ -127,7 +127,7 @@ def require_hosted(name: str, names: Sequence[str]) -> None:
     """Raise ``not_found`` unless ``name`` is one of ``names``."""
     if name not in names:
         listed = ", ".join(names)
-        raise Refused("not_found", f"no replica here is called {name}; here: {listed}")
+        raise ApiError("not_found", f"no replica here is called {name}; here: {listed}")
 
 
 def observe(deferred: Deferred[T]) -> Deferred[T]:

@@ -22,7 +22,7 @@ STARTED_FD: Final = 3
 STARTED: Final = b"started\n"
 
 
-def hold(fd: int = 0) -> None:
+def exit_with_parent(fd: int = 0) -> None:
     """Send SIGTERM to this process when the pipe ``fd`` closes.
 
     A thread watches the pipe, so this also works before the reactor starts and while it

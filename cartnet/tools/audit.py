@@ -8,8 +8,8 @@ import time  # noqa: TID251 (nobody is outside of this)
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
-from cartnet.base.logs.audit import Act
-from cartnet.base.logs.files import audit
+from cartnet.base.logs.audit import AuditRecord
+from cartnet.base.logs.files import append_audit_record
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 @contextmanager
 def audited(
-    logs: Path, warn: Callable[[str], object], what: str, **args: object
+    logs: Path, warn: Callable[[str], object], command: str, **args: object
 ) -> Iterator[None]:
     """Record the block's outcome in this host's audit log.
 
@@ -30,7 +30,11 @@ def audited(
         outcome = "ok"
     finally:
         try:
-            audit(logs, Act(f"({_user()})", None, what, outcome, args), time.time())
+            append_audit_record(
+                logs,
+                AuditRecord(f"({_user()})", None, command, outcome, args),
+                time.time(),
+            )
         except OSError as error:
             warn(f"no line in the audit log in {logs}: {error.strerror or error}")
 

@@ -6,16 +6,16 @@ from functools import partial
 from os import urandom  # noqa: TID251 (nobody is outside of this)
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
-from cartnet.shop.catalogue.spreadsheets.headers import columns_of
-from cartnet.shop.catalogue.spreadsheets.import_plan import Plan, plan
-from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes
-from cartnet.shop.catalogue.spreadsheets.report import lines_of
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, ParsedFile
+from cartnet.shop.catalogue.spreadsheets.report import format_report
 from cartnet.shop.catalogue.spreadsheets.text import printable
-from cartnet.shop.catalogue.spreadsheets.writer import rows_of
+from cartnet.shop.catalogue.spreadsheets.writer import export_csv
 from cartnet.tools.catalogue_upload import Import, PriceUnit, items_of, price_unit_of
 from cartnet.tools.operator_client import UPGRADING, Asking, Shop, ask
 from cartnet.web.files.workbook_process import read_catalogue
@@ -26,15 +26,19 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
-    from cartnet.shop.catalogue.spreadsheets.money import Whole
+    from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
     from cartnet.shop.machines.results import DescribedItem
 
 
-class File:
+class CatalogueFile:
     """A catalogue file to import, with the options that control how it is read."""
 
     def __init__(
-        self, path: Path, columns: str | None, stock: int | None, prices: Whole | None
+        self,
+        path: Path,
+        columns: str | None,
+        stock: int | None,
+        prices: IntegerUnit | None,
     ) -> None:
         """Load the file's bytes.
 
@@ -42,13 +46,15 @@ class File:
         """
         self._path = path
         self._stock = stock
-        self._reading: Reading | None = None
+        self._reading: ParsedFile | None = None
         self._decimals = 0
         try:
-            self._wishes = Wishes(columns_of(columns) if columns else {}, stock, prices)
+            self._wishes = ImportOptions(
+                parse_column_map(columns) if columns else {}, stock, prices
+            )
             with path.open("rb") as file:
                 self._data = file.read(IMPORT_FILE_BYTES_MAX + 1)
-        except Unreadable as refused:
+        except UnreadableFile as refused:
             raise ToolError(f"--{refused}") from None
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
@@ -62,14 +68,14 @@ class File:
             self._reading = read_catalogue(
                 self._data, self._wishes, unit.decimals, unit.currency
             )
-        except Unreadable as refused:
+        except UnreadableFile as refused:
             raise ToolError(f"{self._path}: {refused}") from None
         self._decimals = unit.decimals
-        self._judge(self._reading)
+        self._raise_errors(self._reading)
 
     def plan(
         self, known: Iterable[DescribedItem], unit: Callable[[], PriceUnit]
-    ) -> Plan:
+    ) -> ImportPlan:
         """Compare the file with the shop's current items, and return the changes.
 
         :param unit: fetches the shop's currency. Called only if the file is not yet
@@ -79,11 +85,11 @@ class File:
         if self._reading is None:
             self.read(unit())
         assert self._reading is not None, "it has been read"
-        planned = plan(self._reading, known, self._stock, self._decimals)
-        self._judge(self._reading)
+        planned = plan_import(self._reading, known, self._stock, self._decimals)
+        self._raise_errors(self._reading)
         return planned
 
-    def _judge(self, reading: Reading) -> None:
+    def _raise_errors(self, reading: ParsedFile) -> None:
         """Raise a ToolError that lists the file's errors, if it has any."""
         errors = reading.errors
         if not errors.count:
@@ -98,7 +104,7 @@ class File:
         raise ToolError("\n".join(f"{self._path}: {printable(each)}" for each in lines))
 
 
-def bring(
+def import_catalogue(
     parsed: Namespace, configuration: Configuration, progress: Callable[[str], object]
 ) -> list[str]:
     """Import a catalogue file, and return the lines of the report.
@@ -107,7 +113,7 @@ def bring(
     :param progress: called with progress messages.
     :raises ToolError: if the import fails.
     """
-    file = File(parsed.file, parsed.columns, parsed.stock, parsed.prices)
+    file = CatalogueFile(parsed.file, parsed.columns, parsed.stock, parsed.prices)
     if parsed.url is None and configuration.shop.decimals is not None:
         # Report errors in the file before connecting to the shop.
         file.read(PriceUnit(configuration.shop.decimals, configuration.shop.currency))
@@ -135,12 +141,12 @@ def bring(
             )
         elif run.planned.is_first:
             lines.append("the demo's items go with the first catalogue")
-        return [*lines, *lines_of(report)]
+        return [*lines, *format_report(report)]
 
     return ask(configuration, parsed.url, parsed.password_file, job)
 
 
-def export(parsed: Namespace, configuration: Configuration) -> bytes:
+def export_catalogue(parsed: Namespace, configuration: Configuration) -> bytes:
     """Return the catalogue as a CSV file that can be imported again.
 
     :param parsed: the parsed command line.
@@ -152,14 +158,14 @@ def export(parsed: Namespace, configuration: Configuration) -> bytes:
         decimals = configuration.shop.decimals
         if parsed.url is not None or decimals is None:
             decimals = price_unit_of(asking, shop).decimals
-        return rows_of(items, decimals, parsed.separator, parsed.decimal)
+        return export_csv(items, decimals, parsed.separator, parsed.decimal)
 
     def run(asking: Asking) -> bytes:
         return asking.run(partial(job, asking))
 
     try:
         return ask(configuration, parsed.url, parsed.password_file, run)
-    except Refused as refused:
+    except ApiError as refused:
         raise ToolError(refused.message) from None
     except OSError as error:
         raise ToolError(str(error)) from None

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_WINDOW_PARTS
 from cartnet.ops.errors import ToolError
 from cartnet.shop.machines.results import DescribedItem, DescribedItems, Imported
@@ -15,7 +15,7 @@ from cartnet.tools.legacy_item_upload import Putting
 from cartnet.tools.operator_client import UPGRADING, Asking, Shop
 
 if TYPE_CHECKING:
-    from cartnet.shop.catalogue.spreadsheets.import_plan import Plan
+    from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
     from cartnet.shop.machines.inventory_commands import StagedItem
 
 _UNKNOWN_CALL: Final = ("bad_request", "not_found")
@@ -45,7 +45,7 @@ def items_of(asking: Asking, shop: Shop) -> tuple[list[DescribedItem], bool]:
     while True:
         try:
             page = asking.ask(shop, "list_items", args, DescribedItems)
-        except Refused as refused:
+        except ApiError as refused:
             if refused.code not in _UNKNOWN_CALL and UPGRADING not in refused.message:
                 raise
             return asking.ask(shop, "get_inventory", {}, _Inventory).items, False
@@ -59,7 +59,7 @@ def price_unit_of(asking: Asking, shop: Shop) -> PriceUnit:
     """Ask the shop for the decimals and the currency of its prices."""
     try:
         return asking.ask(shop, "get_shop", {}, PriceUnit)
-    except Refused as refused:
+    except ApiError as refused:
         if refused.code not in _UNKNOWN_CALL:
             raise
         return PriceUnit()
@@ -75,7 +75,7 @@ class Import:
     def __init__(
         self,
         asking: Asking,
-        plan: Callable[[Iterable[DescribedItem], Callable[[], PriceUnit]], Plan],
+        plan: Callable[[Iterable[DescribedItem], Callable[[], PriceUnit]], ImportPlan],
         run_id: str,
         progress: Callable[[str], object],
     ) -> None:
@@ -85,7 +85,7 @@ class Import:
         :param run_id: what makes this run's batch and keys its own.
         :param progress: is told how far it is.
         """
-        self.planned: Plan | None = None
+        self.planned: ImportPlan | None = None
         self.revision = 0
         self._asking = asking
         self._plan = plan
@@ -108,7 +108,7 @@ class Import:
 
         try:
             return self._asking.run(job)
-        except Refused as refused:
+        except ApiError as refused:
             why = refused.message.rstrip(".")
             raise ToolError(f"{why}; {self._so_far()}") from None
         except OSError as error:
@@ -123,7 +123,7 @@ class Import:
         if self._singly is None:
             try:
                 outcome = self._bring_whole(shop, self.planned, replace, check)
-            except Refused as refused:
+            except ApiError as refused:
                 if UPGRADING not in refused.message:
                     raise
                 self._begin_singly(self.planned, replace=replace)
@@ -137,9 +137,9 @@ class Import:
         return None
 
     def _bring_whole(
-        self, shop: Shop, planned: Plan, replace: bool, check: bool
+        self, shop: Shop, planned: ImportPlan, replace: bool, check: bool
     ) -> Imported:
-        parts = list(planned.parts())
+        parts = list(planned.batches())
         while self._staged < len(parts):
             some = range(self._staged, len(parts))[:IMPORT_WINDOW_PARTS]
             self._asking.ask_all(shop, [self._part(at, parts[at]) for at in some])
@@ -151,7 +151,7 @@ class Import:
         flags = {"replace": replace or planned.is_first, "check": check}
         try:
             return self._asking.ask(shop, "import_items", args | flags, Imported)
-        except Refused:
+        except ApiError:
             self._was_sent = False
             raise
 
@@ -159,7 +159,7 @@ class Import:
         args = {"batch": self._run_id, "part": at, "items": items}
         return {"call": "stage_items", "args": args}
 
-    def _begin_singly(self, planned: Plan, *, replace: bool) -> None:
+    def _begin_singly(self, planned: ImportPlan, *, replace: bool) -> None:
         if replace:
             raise ToolError(
                 f"the inventory is {UPGRADING}: --replace can be had once that is done;"

@@ -35,39 +35,42 @@ def make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[st
 
 
 def _make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[str]:
-    made = []
+    created = []
     if not (folder / f"{AUTHORITY}.pem").exists():
         key = _new_key(folder, AUTHORITY)
         name = x509.Name(
             [x509.NameAttribute(NameOID.COMMON_NAME, f"cartnet {cluster}")]
         )
-        own = key.public_key()
-        builder = _certificate(name, own, name, own, AUTHORITY_DAYS)
+        public_key = key.public_key()
+        builder = _certificate(name, public_key, name, public_key, AUTHORITY_DAYS)
         builder = builder.add_extension(
             x509.BasicConstraints(True, 0), critical=True
         ).add_extension(_SIGNS_CERTIFICATES, critical=True)
         _write(folder / f"{AUTHORITY}.pem", _pem(builder.sign(key, hashes.SHA256())))
-        made.append(AUTHORITY)
-    for name_of in names:
-        if (folder / f"{name_of}.pem").exists():
+        created.append(AUTHORITY)
+    for common_name in names:
+        if (folder / f"{common_name}.pem").exists():
             continue
-        authority, signing = _load_authority(folder)
-        key = _new_key(folder, name_of)
-        name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name_of)])
+        authority, signing_key = _load_authority(folder)
+        key = _new_key(folder, common_name)
+        name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, common_name)])
         builder = _certificate(
-            name, key.public_key(), authority.subject, signing.public_key(), days
+            name, key.public_key(), authority.subject, signing_key.public_key(), days
         )
         builder = builder.add_extension(
-            x509.SubjectAlternativeName([x509.DNSName(name_of)]), critical=False
+            x509.SubjectAlternativeName([x509.DNSName(common_name)]), critical=False
         ).add_extension(
             x509.ExtendedKeyUsage(
                 [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
             ),
             critical=False,
         )
-        _write(folder / f"{name_of}.pem", _pem(builder.sign(signing, hashes.SHA256())))
-        made.append(name_of)
-    return made
+        _write(
+            folder / f"{common_name}.pem",
+            _pem(builder.sign(signing_key, hashes.SHA256())),
+        )
+        created.append(common_name)
+    return created
 
 
 def _load_authority(

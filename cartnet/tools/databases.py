@@ -13,11 +13,11 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, Final
 
-from cartnet.base.quoting import one_line
+from cartnet.base.escapes import one_line
 from cartnet.config.configuration import Configuration
 from cartnet.ops.admin.format import columns
-from cartnet.ops.replica_files import present
-from cartnet.replication.storage.database import library
+from cartnet.ops.replica_files import find_replica_files
+from cartnet.replication.storage.database import choose_library
 
 BUSY_SECONDS_MAX: Final = 2.0
 
@@ -33,41 +33,41 @@ def describe(configuration: Configuration, rows_max: int) -> Iterator[str]:
     :param rows_max: the number of rows to show per table.
     :raises ToolError: if there are no files, or the folder cannot be read.
     """
-    found = present(configuration)
+    found = find_replica_files(configuration)
     for name in configuration.topology.names:
         if (path := found.get(name)) is not None:
             yield f"{path}  {path.stat().st_size} bytes"
-            yield from _file(path, rows_max)
+            yield from _describe_file(path, rows_max)
         else:
             yield f"{configuration.data / name}.db  no file"
 
 
-def _file(path: Path, rows_max: int) -> Iterator[str]:
-    module = importlib.import_module(library()[0])
+def _describe_file(path: Path, rows_max: int) -> Iterator[str]:
+    module = importlib.import_module(choose_library()[0])
     try:
-        with closing(connected(module, path)) as connection:
+        with closing(connect_read_only(module, path)) as connection:
             connection.execute("PRAGMA query_only = ON")
             for (table,) in connection.execute(
                 "SELECT name FROM sqlite_master WHERE type = 'table'"
                 " AND name NOT LIKE 'sqlite_%' ORDER BY name"
             ).fetchall():
-                yield from _table(connection, table, rows_max)
+                yield from _describe_table(connection, table, rows_max)
     except module.Error as error:
         yield f"  cannot be read: {one_line(str(error))}"
 
 
-def connected(module: Any, path: Path) -> Any:
+def connect_read_only(module: Any, path: Path) -> Any:
     """Open a replica's file read-only, even while the replica is running."""
     # A running replica has a write-ahead log. Without one the file cannot change, and
     # opening it as immutable avoids creating -wal and -shm files next to it.
-    resting = not path.with_name(path.name + "-wal").exists()
-    mode = "mode=ro&immutable=1" if resting else "mode=ro"
+    is_idle = not path.with_name(path.name + "-wal").exists()
+    mode = "mode=ro&immutable=1" if is_idle else "mode=ro"
     return module.connect(
         f"{path.absolute().as_uri()}?{mode}", uri=True, timeout=BUSY_SECONDS_MAX
     )
 
 
-def _table(connection: Any, table: str, rows_max: int) -> Iterator[str]:
+def _describe_table(connection: Any, table: str, rows_max: int) -> Iterator[str]:
     quoted = '"' + table.replace('"', '""') + '"'
     (count,) = connection.execute(f"SELECT count(*) FROM {quoted}").fetchone()  # noqa: S608 (a name from the schema, quoted)
     yield f"  {table}  {count} {'row' if count == 1 else 'rows'}"
@@ -75,13 +75,13 @@ def _table(connection: Any, table: str, rows_max: int) -> Iterator[str]:
         return
     cursor = connection.execute(f"SELECT * FROM {quoted} LIMIT ?", (rows_max,))  # noqa: S608 (likewise)
     names = [column[0] for column in cursor.description]
-    rows = [[_shown(value) for value in row] for row in cursor.fetchall()]
+    rows = [[_format_value(value) for value in row] for row in cursor.fetchall()]
     yield from (f"    {line}" for line in columns([names, *rows]))
     if count > rows_max:
         yield "    ..."
 
 
-def _shown(value: object) -> str:
+def _format_value(value: object) -> str:
     """Format a value as one short line, truncating password and session hashes."""
     if value is None:
         return "NULL"

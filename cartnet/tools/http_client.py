@@ -20,7 +20,7 @@ from twisted.python.url import URL
 from twisted.web.client import Agent, HTTPConnectionPool, ResponseFailed
 from twisted.web.client import RequestTransmissionFailed as TransmissionFailed
 
-from cartnet.base.errors import CODES, Refused
+from cartnet.base.errors import CODES, ApiError
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import PORT_MAX
 from cartnet.tools.line_client import Answer, Failed
@@ -33,10 +33,15 @@ CONNECT_SECONDS_MAX: Final = 3.0
 
 _ROUTES: Final = {route.call.name: route for route in ROUTES}
 
-_LOST: Final = (ConnectError, ConnectionClosed, ResponseFailed, TransmissionFailed)
+_CONNECTION_ERRORS: Final = (
+    ConnectError,
+    ConnectionClosed,
+    ResponseFailed,
+    TransmissionFailed,
+)
 
 
-class Web:
+class ConsoleSession:
     """One login session at a console.
 
     :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
@@ -59,7 +64,7 @@ class Web:
     async def log_in(self, password: str) -> None:
         """Log in as the operator. Raises the same errors as :meth:`request`."""
         credentials = {"username": "operator", "password": password}
-        answer = await self.ask("POST", "/session", credentials)
+        answer = await self.request("POST", "/session", credentials)
         try:
             self._session = answer["session"]
         except (KeyError, TypeError):
@@ -68,11 +73,11 @@ class Web:
     async def close(self) -> None:
         """Log out, if the console is still reachable, and close the connections."""
         if self._session is not None:
-            with suppress(Refused, OSError):
-                await self.ask("DELETE", "/session")
+            with suppress(ApiError, OSError):
+                await self.request("DELETE", "/session")
         await self._pool.closeCachedConnections()
 
-    async def ask(
+    async def request(
         self,
         method: str,
         path: str,
@@ -112,8 +117,8 @@ class Web:
             status, answered = await asking.addTimeout(self._seconds_max, self._reactor)
         except DeferredTimeoutError:
             raise ConnectionError("it takes too long") from None
-        except _LOST as error:
-            raise ConnectionError(_why(error)) from None
+        except _CONNECTION_ERRORS as error:
+            raise ConnectionError(_describe_error(error)) from None
         if status == 204:
             return None
         try:
@@ -122,7 +127,7 @@ class Web:
             raise ConnectionError("what answered is no console") from None
         if status < 400:
             return answer
-        raise _refused(answer)
+        raise _to_api_error(answer)
 
 
 def _origin(url: str) -> str:
@@ -153,7 +158,7 @@ def _origin(url: str) -> str:
     return str(address.to_text())
 
 
-def _why(error: Exception) -> str:
+def _describe_error(error: Exception) -> str:
     """Describe a connection error in plain words."""
     if isinstance(error, (ResponseFailed, TransmissionFailed)) and error.reasons:
         error = error.reasons[0].value
@@ -168,13 +173,13 @@ def _why(error: Exception) -> str:
     return str(error).rstrip(".") or type(error).__name__
 
 
-def _refused(answer: Any) -> Refused:
+def _to_api_error(answer: Any) -> ApiError:
     try:
         error = msgspec.convert(answer["error"], Failed)
     except (msgspec.ValidationError, KeyError, TypeError):
         raise ConnectionError("what answered is no console") from None
     code: Any = error.code if error.code in CODES else "internal"
-    return Refused(code, error.message, error.details)
+    return ApiError(code, error.message, error.details)
 
 
 class WebBalancer:
@@ -183,7 +188,7 @@ class WebBalancer:
 
     def __init__(self, reactor: Any, url: str, seconds_max: float) -> None:
         self._reactor = reactor
-        self._web = Web(reactor, url, seconds_max)
+        self._web = ConsoleSession(reactor, url, seconds_max)
 
     def __enter__(self) -> WebBalancer:
         return self
@@ -227,14 +232,14 @@ class WebBalancer:
             path = route.path.format(
                 **{
                     name: quote(args.pop(argument), safe="")
-                    for name, argument in route.in_path.items()
+                    for name, argument in route.path_fields.items()
                 }
             )
             if not route.is_write:
                 path = f"{path}?{urlencode(args)}"
             body = args if route.is_write else None
-            ok = await self._web.ask(route.method, path, body, request.get("key"))
-        except Refused as refused:
+            ok = await self._web.request(route.method, path, body, request.get("key"))
+        except ApiError as refused:
             error = Failed(refused.code, refused.message, dict(refused.details))
             return Answer(None, error=error)
         return Answer(None, ok=msgspec.Raw(msgspec.json.encode(ok)))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_WINDOW_ITEMS
 from cartnet.ops.errors import ToolError
 from cartnet.tools.line_client import Answer
@@ -80,7 +80,7 @@ class Putting:
                     left.append(request)
                     obstacle = answer
                     continue
-            except Refused as refused:
+            except ApiError as refused:
                 raise ToolError(
                     f"item {request['args']['item']}: {_why(request, refused)};"
                     f" {self.so_far}"
@@ -105,7 +105,7 @@ def _request(item: StagedItem, key: str) -> Mapping[str, Any]:
     }
 
 
-def _why(request: Mapping[str, Any], refused: Refused) -> str:
+def _why(request: Mapping[str, Any], refused: ApiError) -> str:
     is_unknown = refused.code == "bad_request" or UPGRADING in refused.message
     if request["call"] == "change_item" and is_unknown:
         return (

@@ -33,21 +33,23 @@ def connect(address: str, configuration: Configuration | None) -> socket.socket:
     if configuration is None or (tls := configuration.tls) is None:
         return connection
     with connection:
-        own, other = connection.getsockname()[0], connection.getpeername()[:2]
+        local_host, peer = connection.getsockname()[0], connection.getpeername()[:2]
         try:
-            return secure(connection, address, tls, configuration.topology)
+            return start_tls(connection, address, tls, configuration.topology)
         except OSError as error:
-            is_here = own == other[0] or is_loopback(own)
-            if not is_here and (tls.mode == "required" or isinstance(error, Unproven)):
+            is_local = local_host == peer[0] or is_loopback(local_host)
+            if not is_local and (
+                tls.mode == "required" or isinstance(error, UntrustedPeerError)
+            ):
                 raise
-    return socket.create_connection(other, CONNECT_SECONDS_MAX)
+    return socket.create_connection(peer, CONNECT_SECONDS_MAX)
 
 
-class Unproven(OSError):
+class UntrustedPeerError(OSError):
     """The server's certificate does not prove that it is the expected replica."""
 
 
-def secure(
+def start_tls(
     connection: socket.socket, address: str, tls: Tls, topology: Topology
 ) -> ssl.SSLSocket:
     """Start TLS, and verify that the server is the replica at ``address``.
@@ -60,7 +62,9 @@ def secure(
     try:
         context = ssl.create_default_context(cafile=authority)
     except OSError as error:
-        raise Unproven(f"tls_authority: {authority}: {error.strerror}") from None
+        raise UntrustedPeerError(
+            f"tls_authority: {authority}: {error.strerror}"
+        ) from None
     # Verify as the replicas do: an intermediate may be the authority, and the strict
     # profile of Python 3.13 would reject certificates that they accept.
     context.verify_flags = ssl.VERIFY_X509_PARTIAL_CHAIN
@@ -68,13 +72,15 @@ def secure(
     try:
         secured = context.wrap_socket(connection)
     except ssl.SSLCertVerificationError as error:
-        raise Unproven(f"TLS: {error.verify_message}") from None
-    there = [n for n in topology.names if topology.member(n).address == address]
+        raise UntrustedPeerError(f"TLS: {error.verify_message}") from None
+    expected_names = [
+        n for n in topology.names if topology.member(n).address == address
+    ]
     certificate: Any = secured.getpeercert()
-    named = certificate.get("subjectAltName", ())
-    if not any(("DNS", name) in named for name in there or topology.names):
+    alt_names = certificate.get("subjectAltName", ())
+    if not any(("DNS", name) in alt_names for name in expected_names or topology.names):
         secured.close()
-        raise Unproven("TLS: its certificate is for another name")
+        raise UntrustedPeerError("TLS: its certificate is for another name")
     return secured
 
 
@@ -140,10 +146,10 @@ class Balancer:
 
     def _answer(self) -> Answer:
         while b"\n" not in self._unread:
-            piece = self._socket.recv(65_536)
-            if not piece:
+            chunk = self._socket.recv(65_536)
+            if not chunk:
                 raise ConnectionResetError("the balancer closed the connection")
-            self._unread += piece
+            self._unread += chunk
             if len(self._unread) > 2 * LINE_BYTES_MAX:
                 raise ConnectionError("the balancer sent a line without an end")
         line, self._unread = self._unread.split(b"\n", 1)

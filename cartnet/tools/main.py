@@ -21,14 +21,14 @@ from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
 from cartnet.ops import ctl
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
-from cartnet.ops.option_types import whole
+from cartnet.ops.option_types import integer_between
 from cartnet.tools import catalogue_options, simulate_options, talk
 from cartnet.tools.operator_client import operator_password
 from cartnet.verification.live import options as live_options
 from cartnet.verification.offline.help import CHECK_DESCRIPTION, CHECK_EPILOG
 
 if TYPE_CHECKING:
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
 ROWS_MAX = 1_000_000
 
@@ -127,7 +127,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     tool.add_argument(
         "--rows",
-        type=whole(0, ROWS_MAX),
+        type=integer_between(0, ROWS_MAX),
         default=3,
         metavar="N",
         help="rows a table [default: 3]",
@@ -239,7 +239,7 @@ def _parser() -> argparse.ArgumentParser:
     )
     tool.add_argument(
         "--days",
-        type=whole(1, 3650),
+        type=integer_between(1, 3650),
         default=730,
         metavar="N",
         help="for so long they hold [default: 730]",
@@ -311,7 +311,7 @@ def _ctl(parsed: argparse.Namespace, configuration: Configuration) -> int:
         from cartnet.server import command_reactor
         from cartnet.tools import ctl_http
 
-        reply, succeeded = command_reactor.run(
+        reply, succeeded = command_reactor.run_reactor(
             partial(
                 ctl_http.command,
                 url=parsed.url,
@@ -355,7 +355,7 @@ def _databases(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _check(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    if (wrong := live_options.misuse(parsed)) is not None:
+    if (wrong := live_options.usage_error(parsed)) is not None:
         parsed.misused(wrong)
     if parsed.live:
         return _check_live(parsed, configuration, _progress)
@@ -501,7 +501,7 @@ def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools.audit import audited
     from cartnet.tools.backup import recover
 
-    def agrees() -> bool:
+    def confirm() -> bool:
         if parsed.yes:
             return True
         sys.stdout.write(f"To go ahead, type {parsed.group}: ")
@@ -514,7 +514,7 @@ def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
     ):
         group = recover.stopped_group(configuration, parsed.group)
         for line in recover.run(
-            configuration, group, parsed.source, agrees, _progress, now_ms
+            configuration, group, parsed.source, confirm, _progress, now_ms
         ):
             sys.stdout.write(f"{line}\n")
     return 0
@@ -540,7 +540,7 @@ def _import_catalog(parsed: argparse.Namespace, configuration: Configuration) ->
     from cartnet.tools import catalogue
 
     try:
-        lines = catalogue.bring(parsed, configuration, _progress)
+        lines = catalogue.import_catalogue(parsed, configuration, _progress)
     finally:
         _progress("")
     sys.stdout.write("".join(f"{line}\n" for line in lines))
@@ -550,7 +550,7 @@ def _import_catalog(parsed: argparse.Namespace, configuration: Configuration) ->
 def _export_catalog(parsed: argparse.Namespace, configuration: Configuration) -> int:
     from cartnet.tools import catalogue
 
-    data = catalogue.export(parsed, configuration)
+    data = catalogue.export_catalogue(parsed, configuration)
     if parsed.file is None:
         sys.stdout.buffer.write(data)
         return 0

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol, TypeVar
 
 import msgspec
 
-from cartnet.base.errors import CODES, Refused
-from cartnet.base.limits import IMPORT_PATIENCE_SECONDS
-from cartnet.base.quoting import one_line
+from cartnet.base.errors import CODES, ApiError
+from cartnet.base.escapes import one_line
+from cartnet.base.limits import IMPORT_STALL_SECONDS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.tools.line_client import Answer, Balancer
 
@@ -90,7 +90,7 @@ class Asking:
 
     def note_progress(self) -> None:
         """Be patient anew: the job has got further."""
-        self._patient_until = self.uptime() + IMPORT_PATIENCE_SECONDS
+        self._patient_until = self.uptime() + IMPORT_STALL_SECONDS_MAX
 
     def ask(
         self, shop: Shop, call: str, args: Mapping[str, Any], form: Callable[..., T]
@@ -131,7 +131,7 @@ class Asking:
         try:
             if not is_done(answer):
                 self.wait(answer)
-        except Refused as refused:
+        except ApiError as refused:
             raise ToolError(f"the operator cannot log in: {refused.message}") from None
 
 
@@ -146,7 +146,7 @@ def is_done(answer: Answer) -> bool:
     if answer.error.code in AGAIN and UPGRADING not in message:
         return False
     code: Any = answer.error.code if answer.error.code in CODES else "internal"
-    raise Refused(code, message)
+    raise ApiError(code, message)
 
 
 def ask(
@@ -183,7 +183,7 @@ def ask(
         done: T = await deferToThread(job, asking)
         return done
 
-    return command_reactor.run(through_console)
+    return command_reactor.run_reactor(through_console)
 
 
 def operator_password(given: Path | None, configuration: Configuration) -> str:

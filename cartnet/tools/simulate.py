@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Final, TextIO, TypeVar
 
 from cartnet.ops.errors import INTERRUPTED, ToolError
 from cartnet.verification.simulator.options import draw
-from cartnet.verification.simulator.run import Outcome, Run
+from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.findings import Tally
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ T = TypeVar("T")
 U = TypeVar("U")
 
 
-class Misuse(ToolError):
+class UsageError(ToolError):
     """An invalid option or combination of options."""
 
     status = 2
@@ -45,14 +45,19 @@ HEADINGS: Final = {
 
 def run(parsed: argparse.Namespace) -> int:
     """Run the requested seeds and return the command's exit status."""
-    seeds, former = _seeds(parsed), parsed.upgrade_from
-    if former is not None and not (former / "cartnet" / "__init__.py").exists():
-        raise Misuse(f"--upgrade-from {former}: there is no cartnet/__init__.py in it")
+    seeds, old_release = _seeds(parsed), parsed.upgrade_from
+    if (
+        old_release is not None
+        and not (old_release / "cartnet" / "__init__.py").exists()
+    ):
+        raise UsageError(
+            f"--upgrade-from {old_release}: there is no cartnet/__init__.py in it"
+        )
     if parsed.trace and len(seeds) > 1:
-        raise Misuse("--trace is for one seed: --seed N --trace")
+        raise UsageError("--trace is for one seed: --seed N --trace")
     if len(seeds) == 1:
-        return _one(seeds[0], parsed.minutes, former, trace=parsed.trace)
-    return _many(seeds, parsed.minutes, former, parsed.jobs)
+        return _run_one(seeds[0], parsed.minutes, old_release, trace=parsed.trace)
+    return _run_many(seeds, parsed.minutes, old_release, parsed.jobs)
 
 
 def _seeds(parsed: argparse.Namespace) -> Sequence[int]:
@@ -60,26 +65,28 @@ def _seeds(parsed: argparse.Namespace) -> Sequence[int]:
         return [parsed.seed]
     first, _, last = parsed.seeds.partition("..")
     if not (first.isdecimal() and last.isdecimal() and int(first) <= int(last)):
-        raise Misuse(
+        raise UsageError(
             f"--seeds {parsed.seeds}: expected two numbers, the lower one first,"
             " such as 1..100"
         )
     return range(int(first), int(last) + 1)
 
 
-def simulate(seed: int, minutes: float, former: Path | None = None) -> Outcome:
+def simulate(seed: int, minutes: float, old_release: Path | None = None) -> RunResult:
     """Run one seed."""
-    return Run(seed, draw(seed, former)).run(minutes)
+    return Simulation(seed, draw(seed, old_release)).run(minutes)
 
 
-def _one(seed: int, minutes: float, former: Path | None, *, trace: bool) -> int:
+def _run_one(
+    seed: int, minutes: float, old_release: Path | None, *, trace: bool
+) -> int:
     write = sys.stdout.write
     write(f"seed {seed}\n")
-    options = draw(seed, former)
+    options = draw(seed, old_release)
     write("".join(f"  {line}\n" for line in options.lines()))
     sys.stdout.flush()
-    outcome = Run(seed, options, _print if trace else None).run(minutes)
-    summarize([outcome], minutes, former)
+    outcome = Simulation(seed, options, _print if trace else None).run(minutes)
+    summarize([outcome], minutes, old_release)
     write(f"digest {outcome.digest}\n")
     return outcome.status
 
@@ -93,20 +100,22 @@ def _print(line: str) -> None:
         os._exit(1)
 
 
-def _many(seeds: Sequence[int], minutes: float, former: Path | None, jobs: int) -> int:
+def _run_many(
+    seeds: Sequence[int], minutes: float, old_release: Path | None, jobs: int
+) -> int:
     sys.stdout.write(f"seeds {seeds[0]}..{seeds[-1]}\n")
     sys.stdout.flush()
     terminal = sys.stderr if sys.stderr.isatty() else None
-    outcomes: list[Outcome] = []
+    outcomes: list[RunResult] = []
     interrupted = False
     try:
-        work = partial(simulate, minutes=minutes, former=former)
+        work = partial(simulate, minutes=minutes, old_release=old_release)
         for outcome in in_processes(work, seeds, jobs):
             outcomes.append(outcome)
             if terminal is not None:
                 _progress(terminal, outcomes, len(seeds))
             if outcome.status:
-                _tell_failure(outcome, minutes, former)
+                _print_failure(outcome, minutes, old_release)
     except KeyboardInterrupt:
         # Still report the seeds that have finished.
         interrupted = True
@@ -116,7 +125,9 @@ def _many(seeds: Sequence[int], minutes: float, former: Path | None, jobs: int) 
         sys.stdout.write("interrupted before the first seed was through\n")
         return INTERRUPTED
     outcomes.sort(key=lambda outcome: outcome.seed)
-    summarize(outcomes, minutes, former, told=True, interrupted=interrupted)
+    summarize(
+        outcomes, minutes, old_release, failures_printed=True, interrupted=interrupted
+    )
     sys.stdout.write(f"digest {_digest_of_all(outcomes)}\n")
     status = max((outcome.status for outcome in outcomes), default=0)
     return INTERRUPTED if interrupted and not status else status
@@ -127,11 +138,11 @@ def in_processes(work: Callable[[T], U], tasks: Iterable[T], jobs: int) -> Itera
 
     Closing the generator terminates the workers.
     """
-    with get_context("spawn").Pool(jobs, _begin_process) as pool:
+    with get_context("spawn").Pool(jobs, _init_worker) as pool:
         yield from pool.imap_unordered(work, tasks)
 
 
-def _begin_process() -> None:
+def _init_worker() -> None:
     """Make this worker exit when its parent does, even if the parent is killed."""
 
     def wait() -> None:
@@ -145,20 +156,24 @@ def _begin_process() -> None:
     Thread(target=wait, daemon=True).start()
 
 
-def _digest_of_all(outcomes: Sequence[Outcome]) -> str:
+def _digest_of_all(outcomes: Sequence[RunResult]) -> str:
     return sha256("".join(each.digest for each in outcomes).encode()).hexdigest()
 
 
-def _progress(terminal: TextIO, outcomes: Sequence[Outcome], total: int) -> None:
+def _progress(terminal: TextIO, outcomes: Sequence[RunResult], total: int) -> None:
     failed = sum(outcome.status != 0 for outcome in outcomes)
     terminal.write(f"\r\x1b[K{len(outcomes)} of {total} seeds, {failed} failed")
     terminal.flush()
 
 
-def _tell_failure(outcome: Outcome, minutes: float, former: Path | None) -> None:
-    upgrade = "" if former is None else f" --upgrade-from {quote(str(former))}"
+def _print_failure(
+    outcome: RunResult, minutes: float, old_release: Path | None
+) -> None:
+    upgrade = (
+        "" if old_release is None else f" --upgrade-from {quote(str(old_release))}"
+    )
     sys.stdout.write(
-        f"seed {outcome.seed} failed ({outcome.status}): {outcome.told}\n"
+        f"seed {outcome.seed} failed ({outcome.status}): {outcome.error}\n"
         f"replay it: cartnet simulate --seed {outcome.seed} --minutes {minutes:g}"
         f"{upgrade} --trace\n"
     )
@@ -166,11 +181,11 @@ def _tell_failure(outcome: Outcome, minutes: float, former: Path | None) -> None
 
 
 def summarize(
-    outcomes: Sequence[Outcome],
+    outcomes: Sequence[RunResult],
     minutes: float,
-    former: Path | None = None,
+    old_release: Path | None = None,
     *,
-    told: bool = False,
+    failures_printed: bool = False,
     interrupted: bool = False,
 ) -> None:
     """Print the failed seeds, and the totals of faults, operations and checks.
@@ -181,8 +196,8 @@ def summarize(
     tally = Tally()
     for outcome in outcomes:
         tally.add(outcome.tally)
-        if outcome.status and not told:
-            _tell_failure(outcome, minutes, former)
+        if outcome.status and not failures_printed:
+            _print_failure(outcome, minutes, old_release)
     failed = [outcome.seed for outcome in outcomes if outcome.status]
     hours = sum(outcome.virtual_seconds for outcome in outcomes) / 3600
     write = sys.stdout.write
@@ -192,7 +207,7 @@ def summarize(
         f"{', interrupted' if interrupted else ''};"
         f" failed: {', '.join(map(str, failed)) or 'none'}\n"
     )
-    for what, heading in HEADINGS.items():
+    for field, heading in HEADINGS.items():
         write(f"{heading}\n")
-        for name, count in sorted(getattr(tally, what).items()):
+        for name, count in sorted(getattr(tally, field).items()):
             write(f"  {count:10} {name}\n")

@@ -6,7 +6,7 @@ import argparse
 from pathlib import Path
 from typing import Final
 
-from cartnet.ops.option_types import whole
+from cartnet.ops.option_types import integer_between
 
 DESCRIPTION: Final = """\
 Run a cluster's replicas, production code all of it, on simulated time, network and
@@ -27,39 +27,41 @@ MINUTES_MAX: Final = 1440
 JOBS_MAX: Final = 256
 
 
-def add_options(tool: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser) -> None:
     """Add the options that select the seeds, their duration and the parallelism."""
-    which = tool.add_mutually_exclusive_group()
-    which.add_argument(
+    seed_options = parser.add_mutually_exclusive_group()
+    seed_options.add_argument(
         "--seed",
-        type=whole(0, SEED_MAX),
+        type=integer_between(0, SEED_MAX),
         default=1,
         metavar="N",
         help="which history [default: 1]",
     )
-    which.add_argument("--seeds", metavar="A..B", help="all of these, one by one")
-    tool.add_argument(
+    seed_options.add_argument(
+        "--seeds", metavar="A..B", help="all of these, one by one"
+    )
+    parser.add_argument(
         "--minutes",
         type=_minutes,
         default=1.0,
         metavar="M",
         help="virtual minutes of faults, before peace [default: 1]",
     )
-    tool.add_argument(
+    parser.add_argument(
         "--jobs",
-        type=whole(1, JOBS_MAX),
+        type=integer_between(1, JOBS_MAX),
         default=1,
         metavar="J",
         help="processes at work on --seeds [default: 1]",
     )
-    tool.add_argument(
+    parser.add_argument(
         "--upgrade-from",
         type=Path,
         metavar="FOLDER",
         help="the source of another release: a third of all clusters begin with it, and"
         " are upgraded meanwhile",
     )
-    tool.add_argument(
+    parser.add_argument(
         "--trace", action="store_true", help="a line for each event, as it happens"
     )
 

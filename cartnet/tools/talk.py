@@ -15,7 +15,7 @@ from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.tools.line_client import connect
 
-PIECE_BYTES: Final = 65_536
+CHUNK_BYTES: Final = 65_536
 
 
 def run(configuration: Configuration, address: str | None) -> int:
@@ -29,34 +29,36 @@ def run(configuration: Configuration, address: str | None) -> int:
         [address] if address is not None else balancers, configuration
     )
     # TLS has no half-close, so count the replies to know when to stop.
-    owed = _Owed() if isinstance(connection, ssl.SSLSocket) else None
-    with connection, selectors.SelectSelector() as waiting:
-        waiting.register(connection, selectors.EVENT_READ)
-        waiting.register(sys.stdin.fileno(), selectors.EVENT_READ)
-        while owed is None or owed.count > 0 or len(waiting.get_map()) > 1:
-            for key, _ in waiting.select():
+    pending = _PendingReplies() if isinstance(connection, ssl.SSLSocket) else None
+    with connection, selectors.SelectSelector() as selector:
+        selector.register(connection, selectors.EVENT_READ)
+        selector.register(sys.stdin.fileno(), selectors.EVENT_READ)
+        while pending is None or pending.count > 0 or len(selector.get_map()) > 1:
+            for key, _ in selector.select():
                 if key.fileobj is connection:
-                    if not _show(connection, owed):
+                    if not _show(connection, pending):
                         return 0
                     continue
-                typed = os.read(key.fd, PIECE_BYTES)
-                connection.sendall(typed if owed is None else owed.asked(typed))
+                typed = os.read(key.fd, CHUNK_BYTES)
+                connection.sendall(
+                    typed if pending is None else pending.on_input(typed)
+                )
                 if not typed:
                     # End of input: still wait for the outstanding replies.
-                    waiting.unregister(key.fd)
-                    if owed is None:
+                    selector.unregister(key.fd)
+                    if pending is None:
                         connection.shutdown(socket.SHUT_WR)
     return 0
 
 
-class _Owed:
+class _PendingReplies:
     """Counts the requests that have not been answered yet."""
 
     def __init__(self) -> None:
         self.count = 0
-        self._typed = self._heard = b""
+        self._typed = self._received = b""
 
-    def asked(self, typed: bytes) -> bytes:
+    def on_input(self, typed: bytes) -> bytes:
         """Count the lines in ``typed``, and return the bytes to send.
 
         At the end of input, this adds the newline that an unfinished line lacks.
@@ -67,26 +69,26 @@ class _Owed:
         self.count += len(lines)
         return typed
 
-    def answered(self, heard: bytes) -> None:
-        *lines, self._heard = (self._heard + heard).split(b"\n")
+    def on_received(self, received: bytes) -> None:
+        *lines, self._received = (self._received + received).split(b"\n")
         replies = sum("event" not in msgspec.json.decode(line) for line in lines)
         self.count = max(0, self.count - replies)
 
 
-def _show(connection: socket.socket, owed: _Owed | None) -> bool:
+def _show(connection: socket.socket, pending: _PendingReplies | None) -> bool:
     """Print the data received, and return whether the connection is still open."""
     connection.setblocking(False)
     try:
-        heard = connection.recv(PIECE_BYTES)
+        received = connection.recv(CHUNK_BYTES)
     except ssl.SSLWantReadError:
         return True  # Only TLS control data arrived.
     finally:
         connection.setblocking(True)
-    sys.stdout.buffer.write(heard)
+    sys.stdout.buffer.write(received)
     sys.stdout.flush()
-    if owed is not None:
-        owed.answered(heard)
-    return bool(heard)
+    if pending is not None:
+        pending.on_received(received)
+    return bool(received)
 
 
 def _connect(addresses: list[str], configuration: Configuration) -> socket.socket:

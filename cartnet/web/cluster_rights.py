@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     OPERATOR_CONFIRM_SECONDS_MAX,
     OPERATOR_SESSIONS_MAX,
     OPERATOR_TRUSTED_SECONDS,
 )
-from cartnet.shop.accounts.rights import Rights
-from cartnet.shop.accounts.session_tokens import hashed
-from cartnet.shop.api.missing_shards import Shards
+from cartnet.shop.accounts.rights import RightsChecker
+from cartnet.shop.accounts.session_tokens import hash_token
+from cartnet.shop.api.missing_shards import ShardClients
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
 
 
-class Operators:
+class ClusterAuthorizer:
     """Checks the ``cluster`` permission, with a cache for inventory outages.
 
     The inventory group stores the permissions, but an operator must be able to repair
@@ -40,8 +40,8 @@ class Operators:
         shard_check: ShardCheck | None = None,
     ) -> None:
         """:param clients: a client for each group, by group name."""
-        shards = Shards(topology, clients, shard_check)
-        self._rights = Rights(clients[topology.inventory.name], shards)
+        shards = ShardClients(topology, clients, shard_check)
+        self._rights = RightsChecker(clients[topology.inventory.name], shards)
         self._clock = clock
         # Maps a session's hash to the time of its last confirmation and its username,
         # oldest first.
@@ -54,35 +54,35 @@ class Operators:
             permission; ``unavailable`` or ``timeout`` if the inventory does not respond
             and the session is not cached.
         """
-        key = hashed(session or "")
-        known = self._known(key)
-        if known is not None:
+        key = hash_token(session or "")
+        cached_user = self._cached_user(key)
+        if cached_user is not None:
             # Fall back to the cache early, so that the operation itself still has time
             # to finish.
-            soon = self._clock.seconds() + OPERATOR_CONFIRM_SECONDS_MAX
-            deadline = min(deadline, soon)
+            early_deadline = self._clock.seconds() + OPERATOR_CONFIRM_SECONDS_MAX
+            deadline = min(deadline, early_deadline)
         try:
             user = await self._rights.confirm(session, "cluster", deadline)
-        except Refused as refused:
-            if refused.code in ("unavailable", "timeout", "overloaded") and known:
-                return known
-            if refused.code in ("unauthenticated", "forbidden"):
+        except ApiError as error:
+            if error.code in ("unavailable", "timeout", "overloaded") and cached_user:
+                return cached_user
+            if error.code in ("unauthenticated", "forbidden"):
                 self._confirmed.pop(key, None)
             raise
-        self._remember(key, user)
+        self._cache(key, user)
         return user
 
     def forget(self, session: str) -> None:
         """Remove a session from the cache after it has logged out."""
-        self._confirmed.pop(hashed(session), None)
+        self._confirmed.pop(hash_token(session), None)
 
-    def _known(self, key: str) -> str | None:
+    def _cached_user(self, key: str) -> str | None:
         at, user = self._confirmed.get(key, (None, None))
         if at is None or self._clock.seconds() - at > OPERATOR_TRUSTED_SECONDS:
             return None
         return user
 
-    def _remember(self, key: str, user: str) -> None:
+    def _cache(self, key: str, user: str) -> None:
         self._confirmed.pop(key, None)
         self._confirmed[key] = self._clock.seconds(), user
         if len(self._confirmed) > OPERATOR_SESSIONS_MAX:

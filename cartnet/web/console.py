@@ -7,22 +7,22 @@ from typing import TYPE_CHECKING, Any
 from twisted.internet.defer import Deferred, gatherResults, maybeDeferred
 
 from cartnet.base.resources import resource
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.shop.api.router import Router
-from cartnet.shop.catalogue.cache import Catalogue
-from cartnet.web.cluster_rights import Operators
-from cartnet.web.dispatcher import ConsoleCalls
-from cartnet.web.http.proxies import Proxies
-from cartnet.web.http.site import Site
-from cartnet.web.monitoring.history import History
-from cartnet.web.monitoring.load import Load
-from cartnet.web.monitoring.metrics import Meters
-from cartnet.web.monitoring.observer import Observer
+from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.web.cluster_rights import ClusterAuthorizer
+from cartnet.web.dispatcher import ConsoleDispatcher
+from cartnet.web.http.proxies import TrustedProxies
+from cartnet.web.http.site import ConsoleSite
+from cartnet.web.monitoring.history import ConsoleHistory
+from cartnet.web.monitoring.load import LoadMeter
+from cartnet.web.monitoring.metrics import ConsoleMetrics
+from cartnet.web.monitoring.observer import ClusterObserver
 from cartnet.web.monitoring.timeline import Timeline
-from cartnet.web.websocket.live_carts import Carts
-from cartnet.web.websocket.server import WebSockets
+from cartnet.web.websocket.live_carts import LiveCarts
+from cartnet.web.websocket.server import WebSocketServer
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.interfaces import Client
     from cartnet.supervisor.cluster import Cluster
@@ -48,7 +48,7 @@ class Console:
         endpoint: str,
         configuration: Configuration,
         reactor: Any,
-        seams: Seams,
+        environment: Environment,
         cluster: Cluster,
         clients: Mapping[str, Client],
         health: ProcessHealth,
@@ -63,61 +63,73 @@ class Console:
         self._endpoint = endpoint
         self._reactor = reactor
         self._clients = clients
-        self._load = Load(seams.clock)
+        self._load = LoadMeter(environment.clock)
         inventory = clients[topology.inventory.name]
-        self._catalogue = Catalogue(inventory)
+        self._catalogue = CatalogueCache(inventory)
         self._router = Router(
             topology,
             clients,
             self._catalogue,
-            seams,
+            environment,
             timeout,
             logger,
             shop=configuration.shop,
-            mail=configuration.mails_links,
+            mail=configuration.can_mail_links,
             shard_check=health.shard_check,
         )
-        place = listening(endpoint)
+        bind_address = parse_endpoint(endpoint)
         try:
-            self._history = history = History(
-                configuration.logs, str(place.port or place.kind), self._stock
+            self._history = history = ConsoleHistory(
+                configuration.logs,
+                str(bind_address.port or bind_address.kind),
+                self._stock,
             )
         except OSError as error:
             raise StartError(
                 f"cannot write {error.filename}: {error.strerror}"
             ) from None
-        timeline = Timeline(seams.wall, history.events(), history.happened)
-        self._observer = Observer(
-            cluster, self._load, seams, logger, timeline, history.looked, health
+        timeline = Timeline(environment.wall, history.events(), history.add_event)
+        self._observer = ClusterObserver(
+            cluster,
+            self._load,
+            environment,
+            logger,
+            timeline,
+            history.add_report,
+            health,
         )
-        self._carts = Carts(self._router, self._catalogue, seams.clock)
-        calls = ConsoleCalls(
+        self._carts = LiveCarts(self._router, self._catalogue, environment.clock)
+        calls = ConsoleDispatcher(
             self._router,
-            Operators(topology, clients, seams.clock, health.shard_check),
+            ClusterAuthorizer(topology, clients, environment.clock, health.shard_check),
             cluster,
             self._observer,
-            lambda seconds: seams.in_thread(history.read, seams.wall(), seconds),
+            lambda seconds: environment.in_thread(
+                history.read, environment.wall(), seconds
+            ),
             self._carts,
-            seams,
+            environment,
             timeout,
             logger,
         )
-        meters = Meters()
-        calls.on_answer(lambda _, seconds, code: self._load.answered(seconds, code))
-        calls.on_answer(meters.answered)
-        self._sockets = WebSockets(calls, seams, timeout, self._load, logger)
-        self._site = Site(
+        metrics = ConsoleMetrics()
+        calls.add_call_listener(
+            lambda _, seconds, code: self._load.record_call(seconds, code)
+        )
+        calls.add_call_listener(metrics.record_call)
+        self._sockets = WebSocketServer(calls, environment, timeout, self._load, logger)
+        self._site = ConsoleSite(
             calls,
             self._sockets.resource,
             self._observer,
-            meters,
-            seams,
+            metrics,
+            environment,
             logger,
             resource("web_console"),
             configuration.metrics_token,
             configuration.shop,
             configuration.picture_folder,
-            Proxies(configuration.proxies),
+            TrustedProxies(configuration.proxies),
         )
         self._port: IListeningPort | None = None
 
@@ -127,16 +139,20 @@ class Console:
     @property
     def url(self) -> str:
         """The console's URL for a browser on this machine."""
-        place = listening(self._endpoint)
-        if place.port is None or self._port is None:
+        bind_address = parse_endpoint(self._endpoint)
+        if bind_address.port is None or self._port is None:
             return self._endpoint
-        scheme = "https" if place.encrypted else "http"
-        host = place.host if place.host not in (None, "0.0.0.0", "::") else "127.0.0.1"  # noqa: S104 (only compared with)
-        shown = f"[{host}]" if ":" in str(host) else host
+        scheme = "https" if bind_address.encrypted else "http"
+        host = (
+            bind_address.host
+            if bind_address.host not in (None, "0.0.0.0", "::")  # noqa: S104
+            else "127.0.0.1"
+        )
+        url_host = f"[{host}]" if ":" in str(host) else host
         # Read the port from the socket, because the operating system may have chosen
         # it.
         address: Any = self._port.getHost()
-        return f"{scheme}://{shown}:{address.port}/"
+        return f"{scheme}://{url_host}:{address.port}/"
 
     def configure(self, configuration: Configuration) -> None:
         """Apply the settings that can be reloaded at run time."""

@@ -6,18 +6,18 @@ from typing import Final
 
 from cartnet.shop.api import arguments, responses
 from cartnet.shop.api.call import Call, by_name
-from cartnet.web.monitoring.report import ClusterReport, Past
+from cartnet.web.monitoring.report import ClusterReport, HistoryReport
 
 CONSOLE_CALLS: Final = by_name(
     Call(
         "watch_cart",
-        arguments.Nothing,
+        arguments.NoArguments,
         "shopper",
         "The cart of the session's user as an event, each time it changes",
     ),
     Call(
         "get_cluster",
-        arguments.Nothing,
+        arguments.NoArguments,
         "staff",
         "Every group and replica, the load and the timeline",
         ClusterReport,
@@ -26,7 +26,7 @@ CONSOLE_CALLS: Final = by_name(
     ),
     Call(
         "watch_cluster",
-        arguments.Nothing,
+        arguments.NoArguments,
         "staff",
         "What `get_cluster` tells as events, several a second; of the timeline only"
         " what is new",
@@ -37,7 +37,7 @@ CONSOLE_CALLS: Final = by_name(
         arguments.GetHistory,
         "staff",
         "What this console has kept of charts and timeline",
-        Past,
+        HistoryReport,
         right="cluster",
     ),
     Call(
@@ -47,7 +47,7 @@ CONSOLE_CALLS: Final = by_name(
         "Do to a replica what the admin line's command does",
         responses.Done,
         http="POST /cluster/replicas/{name=replica}/{command}",
-        refusals=("not_found", "conflict"),
+        errors=("not_found", "conflict"),
         right="cluster",
     ),
     Call(
@@ -57,7 +57,7 @@ CONSOLE_CALLS: Final = by_name(
         "Have the replica `to` lead its group",
         responses.Done,
         http="POST /cluster/groups/{group}/transfer",
-        refusals=("not_found", "conflict"),
+        errors=("not_found", "conflict"),
         right="cluster",
     ),
     Call(
@@ -65,7 +65,7 @@ CONSOLE_CALLS: Final = by_name(
         arguments.GetLog,
         "staff",
         "The last lines of a replica's log",
-        responses.LastLines,
+        responses.LogTail,
         right="cluster",
     ),
 )

@@ -5,20 +5,22 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 
 
-class RefusedTests(SynchronousTestCase):
-    def test_shown(self) -> None:
-        refused = Refused("unavailable", "it1 did not start", {"leader": None})
+class ApiErrorTests(SynchronousTestCase):
+    def test_str_is_the_message(self) -> None:
+        error = ApiError("unavailable", "it1 did not start", {"leader": None})
 
-        self.assertEqual(str(refused), "it1 did not start")
+        self.assertEqual(str(error), "it1 did not start")
 
-    def test_told_to_an_older_process(self) -> None:
-        refused = Refused("cart_changed", "no", {"cart": {}})
+    def test_unknown_code_becomes_conflict_for_an_older_peer(self) -> None:
+        error = ApiError("cart_changed", "no", {"cart": {}})
 
-        self.assertIs(refused.told_to(versions.NEWEST), refused)
-        told = refused.told_to(versions.FIRST)
-        self.assertEqual((told.code, told.details), ("conflict", {"cart": {}}))
-        known = Refused("empty_cart", "no")
-        self.assertIs(known.told_to(versions.FIRST), known)
+        self.assertIs(error.for_version(versions.NEWEST), error)
+        converted = error.for_version(versions.FIRST)
+        self.assertEqual(
+            (converted.code, converted.details), ("conflict", {"cart": {}})
+        )
+        known = ApiError("empty_cart", "no")
+        self.assertIs(known.for_version(versions.FIRST), known)

@@ -66,14 +66,14 @@ def parse() -> argparse.Namespace:
     return options
 
 
-def filled(options: argparse.Namespace, folders: ExitStack) -> Iterator[System]:
+def create_systems(options: argparse.Namespace, folders: ExitStack) -> Iterator[System]:
     """Create and fill each system that the chosen rows need, this checkout first."""
 
     def folder() -> Path:
         return Path(folders.enter_context(TemporaryDirectory()))
 
     sizes = Sizes(options.users, options.items, options.lines, options.rows)
-    wanted = {row.work.what for row in rates.chosen(options.only)}
+    wanted = {row.work.kind for row in rates.chosen(options.only)}
     shop = Shop(folder(), sizes, "cartnet", HERE)
     yield shop
     if options.against:
@@ -84,11 +84,11 @@ def filled(options: argparse.Namespace, folders: ExitStack) -> Iterator[System]:
         return
     if not (shutil.which("etcd") and shutil.which("etcdctl")):
         print("etcd: not installed")
-    elif wanted.intersection(Etcd.does) or "failover" in options.only:
+    elif wanted.intersection(Etcd.workloads) or "failover" in options.only:
         yield Etcd(folder(), sizes)
     if server.BIN is None:
         print("PostgreSQL: not installed")
-    elif wanted.intersection(PostgreSQL.does):
+    elif wanted.intersection(PostgreSQL.workloads):
         yield PostgreSQL(folders.enter_context(server.folder()), sizes)
 
 
@@ -97,7 +97,7 @@ def measure(options: argparse.Namespace, systems: list[System], table: Table) ->
     for turn in range(options.repeats):
         print(f"turn {turn + 1} of {options.repeats}", flush=True)
         in_order = systems[::-1] if turn % 2 else systems
-        rates.turn(rates.chosen(options.only), in_order, timing, table)
+        rates.run_round(rates.chosen(options.only), in_order, timing, table)
         for name, (title, event) in events.ROWS.items():
             for system in in_order:
                 if name in options.only and isinstance(system, Shop):
@@ -121,7 +121,7 @@ def main() -> None:
         flush=True,
     )
     with ExitStack() as folders:
-        systems = list(filled(options, folders))
+        systems = list(create_systems(options, folders))
         for system in systems:
             print(f"{system.name}: {system.describe()}")
         table = Table([system.name for system in systems])

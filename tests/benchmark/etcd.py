@@ -22,7 +22,7 @@ from tests.benchmark import load, processes
 from tests.benchmark.load import Load, Requests, Timing
 from tests.benchmark.work import Sizes, Work, copy
 from tests.system.clusters import free_ports
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 PUTS_AT_ONCE: Final = 128
 """The maximum number of operations in an etcd transaction."""
@@ -40,14 +40,14 @@ def frame(kind: int, flags: int, stream: int, body: bytes = b"") -> bytes:
     return FRAME.pack(len(body), kind, flags, stream) + body
 
 
-def counted(text: bytes) -> bytes:
+def length_prefixed(text: bytes) -> bytes:
     """Prefix a short string with its length, as both HPACK and protobuf do."""
     assert len(text) < 127
     return bytes([len(text)]) + text
 
 
 def field(number: int, value: bytes) -> bytes:
-    return bytes([number << 3 | 2]) + counted(value)
+    return bytes([number << 3 | 2]) + length_prefixed(value)
 
 
 def put(key: str) -> bytes:
@@ -66,7 +66,9 @@ def calls(method: str, messages: Iterable[bytes]) -> Requests:
         b"te": b"trailers",
     }
     # The first call adds the headers to HPACK's table, whose newest entry is 62.
-    headers = b"".join(b"\x40" + counted(k) + counted(v) for k, v in named.items())
+    headers = b"".join(
+        b"\x40" + length_prefixed(k) + length_prefixed(v) for k, v in named.items()
+    )
     known = bytes(0x80 | 62 + age for age in reversed(range(len(named))))
     greeting = (
         b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -81,7 +83,7 @@ def calls(method: str, messages: Iterable[bytes]) -> Requests:
         greeting, headers = b"", known
 
 
-def read_answer(received: bytes) -> bytes | None:
+def read_response(received: bytes) -> bytes | None:
     """Parse the frames of one response. A failed call ends without a DATA frame."""
     at, answered = 0, False
     while at + FRAME.size <= len(received):
@@ -91,7 +93,7 @@ def read_answer(received: bytes) -> bytes | None:
         if ends and answered:
             return received[at:]
         if ends or kind in (RESET, GO_AWAY):
-            raise load.Refused(repr(received))
+            raise load.RequestFailed(repr(received))
         answered = answered or kind == DATA
     return None
 
@@ -107,7 +109,7 @@ class Etcd:
     """
 
     name = "etcd"
-    does = ("add",)
+    workloads = ("add",)
 
     def __init__(self, folder: Path, sizes: Sizes) -> None:
         self._folder, self._sizes = folder, sizes
@@ -128,12 +130,12 @@ class Etcd:
             before = self._revision(leader)
             puts = [self._puts() for _ in range(work.clients)]
             clients = load.Clients(
-                leader, puts, timing, read=read_answer, rate=work.rate
+                leader, puts, timing, read=read_response, rate=work.rate
             )
             with closing(clients):
                 clients.run(timing.warm_up)
                 found = clients.run(timing.seconds)
-            in_flight = self._revision(leader) - before - clients.answers
+            in_flight = self._revision(leader) - before - clients.response_count
             assert 0 <= in_flight <= work.clients, "each answer is a put that was done"
         return found
 
@@ -151,7 +153,9 @@ class Etcd:
 
     def _wait_for_put(self, member: int) -> None:
         eventually(
-            lambda: load.answers(member, self._puts(), read_answer, RETRY_SECONDS),
+            lambda: load.is_acknowledged(
+                member, self._puts(), read_response, RETRY_SECONDS
+            ),
             "a put is acknowledged",
             pause=0.002,
         )
@@ -172,12 +176,14 @@ class Etcd:
         # TxnRequest.success, RequestOp.request_put
         puts = [field(2, field(2, put(key))) for key in dict.fromkeys(keys)]
         starts = range(0, len(puts), PUTS_AT_ONCE)
-        asks = calls("Txn", (b"".join(puts[at : at + PUTS_AT_ONCE]) for at in starts))
-        with closing(load.Connection(leader, asks, read_answer)) as connection:
+        requests = calls(
+            "Txn", (b"".join(puts[at : at + PUTS_AT_ONCE]) for at in starts)
+        )
+        with closing(load.Connection(leader, requests, read_response)) as connection:
             for _ in starts:
                 connection.call()
         for member in self._peers:
-            found = self._ask([member], "get", "", "--prefix", "--limit=1")
+            found = self._etcdctl([member], "get", "", "--prefix", "--limit=1")
             assert found.get("count", 0) == len(puts), found
 
     @contextmanager
@@ -212,15 +218,15 @@ class Etcd:
 
     def _leader(self) -> int | None:
         """Return the leader's port, or None until all members respond."""
-        for each in self._ask(self._peers, "endpoint", "status") or ():
+        for each in self._etcdctl(self._peers, "endpoint", "status") or ():
             if each["Status"].get("leader") == each["Status"]["header"]["member_id"]:
                 return int(each["Endpoint"].rpartition(":")[2])
         return None
 
     def _revision(self, member: int) -> int:
-        return int(self._ask([member], "get", "nothing")["header"]["revision"])
+        return int(self._etcdctl([member], "get", "nothing")["header"]["revision"])
 
-    def _ask(self, members: Iterable[int], *words: str) -> Any:
+    def _etcdctl(self, members: Iterable[int], *words: str) -> Any:
         """Run ``etcdctl`` and return its JSON output, or None if it fails."""
         endpoints = ",".join(map(url, members))
         done = subprocess.run(

@@ -17,15 +17,15 @@ from tests.benchmark.figures import Figure
 from tests.benchmark.load import Connection, Timing, quantile
 from tests.benchmark.shop import HERE, Shop, pids, port, wait_until_settled
 from tests.benchmark.work import Work
-from tests.system.clusters import FOUR_GROUPS, Cluster
-from tests.system.customers import Customer
-from tests.system.lines import Line, Lost, Refused
-from tests.system.waiting import eventually
+from tests.system.clusters import FOUR_GROUPS, ProcessCluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.line_clients import ErrorResponse, LineClient, NoResponse
 
 ADDS: Final = Work("add", 64)
 PING_SECONDS: Final = 0.005
 
-LONGER: Final = 4
+DURATION_FACTOR: Final = 4
 """Rare or small effects are measured for this many times the length of a load."""
 
 
@@ -37,7 +37,7 @@ def failover(system: Shop | Etcd, kills: int) -> Iterator[Figure]:
 
 def stall(shop: Shop, timing: Timing) -> Iterator[Figure]:
     """Measure event loop stalls by pinging the leader while it handles adds."""
-    seconds = LONGER * timing.seconds
+    seconds = DURATION_FACTOR * timing.seconds
 
     def ping(leader: int) -> list[float]:
         took, end = [], time.monotonic() + seconds
@@ -48,22 +48,25 @@ def stall(shop: Shop, timing: Timing) -> Iterator[Figure]:
                 time.sleep(PING_SECONDS)
         return took
 
-    with shop.fresh() as cluster, ThreadPoolExecutor() as beside:
+    with shop.fresh() as cluster, ThreadPoolExecutor() as pool:
         leader = port(cluster, cluster.wait_for_leader("s1"))
         with shop.clients(leader, ADDS, Timing(timing.warm_up, seconds)) as clients:
-            pinged = beside.submit(ping, leader)
+            pinged = pool.submit(ping, leader)
             clients.run_until(pinged.done)
     yield Figure("p99 ms", quantile(pinged.result(), 0.99))
     yield Figure("longest, ms", quantile(pinged.result(), 1))
 
 
-def status(cluster: Cluster, name: str) -> dict[str, Any]:
-    with suppress(Lost, Refused), Line(cluster.addresses[name]) as line:
+def status(cluster: ProcessCluster, name: str) -> dict[str, Any]:
+    with (
+        suppress(NoResponse, ErrorResponse),
+        LineClient(cluster.addresses[name]) as line,
+    ):
         return line.call("status")
     return {}
 
 
-def wait_until_follows(cluster: Cluster, name: str, group: str) -> None:
+def wait_until_follows(cluster: ProcessCluster, name: str, group: str) -> None:
     """Wait until a replica is a voter and has caught up with its group."""
 
     def follows() -> bool:
@@ -80,20 +83,20 @@ def wait_until_follows(cluster: Cluster, name: str, group: str) -> None:
 def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
     """Measure rebuilding a follower whose file was deleted, under a load of adds."""
 
-    def bring_back(cluster: Cluster, name: str) -> None:
+    def bring_back(cluster: ProcessCluster, name: str) -> None:
         cluster.kill(name)
         for file in (cluster.folder / "db").glob(f"{name}.db*"):
             file.unlink()
         cluster.start_replica(name)
         wait_until_follows(cluster, name, "s1")
 
-    with shop.fresh() as cluster, ThreadPoolExecutor() as beside:
+    with shop.fresh() as cluster, ThreadPoolExecutor() as pool:
         leader = cluster.wait_for_leader("s1")
         follower = max(set(cluster.members("s1")) - {leader})
-        longer = Timing(timing.warm_up, LONGER * timing.seconds)
+        longer = Timing(timing.warm_up, DURATION_FACTOR * timing.seconds)
         with shop.clients(port(cluster, leader), ADDS, longer) as clients:
             before = clients.run(timing.seconds)
-            back = beside.submit(bring_back, cluster, follower)
+            back = pool.submit(bring_back, cluster, follower)
             meanwhile = clients.run_until(back.done)
         back.result()
     yield Figure("s", meanwhile.seconds, "<= 5; a million rows: <= 30")
@@ -104,30 +107,30 @@ def snapshot(shop: Shop, timing: Timing) -> Iterator[Figure]:
 
 def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
     """Restart each process in turn, while one user on each shard places orders."""
-    over = Event()
+    finished = Event()
     calls = ("add_to_cart", {"item": "A", "quantity": 1}), ("checkout", {})
 
-    def order(customer: Customer) -> float:
+    def order(customer: RetryingClient) -> float:
         longest = 0.0
         with customer:
-            while not over.is_set():
+            while not finished.is_set():
                 for call, args in calls:
                     began = time.perf_counter()
                     customer.call(call, args)
                     longest = max(longest, time.perf_counter() - began)
         return longest
 
-    with shop.empty(FOUR_GROUPS) as cluster, ThreadPoolExecutor() as beside:
+    with shop.empty(FOUR_GROUPS) as cluster, ThreadPoolExecutor() as pool:
         cluster.start_each()
         with cluster.operator() as operator:
             operator.call("update_inventory", {"item": "A", "quantity_change": 10**6})
-        by_shard: dict[str, Customer] = {}
+        by_shard: dict[str, RetryingClient] = {}
         numbers = itertools.count()
         while len(by_shard) < 2:
-            with Customer(f"user{next(numbers)}", cluster.balancers) as customer:
-                customer.enter()
+            with RetryingClient(f"user{next(numbers)}", cluster.balancers) as customer:
+                customer.sign_up()
             by_shard[customer.session.partition(".")[0]] = customer
-        longest = beside.map(order, by_shard.values())
+        longest = pool.map(order, by_shard.values())
         try:
             for group in cluster.groups:
                 for name in cluster.members(group):
@@ -135,47 +138,47 @@ def rolling(shop: Shop, _: Timing) -> Iterator[Figure]:
                     cluster.start_replica(name)
                     wait_until_follows(cluster, name, group)
         finally:
-            over.set()
+            finished.set()
     yield Figure("longest call, s", max(longest), "<= 0.2")
 
 
 def start(shop: Shop, _: Timing) -> Iterator[Figure]:
     with (
         shop.empty(FOUR_GROUPS) as cluster,
-        Customer("first", cluster.balancers) as first,
+        RetryingClient("first", cluster.balancers) as first,
     ):
         began = time.perf_counter()
         cluster.start("all", "--role", "all")
-        first.enter()
+        first.sign_up()
         first.call("add_to_cart", {"item": "A", "quantity": 1})
         took = time.perf_counter() - began
     yield Figure("no files, one process, with account and login, s", took, "<= 1")
-    for together, how in ((True, "one process"), (False, "nine processes")):
+    for together, layout in ((True, "one process"), (False, "nine processes")):
         with shop.copied() as cluster:
             for end in ("an orderly stop", "SIGKILL"):
                 took = shop.start(together=together)
-                yield Figure(f"after {end}, {how}, s", took, "a million rows: <= 5")
+                yield Figure(f"after {end}, {layout}, s", took, "a million rows: <= 5")
                 cluster.kill(*cluster.processes)
 
 
 def idle(shop: Shop, timing: Timing) -> Iterator[Figure]:
     with shop.empty(FOUR_GROUPS, console=True) as cluster:
         cluster.start_all()
-        cluster.wait_until_says("all", "console  http")
+        cluster.wait_for_output("all", "console  http")
         wait_until_settled(cluster)
         time.sleep(timing.warm_up)
-        cores = processes.cores(pids(cluster), LONGER * timing.seconds)
+        cores = processes.cores(pids(cluster), DURATION_FACTOR * timing.seconds)
         yield Figure("% of a core", 100 * cores, "<= 3")
         yield Figure("MiB", processes.mebibytes(*pids(cluster)), "<= 80")
 
 
 def websockets(shop: Shop, timing: Timing) -> Iterator[Figure]:
     """Measure 999 watchers: a console allows 1,000 and the operator needs one."""
-    watchers, seconds = 999, LONGER * timing.seconds
+    watchers, seconds = 999, DURATION_FACTOR * timing.seconds
     script = str(HERE / "examples" / "watchers.py")
-    said = shop.python(script, f"--watchers={watchers}", f"--seconds={seconds}")
-    [(p50, p99)] = re.findall(r"sent to frame +p50 +(\S+) ms +p99 +(\S+)", said)
-    before, *later = map(int, re.findall(r"(\d+) MiB", said))
+    output = shop.python(script, f"--watchers={watchers}", f"--seconds={seconds}")
+    [(p50, p99)] = re.findall(r"sent to frame +p50 +(\S+) ms +p99 +(\S+)", output)
+    before, *later = map(int, re.findall(r"(\d+) MiB", output))
     yield Figure("change sent to frame, p50 ms", float(p50))
     yield Figure("p99 ms", float(p99), "<= 250")
     yield Figure("KiB a client", 1024 * (max(later) - before) / watchers, "<= 50")

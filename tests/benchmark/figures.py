@@ -24,12 +24,12 @@ class Table:
 
     def add(self, title: str, system: str, figures: Iterable[Figure]) -> None:
         """Record and print the results of one round."""
-        said = []
+        parts = []
         for name, value, goal in figures:
             row = self._rows.setdefault(title, {}).setdefault((name, goal), {})
             row.setdefault(system, []).append(value)
-            said.append(f"{name}: {number(value)}")
-        print(f"  {title}; {system}: {'; '.join(said)}", flush=True)
+            parts.append(f"{name}: {number(value)}")
+        print(f"  {title}; {system}: {'; '.join(parts)}", flush=True)
 
     def markdown(self) -> str:
         ours, *others = self._systems

@@ -21,13 +21,13 @@ from cartnet.config.configuration import parse
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage.storage import Owner, Storage, Write
-from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.machines.commands import (
     AddToCart,
     Command,
     CreateAccount,
     OpenSession,
-    Stamped,
+    TimestampedCommand,
 )
 from cartnet.shop.machines.inventory_commands import PutItem
 from tests.replication.storage.doubles import InlineDisk, sqlite
@@ -35,9 +35,9 @@ from tests.replication.storage.doubles import InlineDisk, sqlite
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
-    from tests.system.clusters import Cluster
+    from tests.system.clusters import ProcessCluster
 
-AT_ONCE = 1_000
+BATCH_ENTRIES = 1_000
 
 
 def token(user: int) -> str:
@@ -48,7 +48,7 @@ def token(user: int) -> str:
 def users(count: int, items: int, lines: int) -> Iterator[Command]:
     """Yield commands that create logged-in users with filled carts."""
     for user in range(count):
-        name, session = f"user{user}", hashed(token(user))
+        name, session = f"user{user}", hash_token(token(user))
         yield CreateAccount(username=name, password_hash="-", key=None)
         yield OpenSession(username=name, password_hash="-", session=session)
         for line in range(lines):
@@ -69,13 +69,15 @@ def items(count: int) -> Iterator[Command]:
         )
 
 
-def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
+def fill(cluster: ProcessCluster, group: str, commands: Iterable[Command]) -> int:
     """Append commands to a stopped group's logs, apply them, and return their count."""
     text = (cluster.folder / "cartnet.ini").read_text()
     configuration = parse(text, "cartnet.ini")
     topology, log_kept = configuration.topology, configuration.timing.log_kept
     now = int(time.time())
-    payloads = [msgspec.Raw(msgspec.json.encode(Stamped(now, c))) for c in commands]
+    payloads = [
+        msgspec.Raw(msgspec.json.encode(TimestampedCommand(now, c))) for c in commands
+    ]
     ends = set()
     for name in cluster.members(group):
         store = Storage(
@@ -85,25 +87,25 @@ def fill(cluster: Cluster, group: str, commands: Iterable[Command]) -> int:
             Owner.of(topology.cluster, topology.group(group), name),
             os.urandom,
         )
-        found = done(store.open())
+        found = result_of(store.open())
         last, term = found.last_index, found.term_runs[-1][1]
         ends.add((last, term))
         entries = iter(
             [Entry(index, term, each) for index, each in enumerate(payloads, last + 1)]
         )
-        while some := tuple(islice(entries, AT_ONCE)):
-            written = done(
-                store.write(Write(entries=some, commit_index=some[-1].index))
+        while batch := tuple(islice(entries, BATCH_ENTRIES)):
+            written = result_of(
+                store.write(Write(entries=batch, commit_index=batch[-1].index))
             )
             # Compact the log as a running replica would.
-            through = max(0, min(written.flushed_index, some[-1].index - log_kept))
-            done(store.write(Write(sync=False, compact_through=through)))
-        done(store.close())
+            through = max(0, min(written.flushed_index, batch[-1].index - log_kept))
+            result_of(store.write(Write(sync=False, compact_through=through)))
+        result_of(store.close())
     assert len(ends) == 1, f"the logs of {group} end differently"
     return len(payloads)
 
 
-def rows(cluster: Cluster, group: str, count: int) -> None:
+def rows(cluster: ProcessCluster, group: str, count: int) -> None:
     """Insert unused five-line carts directly into the tables, bypassing the log.
 
     The replicas recompute their digests at the next start.
@@ -125,7 +127,7 @@ def rows(cluster: Cluster, group: str, count: int) -> None:
             file.commit()
 
 
-def done(deferred: Deferred[Any]) -> Any:
+def result_of(deferred: Deferred[Any]) -> Any:
     """Return the result of a Deferred that has already fired."""
     results: list[Any] = []
     deferred.addBoth(results.append)

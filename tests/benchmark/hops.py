@@ -32,12 +32,10 @@ import cartnet
 
 try:
     from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.disk import Speed
-    from cartnet.verification.simulator.network import Link
+    from cartnet.verification.simulator.disk import DiskSpeed
+    from cartnet.verification.simulator.network import NetworkLink
 except ModuleNotFoundError:  # The layout of releases before 0.6.0.
     from cartnet.simulator.cluster import SimulatedCluster
-    from cartnet.simulator.disk import Speed
-    from cartnet.simulator.network import Link
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -85,19 +83,19 @@ def callers(frame: FrameType) -> Iterator[FrameType]:
         yield frame
 
 
-class Followed:
+class TracedCluster:
     """A simulated cluster with one customer, whose calls are traced."""
 
     def __init__(self) -> None:
         self._cluster = cluster = SimulatedCluster(
-            1, new_link=lambda: Link(INSTANT, INSTANT, split=0)
+            1, new_link=lambda: NetworkLink(INSTANT, INSTANT, split=0)
         )
         for host in cluster.world.hosts.values():
-            host.disk.speed = Speed(INSTANT, 5 * INSTANT)
+            host.disk.speed = DiskSpeed(INSTANT, 5 * INSTANT)
         cluster.start()
         cluster.run_until_serving()
         cluster.run_for(3)
-        assert all(cluster.replicas[name].leads for name in ("lb0", "s1r0", "it0"))
+        assert all(cluster.replicas[name].is_leader for name in ("lb0", "s1r0", "it0"))
         self._client = cluster.client()
         self._hosts = {host.process: name for name, host in cluster.world.hosts.items()}
         self._session, self._keys = None, 0
@@ -112,12 +110,12 @@ class Followed:
 
     def call(self, call: str, args: dict[str, Any]) -> Any:
         self._keys += 1
-        asked = self._client.call(
+        request = self._client.call(
             call, args, session=self._session, key=f"k{self._keys}", resend=True
         )
-        return msgspec.json.decode(self._cluster.do(asked))
+        return msgspec.json.decode(self._cluster.run_until_complete(request))
 
-    def follow(
+    def trace(
         self, call: str, args: dict[str, Any]
     ) -> tuple[Counter[Call], Counter[Call]]:
         """Count the function calls up to the response, and those including later work.
@@ -187,11 +185,13 @@ def report(
     print(f"| together | {' | '.join(counts(each.elements()) for each in sample)} |\n")
     if files:
         for host, role in ROLES.items():
-            met = Counter(
+            call_counts = Counter(
                 call.file for call in sample[-1].elements() if call.host == host
             )
-            if met:
-                print(f"{role}: {', '.join(f'{f} {n}' for f, n in met.items())}\n")
+            if call_counts:
+                print(
+                    f"{role}: {', '.join(f'{f} {n}' for f, n in call_counts.items())}\n"
+                )
 
 
 def main() -> None:
@@ -214,11 +214,11 @@ def main() -> None:
         command = [sys.executable, "-P", __file__, *["--files"] * options.files]
         environment = {**os.environ, "PYTHONPATH": str(options.source)}
         raise SystemExit(subprocess.call(command, env=environment))
-    followed = Followed()
+    traced = TracedCluster()
     adds, checkouts = [], []
     for _ in range(SAMPLES):
-        adds.append(followed.follow("add_to_cart", ADD))
-        checkouts.append(followed.follow("checkout", {}))
+        adds.append(traced.trace("add_to_cart", ADD))
+        checkouts.append(traced.trace("checkout", {}))
     report("one add", adds, files=options.files)
     report("one checkout", checkouts, files=options.files)
 

@@ -28,7 +28,7 @@ with the servers, so encoding during the run would skew the results.
 SILENCE_SECONDS_MAX: Final = 30.0
 
 
-class Refused(Exception):
+class RequestFailed(Exception):
     """The server answered a request with an error."""
 
 
@@ -71,7 +71,7 @@ def read_line(received: bytes) -> bytes | None:
     if not received.endswith(b"\n"):
         return None
     if b'"error"' in received:
-        raise Refused(received.decode())
+        raise RequestFailed(received.decode())
     return b""
 
 
@@ -86,11 +86,11 @@ class Connection:
         self.socket = socket.create_connection(("127.0.0.1", port))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.began = self.sent = 0.0
-        self.answers = 0
+        self.response_count = 0
         self._requests, self._read = requests, read
         self._received = b""
 
-    def ask(self, due: float) -> None:
+    def send_next(self, due: float) -> None:
         self.sent = due
         self.socket.sendall(next(self._requests))
 
@@ -104,13 +104,13 @@ class Connection:
         if rest is None:
             return False
         self._received = rest
-        self.answers += 1
+        self.response_count += 1
         return True
 
-    def call(self, patience: float = SILENCE_SECONDS_MAX) -> float:
+    def call(self, timeout: float = SILENCE_SECONDS_MAX) -> float:
         """Send a request, wait for the response, and return the seconds it took."""
-        self.socket.settimeout(patience)
-        self.ask(perf_counter())
+        self.socket.settimeout(timeout)
+        self.send_next(perf_counter())
         while not self.receive():
             pass
         return perf_counter() - self.sent
@@ -119,15 +119,18 @@ class Connection:
         self.socket.close()
 
 
-def answers(
+def is_acknowledged(
     port: int,
     requests: Requests,
     read: Reader = read_line,
-    patience: float = SILENCE_SECONDS_MAX,
+    timeout: float = SILENCE_SECONDS_MAX,
 ) -> bool:
     """Return whether one request on a new connection is acknowledged."""
-    with suppress(OSError, Refused), closing(Connection(port, requests, read)) as one:
-        one.call(patience)
+    with (
+        suppress(OSError, RequestFailed),
+        closing(Connection(port, requests, read)) as one,
+    ):
+        one.call(timeout)
         return True
     return False
 
@@ -165,27 +168,27 @@ class Clients:
         self._due = perf_counter()
 
     @property
-    def answers(self) -> int:
+    def response_count(self) -> int:
         """The number of requests acknowledged so far."""
-        return sum(each.answers for each in self._all.values())
+        return sum(each.response_count for each in self._all.values())
 
     def run(self, seconds: float) -> Load:
         """Run the load for ``seconds``, and return the operations that completed."""
         began = perf_counter()
         return self.run_until(lambda: perf_counter() - began >= seconds)
 
-    def run_until(self, over: Callable[[], bool]) -> Load:
+    def run_until(self, is_over: Callable[[], bool]) -> Load:
         took, last_took = [], []
         began = perf_counter()
-        while not over():
+        while not is_over():
             self._begin_what_is_due()
             for descriptor, _ in self._wait():
                 connection = self._all[descriptor]
                 if not connection.receive():
                     continue
                 now = perf_counter()
-                if connection.answers % self._steps:
-                    connection.ask(now)
+                if connection.response_count % self._steps:
+                    connection.send_next(now)
                     continue
                 took.append(now - connection.began)
                 last_took.append(now - connection.sent)
@@ -193,14 +196,14 @@ class Clients:
                     self._free.append(connection)
                 else:
                     connection.began = now
-                    connection.ask(now)
+                    connection.send_next(now)
         return Load(perf_counter() - began, took, last_took)
 
     def _begin_what_is_due(self) -> None:
         while self._free and self._due <= perf_counter():
             connection = self._free.popleft()
             connection.began = self._due
-            connection.ask(self._due)
+            connection.send_next(self._due)
             if self._rate:
                 self._due += random.expovariate(self._rate)
 

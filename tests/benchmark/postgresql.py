@@ -16,7 +16,7 @@ from tests.benchmark.load import Load, Timing
 from tests.benchmark.work import Sizes, Work, copy
 from tests.postgres.server import Server
 from tests.system.clusters import free_ports
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 SETTINGS = "shared_buffers = 512MB\nsynchronous_commit = on\nmax_wal_size = 4GB\n"
 
@@ -95,7 +95,7 @@ class Nodes:
     def filling(self) -> Iterator[Server]:
         """Create the servers for the block to fill, then save their files."""
         try:
-            self.primary.make(SETTINGS)
+            self.primary.initialise(SETTINGS)
             self.primary.control("start")
             self.primary.replicate_to(self._all[1:])
             yield self.primary
@@ -122,7 +122,7 @@ class Nodes:
 
     def _stop(self, mode: str) -> None:
         for each in self._all:
-            if each.runs:
+            if each.is_running:
                 each.control("stop", "-m", mode)
 
 
@@ -130,7 +130,7 @@ class PostgreSQL:
     """A shop written in plain SQL (a :class:`~tests.benchmark.work.System`)."""
 
     name = "PostgreSQL"
-    does = tuple(SCRIPTS)
+    workloads = tuple(SCRIPTS)
 
     def __init__(self, folder: Path, sizes: Sizes) -> None:
         self._folder, self._sizes = folder, asdict(sizes)
@@ -146,7 +146,7 @@ class PostgreSQL:
         )
 
     def measure(self, work: Work, timing: Timing) -> Load:
-        script = SCRIPTS[work.what].format(clients=work.clients, **self._sizes)
+        script = SCRIPTS[work.kind].format(clients=work.clients, **self._sizes)
         # One pgbench run covers the warm-up too. Its time includes connecting.
         seconds = math.ceil(timing.warm_up + timing.seconds) + (work.clients > 1)
         options = ["--no-vacuum", "--protocol=prepared", "--file=-", "--log"]
@@ -158,10 +158,10 @@ class PostgreSQL:
         [log] = self._folder.glob("pgbench_log.*")
         lines = log.read_text().splitlines()
         log.unlink()
-        return logged(lines, timing)
+        return parse_log(lines, timing)
 
 
-def logged(lines: list[str], timing: Timing) -> Load:
+def parse_log(lines: list[str], timing: Timing) -> Load:
     """Extract the operations of the measured period from the log of ``pgbench``."""
     ends = [
         (int(second) + int(micros) / 1e6, int(took) / 1e6)

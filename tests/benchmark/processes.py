@@ -8,7 +8,7 @@ from collections.abc import Collection
 from pathlib import Path
 from typing import Final
 
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 CALM_CORES: Final = 0.4
 

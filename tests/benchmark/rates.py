@@ -75,7 +75,7 @@ def chosen(names: Collection[str]) -> list[Row]:
     return [row for row in ROWS if any(name in names for name in row.names)]
 
 
-def turn(
+def run_round(
     rows: Sequence[Row], systems: Sequence[System], timing: Timing, table: Table
 ) -> None:
     """Measure each row once, on all systems back to back."""
@@ -87,7 +87,7 @@ def turn(
     for row in rows:
         for system in systems:
             work = row.work
-            if work.what not in system.does:
+            if work.kind not in system.workloads:
                 continue
             if not isinstance(system, Shop):
                 work = replace(work, balancer=False)  # Both rows share one measurement.

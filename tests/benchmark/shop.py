@@ -21,9 +21,9 @@ from tests.benchmark import filling, load, processes
 from tests.benchmark.load import Load, Requests, Timing
 from tests.benchmark.postgresql import Nodes
 from tests.benchmark.work import Sizes, Work, copy
-from tests.system.clusters import TROUBLE, Cluster
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import FORBIDDEN_LOG_LINE, ProcessCluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 HERE: Final = Path(__file__).parents[2]
 GROUPS: Final = {"lb": 3, "s1": 3, "it": 3}
@@ -55,38 +55,38 @@ def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
     """Yield one client's requests. Each write has its own idempotency key."""
     stem, numbers = os.urandom(6).hex(), itertools.count()
 
-    def ask(call: str, user: int, args: str = "") -> bytes:
+    def encode(call: str, user: int, args: str = "") -> bytes:
         key = "" if call == "get_cart" else f',"key":"{stem}-{next(numbers)}"'
         head = f'"id":1,"call":"{call}","args":{{{args}}}'
         return f'{{{head},"session":"{filling.token(user)}"{key}}}\n'.encode()
 
     def add(user: int, items: int = sizes.items) -> bytes:
-        return ask(
+        return encode(
             "add_to_cart", user, f'"item":"i{random.randrange(items)}","quantity":1'
         )
 
     while True:
-        match work.what:
+        match work.kind:
             case "add":
                 yield add(random.randrange(sizes.users))
             case "read":
-                yield ask("get_cart", random.randrange(sizes.users))
+                yield encode("get_cart", random.randrange(sizes.users))
             case "order":
                 own = random.randrange(client, sizes.users, work.clients)
-                yield from (add(own), add(own), add(own), ask("checkout", own))
+                yield from (add(own), add(own), add(own), encode("checkout", own))
             case "sale":
-                yield from (add(client, items=1), ask("checkout", client))
+                yield from (add(client, items=1), encode("checkout", client))
 
 
-def port(cluster: Cluster, replica: str) -> int:
+def port(cluster: ProcessCluster, replica: str) -> int:
     return int(cluster.addresses[replica].rpartition(":")[2])
 
 
-def pids(cluster: Cluster) -> list[int]:
+def pids(cluster: ProcessCluster) -> list[int]:
     return [process.pid for process in cluster.processes.values()]
 
 
-def wait_until_settled(cluster: Cluster) -> None:
+def wait_until_settled(cluster: ProcessCluster) -> None:
     """Wait until each group's first member leads, since any other would step aside."""
     cluster.wait_until_serving()
     for group in cluster.groups:
@@ -94,7 +94,7 @@ def wait_until_settled(cluster: Cluster) -> None:
         cluster.wait_until_caught_up(group)
 
 
-def wait_until_checked(cluster: Cluster) -> None:
+def wait_until_scrubbed(cluster: ProcessCluster) -> None:
     """Wait for the scrub that large files get after startup."""
 
     def is_checked(name: str) -> bool:
@@ -106,14 +106,14 @@ def wait_until_checked(cluster: Cluster) -> None:
 
 
 @contextmanager
-def ending(cluster: Cluster) -> Iterator[Cluster]:
+def checked_cluster(cluster: ProcessCluster) -> Iterator[ProcessCluster]:
     """Stop the cluster after the block, and fail if it crashed or logged an error."""
     try:
         yield cluster
         cluster.check_running()
     finally:
-        cluster.end()
-    troubles = TROUBLE.findall(cluster.logs())
+        cluster.kill_all()
+    troubles = FORBIDDEN_LOG_LINE.findall(cluster.logs())
     assert not troubles, troubles
 
 
@@ -123,14 +123,14 @@ class Shop:
     Implements :class:`~tests.benchmark.work.System`.
     """
 
-    does = tuple(STEPS)
+    workloads = tuple(STEPS)
 
     def __init__(self, folder: Path, sizes: Sizes, name: str, source: Path) -> None:
         self.name, self.sizes, self._source = name, sizes, source
         self._environment = {"PYTHONPATH": str(source)}
-        self._cluster = Cluster(folder, GROUPS)
+        self._cluster = ProcessCluster(folder, GROUPS)
         self._cluster.environment = self._environment
-        with ending(self._cluster):
+        with checked_cluster(self._cluster):
             self._fill()
         (folder / "db").rename(folder / "filled")
 
@@ -138,8 +138,8 @@ class Shop:
         cluster = self._cluster
         cluster.start_each()
         # Make sure that each group's first leader has initialised it.
-        with cluster.operator(), Customer("first", cluster.balancers) as first:
-            first.enter()
+        with cluster.operator(), RetryingClient("first", cluster.balancers) as first:
+            first.sign_up()
             first.call("add_to_cart", {"item": "A", "quantity": 1})
             first.call("checkout")
         wait_until_settled(cluster)
@@ -172,24 +172,26 @@ class Shop:
         )
 
     @contextmanager
-    def empty(self, groups: Mapping[str, int], **options: Any) -> Iterator[Cluster]:
+    def empty(
+        self, groups: Mapping[str, int], **options: Any
+    ) -> Iterator[ProcessCluster]:
         """Yield a new cluster that has no files and is not started."""
         with (
             TemporaryDirectory() as folder,
-            ending(Cluster(Path(folder), groups, **options)) as cluster,
+            checked_cluster(ProcessCluster(Path(folder), groups, **options)) as cluster,
         ):
             cluster.environment = self._environment
             yield cluster
 
     @contextmanager
-    def copied(self) -> Iterator[Cluster]:
+    def copied(self) -> Iterator[ProcessCluster]:
         """Yield the cluster with a copy of the filled files, not yet started."""
         copy(self._cluster.folder / "filled", self._cluster.folder / "db")
-        with ending(self._cluster):
+        with checked_cluster(self._cluster):
             yield self._cluster
 
     @contextmanager
-    def fresh(self) -> Iterator[Cluster]:
+    def fresh(self) -> Iterator[ProcessCluster]:
         """Yield the running cluster on a copy of the filled files."""
         with self.copied() as cluster:
             self.start()
@@ -216,20 +218,24 @@ class Shop:
     def _wait_for_add(self, pause: float) -> None:
         balancer = port(self._cluster, "lb0")
         adds = requests(Work("add", 1), self.sizes)
-        eventually(lambda: load.answers(balancer, adds), "an add is done", pause)
+        eventually(
+            lambda: load.is_acknowledged(balancer, adds), "an add is done", pause
+        )
 
     @contextmanager
     def clients(self, at: int, work: Work, timing: Timing) -> Iterator[load.Clients]:
         """Yield warmed-up clients that are connected to the port ``at``."""
-        asks = [requests(work, self.sizes, client) for client in range(work.clients)]
-        clients = load.Clients(at, asks, timing, steps=STEPS[work.what], rate=work.rate)
+        streams = [requests(work, self.sizes, client) for client in range(work.clients)]
+        clients = load.Clients(
+            at, streams, timing, steps=STEPS[work.kind], rate=work.rate
+        )
         with closing(clients):
             clients.run(timing.warm_up)
             yield clients
 
     def measure(self, work: Work, timing: Timing) -> Load:
         with self.fresh() as cluster:
-            wait_until_checked(cluster)
+            wait_until_scrubbed(cluster)
             leader = cluster.wait_for_leader("s1")
             pid = {name: process.pid for name, process in cluster.processes.items()}
             pid["clients"] = os.getpid()
@@ -283,7 +289,7 @@ class ShopOnPostgreSQL:
     """
 
     name = "cartnet on PostgreSQL"
-    does = Shop.does
+    workloads = Shop.workloads
 
     def __init__(self, folder: Path, shop: Shop) -> None:
         self._shop, self._nodes = shop, Nodes(folder)
@@ -300,6 +306,6 @@ class ShopOnPostgreSQL:
         groups = {"lb": 1, "s1": 1}
         with self._nodes.fresh(), self._shop.empty(groups, engine=self._engine) as one:
             one.start_replica("lb0")
-            one.wait_until_says("lb0", "serving after")
+            one.wait_for_output("lb0", "serving after")
             with self._shop.clients(port(one, "lb0"), work, timing) as clients:
                 return clients.run(timing.seconds)

@@ -36,7 +36,7 @@ class Work:
     :ivar rate: requests per second for an open loop, or 0 for a closed loop.
     """
 
-    what: Literal["add", "order", "read", "sale"]
+    kind: Literal["add", "order", "read", "sale"]
     clients: int
     balancer: bool = False
     rate: float = 0
@@ -49,7 +49,7 @@ class System(Protocol):
     """
 
     name: str
-    does: tuple[str, ...]
+    workloads: tuple[str, ...]
 
     def describe(self) -> str:
         """Return the system's version and its durability guarantee."""

@@ -16,7 +16,7 @@ from playwright.sync_api import Browser, Playwright, sync_playwright
 from tests.browser.scenes import furnish
 from tests.browser.visits import Shop, Visits, visiting
 from tests.postgres.server import Server
-from tests.system.clusters import Cluster, running
+from tests.system.clusters import ProcessCluster, temporary_cluster
 
 CHROMIUM = (
     os.environ.get("CARTNET_CHROMIUM")
@@ -80,22 +80,22 @@ def chromium() -> Iterator[Browser]:
 @pytest.fixture(scope="package")
 def cluster(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Cluster]:
+) -> Iterator[ProcessCluster]:
     """The whole cluster in one process, with its console."""
     folder = tmp_path_factory.mktemp("browser") / "cluster"
     if request.param == "postgresql":
         server: Server = request.getfixturevalue("server")
         engine = server.database(folder.parent.name)
-        started = running(folder, {"lb": 1}, console=True, engine=engine)
+        started = temporary_cluster(folder, {"lb": 1}, console=True, engine=engine)
     else:
-        started = running(folder, console=True, extra="chaos = yes\n")
+        started = temporary_cluster(folder, console=True, extra="chaos = yes\n")
     with started as cluster:
         cluster.start_all()
         yield cluster
 
 
 @pytest.fixture(scope="package")
-def stocked(cluster: Cluster) -> Iterator[Shop]:
+def stocked(cluster: ProcessCluster) -> Iterator[Shop]:
     """The shop's other side: its operator, and accounts that no other test has."""
     with cluster.operator() as operator:
         yield Shop(cluster, operator)
@@ -116,7 +116,7 @@ def furnished(stocked: Shop) -> Shop:
 
 
 @pytest.fixture
-def visits(chromium: Browser, cluster: Cluster) -> Iterator[Visits]:
+def visits(chromium: Browser, cluster: ProcessCluster) -> Iterator[Visits]:
     """Browsers that share nothing, each with a page; what it complains of fails."""
     with visiting(chromium, cluster) as visits:
         yield visits

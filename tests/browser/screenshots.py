@@ -16,7 +16,7 @@ from tests.browser.conftest import launch
 from tests.browser.operating import VIEWS, log_in_operator, retell, wait_until_filled
 from tests.browser.scenes import MAIN, STATES, Scene, furnish
 from tests.browser.visits import Shop, Theme, Visits
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 
 SIZES = ((375, 780), (1280, 860))
 THEMES: tuple[Theme, ...] = ("light", "dark")
@@ -71,7 +71,7 @@ def take(folder: Path, part: str = "") -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with (
         tempfile.TemporaryDirectory() as place,
-        running(Path(place) / "cluster", console=True) as cluster,
+        temporary_cluster(Path(place) / "cluster", console=True) as cluster,
         sync_playwright() as playwright,
     ):
         cluster.start_all()

@@ -12,18 +12,24 @@ from tests.browser.operating import command, open_page
 from tests.browser.test_shop import item, line, quantity
 from tests.browser.visits import Shop, Visits, log_in, violations, visiting
 from tests.postgres.server import Server
-from tests.system.clusters import Cluster, running
+from tests.system.clusters import ProcessCluster, temporary_cluster
 
 ADD = "Add Enamel mug to the cart"
 
 
 @pytest.fixture
-def processes(tmp_path: Path, server: Server) -> Iterator[tuple[Cluster, Cluster]]:
+def processes(
+    tmp_path: Path, server: Server
+) -> Iterator[tuple[ProcessCluster, ProcessCluster]]:
     """Two processes that know nothing of each other but the database."""
     engine = server.database(tmp_path.name)
     with (
-        running(tmp_path / "first", {"lb": 1}, console=True, engine=engine) as first,
-        running(tmp_path / "second", {"lb": 1}, console=True, engine=engine) as second,
+        temporary_cluster(
+            tmp_path / "first", {"lb": 1}, console=True, engine=engine
+        ) as first,
+        temporary_cluster(
+            tmp_path / "second", {"lb": 1}, console=True, engine=engine
+        ) as second,
     ):
         first.start_all()
         first.operator_password()
@@ -32,7 +38,7 @@ def processes(tmp_path: Path, server: Server) -> Iterator[tuple[Cluster, Cluster
 
 
 def test_shopping_goes_on_through_a_kill(
-    chromium: Browser, processes: tuple[Cluster, Cluster]
+    chromium: Browser, processes: tuple[ProcessCluster, ProcessCluster]
 ) -> None:
     """A process is killed before it has answered an order: whoever shops at the other
     one notices nothing, and the first one's shopper has the order, once, as soon as the
@@ -109,7 +115,7 @@ def test_the_operator_is_told_of_the_database(
     expect(notice).to_be_hidden()
     assert violations(overview) == []
     command(overview, "Restart", "lb0")
-    led = shop.cluster.do("leader s1")
+    led = shop.cluster.admin_command("leader s1")
     assert led == "error: nobody leads s1: a database has it\n"
 
     server.control("stop", "-m", "immediate")

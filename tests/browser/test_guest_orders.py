@@ -17,7 +17,7 @@ from tests.browser.visits import (
     violations,
     visiting,
 )
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
 currency = RWF
@@ -31,7 +31,7 @@ payment_text = IBAN CH93 0076 2011 6238 5295 7
 @pytest.fixture(scope="module")
 def shop(tmp_path_factory):
     folder = tmp_path_factory.mktemp("guests") / "cluster"
-    with running(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
             yield Shop(cluster, operator)
@@ -150,7 +150,9 @@ def test_page_works_until_the_decimals_are_known(visits):
 def test_setup_card_completes_a_bank_transfer(chromium, tmp_path):
     """The shop has an IBAN, but never asks anybody to pay."""
     extra = "[shop]\npayment_text = My own IBAN\n"
-    with running(tmp_path / "c", UNREPLICATED, console=True, extra=extra) as cluster:
+    with temporary_cluster(
+        tmp_path / "c", UNREPLICATED, console=True, extra=extra
+    ) as cluster:
         cluster.warnings.append(r"warning  .*payment_text: customers never see it.*\n")
         cluster.start_all()
         with cluster.operator() as operator, visiting(chromium, cluster) as visits:

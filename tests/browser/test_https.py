@@ -8,11 +8,11 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from tests.browser.visits import PASSWORD, WAIT_MS
-from tests.system.clusters import Cluster, running
+from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.https import NGINX, SINGLE, certify, endpoint, shipped_nginx
 
 
-def shop_at(chromium: Browser, cluster: Cluster, url: str) -> None:
+def shop_at(chromium: Browser, cluster: ProcessCluster, url: str) -> None:
     """Register, see a change arrive by the WebSocket, and fill the cart."""
     # Chromium has no option to trust a root. The tests with curl verify the chain.
     with chromium.new_context(base_url=url, ignore_https_errors=True) as context:
@@ -40,7 +40,7 @@ def shop_at(chromium: Browser, cluster: Cluster, url: str) -> None:
 @pytest.mark.standard
 def test_ssl_port(chromium: Browser, tmp_path: Path) -> None:
     """The console serves pages and the WebSocket on its own TLS port."""
-    with running(tmp_path / "cluster", SINGLE) as cluster:
+    with temporary_cluster(tmp_path / "cluster", SINGLE) as cluster:
         certify(cluster.folder)
         cluster.start_all("--console", endpoint(cluster.console_port))
         shop_at(chromium, cluster, f"https://localhost:{cluster.console_port}")
@@ -49,7 +49,7 @@ def test_ssl_port(chromium: Browser, tmp_path: Path) -> None:
 @pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 def test_nginx(chromium: Browser, tmp_path: Path) -> None:
     """The shipped nginx configuration passes on pages and the WebSocket."""
-    with running(tmp_path / "cluster", SINGLE, console=True) as cluster:
+    with temporary_cluster(tmp_path / "cluster", SINGLE, console=True) as cluster:
         with (cluster.folder / "cartnet.ini").open("a") as file:
             file.write("proxies = 127.0.0.1\n")
         certify(cluster.folder)

@@ -9,7 +9,7 @@ from playwright.sync_api import Browser, expect
 
 from tests.browser.operating import open_page
 from tests.browser.visits import Shop, violations, visiting
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 
 MEDUSA = """\
 Product Handle,Product Title,Product Status,Variant SKU,Variant Price {},\
@@ -24,7 +24,7 @@ def euro_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
     folder = tmp_path_factory.mktemp("currency") / "cluster"
     groups = {"lb": 1, "s1": 1, "it": 1}
     extra = "[shop]\ncurrency = EUR\n"
-    with running(folder, groups, console=True, extra=extra) as cluster:
+    with temporary_cluster(folder, groups, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
             yield Shop(cluster, operator)

@@ -8,11 +8,11 @@ from pathlib import Path
 from playwright.sync_api import Browser, expect
 
 from cartnet.base.limits import TIMELINE_SHOWN_FIRST
-from cartnet.web.monitoring.history import History
+from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.report import Event
 from tests.browser.operating import open_page
 from tests.browser.visits import Shop, visiting
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 from tests.web.monitoring.test_history import report
 
 DAY = 86_400
@@ -20,14 +20,18 @@ DAY = 86_400
 
 def test_days_ago(chromium: Browser, tmp_path: Path) -> None:
     """A new page of a new process shows them."""
-    with running(tmp_path / "c", {"lb": 1, "s1": 1, "it": 1}, console=True) as cluster:
+    with temporary_cluster(
+        tmp_path / "c", {"lb": 1, "s1": 1, "it": 1}, console=True
+    ) as cluster:
         logs, then = cluster.folder / "logs", int(time.time()) - 3 * DAY
         logs.mkdir()
-        history = History(logs, str(cluster.console_port), lambda: {"A": 7})
+        history = ConsoleHistory(logs, str(cluster.console_port), lambda: {"A": 7})
         for at in range(then, then + DAY, 30):
-            history.looked(report(at, 321))
+            history.add_report(report(at, 321))
         for n in range(1, TIMELINE_SHOWN_FIRST + 9):
-            history.happened(Event(n, then + n, "died", "s1", "s1r0", 1, f"death {n}."))
+            history.add_event(
+                Event(n, then + n, "died", "s1", "s1r0", 1, f"death {n}.")
+            )
         history.close()
         cluster.start_all()
         with cluster.operator() as operator, visiting(chromium, cluster) as visits:

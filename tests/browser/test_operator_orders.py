@@ -14,7 +14,7 @@ from playwright.sync_api import Browser, Locator, Page, Route, expect
 from tests.browser.operating import dialog, open_page
 from tests.browser.test_operator_reach import check_reach
 from tests.browser.visits import UNREPLICATED, Shop, Visits, violations, visiting
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
 name = Brass & Linen
@@ -39,7 +39,7 @@ CUT_OFF = """() => [...document.querySelectorAll(".order-when")]
 def opened(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
     """A cluster of its own, whose orders wait for their payments."""
     folder = tmp_path_factory.mktemp("owner") / "cluster"
-    with running(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
             yield Shop(cluster, operator)

@@ -12,17 +12,17 @@ from playwright.sync_api import Browser, expect
 from cartnet.tools.certificates import make
 from tests.browser.operating import open_page
 from tests.browser.visits import Shop, violations, visiting
-from tests.system.clusters import Cluster, running
-from tests.system.monitoring import metrics
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.probes import metrics
 from tests.system.test_tls import REQUIRED
-from tests.system.waiting import eventually
 
 DAY = 86_400
 AGE = ("cartnet_backup_age_seconds",)
 EXPIRY = "cartnet_certificate_expiry_timestamp_seconds"
 
 
-def start_replicas(cluster: Cluster) -> None:
+def start_replicas(cluster: ProcessCluster) -> None:
     cluster.start("all", "--console", "none")
     cluster.wait_until_serving()
 
@@ -32,7 +32,7 @@ def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
     """A console without replicas shows a failing backup, then a good one, and then
     that the data folder was lost, which costs no backup."""
     groups, extra = {"lb": 1, "s1": 1, "it": 1}, "[backup]\nfolder = daily\nkeep = 1\n"
-    with running(tmp_path / "shop", groups, extra=extra) as cluster:
+    with temporary_cluster(tmp_path / "shop", groups, extra=extra) as cluster:
         cluster.tls = REQUIRED
         cluster.configure(extra=extra)
         make(cluster.folder / "certs", "test", ["s1r0"], 10)

@@ -326,12 +326,12 @@ def test_without_a_majority_an_order_waits(visits: Visits, shop: Shop) -> None:
     killed = cluster.members("it")[:2]
 
     for name in killed:
-        cluster.do(f"kill {name}")
+        cluster.admin_command(f"kill {name}")
     page.locator("#confirm").click()
     expect(page.locator("#waiting, #unknown")).to_be_visible()
     expect(page.locator("#connection")).not_to_have_text("Live")
     for name in killed:
-        cluster.do(f"start {name}")
+        cluster.admin_command(f"start {name}")
 
     expect(page.get_by_text("Thank you, the order is placed")).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
@@ -419,7 +419,7 @@ def test_a_reload_without_a_majority_finds_the_order(
     killed = cluster.members(shard)[:2]
 
     for name in killed:
-        cluster.do(f"kill {name}")
+        cluster.admin_command(f"kill {name}")
     page.locator("#confirm").click()
     expect(page.locator("#waiting, #unknown")).to_be_visible()
     page.reload()
@@ -427,7 +427,7 @@ def test_a_reload_without_a_majority_finds_the_order(
     expect(page.locator("#unknown")).to_contain_text("Your order is on its way")
     expect(page.locator("#connection")).to_have_text("Slower than usual")
     for name in killed:
-        cluster.do(f"start {name}")
+        cluster.admin_command(f"start {name}")
 
     expect(page.get_by_text("Thank you, the order is placed")).to_be_visible()
     with shop.customer(user) as customer:

@@ -18,7 +18,7 @@ from tests.browser.visits import (
     violations,
     visiting,
 )
-from tests.system.clusters import Cluster, running
+from tests.system.clusters import ProcessCluster, temporary_cluster
 
 TERMS = """[shop]
 name = Lamps & Co
@@ -41,16 +41,16 @@ ROBIN = {
 
 
 @pytest.fixture(scope="module")
-def selling(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+def selling(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ProcessCluster]:
     """A cluster whose shop sells on terms of its own."""
     folder = tmp_path_factory.mktemp("selling") / "cluster"
-    with running(folder, UNREPLICATED, console=True, extra=TERMS) as cluster:
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=TERMS) as cluster:
         cluster.start_all()
         yield cluster
 
 
 @pytest.fixture(scope="module")
-def seller(selling: Cluster) -> Iterator[Shop]:
+def seller(selling: ProcessCluster) -> Iterator[Shop]:
     with selling.operator() as operator:
         yield Shop(selling, operator)
 
@@ -62,7 +62,7 @@ def shop(seller: Shop) -> Shop:
 
 
 @pytest.fixture
-def visits(chromium: Browser, selling: Cluster) -> Iterator[Visits]:
+def visits(chromium: Browser, selling: ProcessCluster) -> Iterator[Visits]:
     with visiting(chromium, selling) as visits:
         yield visits
 

@@ -17,8 +17,8 @@ from tests.browser.visits import (
     visiting,
 )
 from tests.shop.notifications.smtp_server import SmtpServer
-from tests.system.clusters import running
-from tests.system.waiting import eventually
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 
 SENDER = "shop@example.org"
 
@@ -38,7 +38,7 @@ def shop(tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer) -> Iterator
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\nfrom = {SENDER}\n"
     )
     folder = tmp_path_factory.mktemp("mail") / "cluster"
-    with running(folder, UNREPLICATED, console=True, extra=extra) as cluster:
+    with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
             yield Shop(cluster, operator)

@@ -11,8 +11,8 @@ from typing import Any, Literal
 from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
-from tests.system.clusters import Cluster
-from tests.system.customers import Customer
+from tests.system.clusters import ProcessCluster
+from tests.system.customers import RetryingClient
 
 PASSWORD = "correct horse battery"
 WAIT_MS = 30_000
@@ -87,7 +87,7 @@ class Visits:
 
 
 @contextmanager
-def visiting(browser: Browser, cluster: Cluster) -> Iterator[Visits]:
+def visiting(browser: Browser, cluster: ProcessCluster) -> Iterator[Visits]:
     """Browsers at a cluster's console, which are closed, and then asked."""
     visits = Visits(browser, f"http://127.0.0.1:{cluster.console_port}")
     try:
@@ -100,7 +100,7 @@ def visiting(browser: Browser, cluster: Cluster) -> Iterator[Visits]:
 class Shop:
     """What the shop has for a test: items by the operator, accounts by name."""
 
-    def __init__(self, cluster: Cluster, operator: Customer) -> None:
+    def __init__(self, cluster: ProcessCluster, operator: RetryingClient) -> None:
         self.cluster = cluster
         self.operator = operator
         self._numbers = itertools.count(1)
@@ -132,9 +132,9 @@ class Shop:
         self.operator.call("create_account", {"username": name, "password": PASSWORD})
         return name
 
-    def customer(self, user: str) -> Customer:
+    def customer(self, user: str) -> RetryingClient:
         """Somebody, logged in elsewhere, without a browser."""
-        customer = Customer(user, self.cluster.balancers, PASSWORD)
+        customer = RetryingClient(user, self.cluster.balancers, PASSWORD)
         customer.log_in()
         return customer
 

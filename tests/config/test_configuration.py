@@ -43,7 +43,7 @@ class AcceptedTests(SynchronousTestCase):
         self.assertEqual(demo.secret, b"")
         self.assertIsNone(demo.operator_password)
 
-    def test_defaults(self) -> None:
+    def test_everything_but_the_groups_has_a_default(self) -> None:
         configuration = parse(GROUPS, "x.ini")
 
         expected = Configuration(configuration.topology, source="x.ini")
@@ -52,7 +52,7 @@ class AcceptedTests(SynchronousTestCase):
         self.assertEqual(configuration.topology.cluster, "demo")
         self.assertEqual(configuration.data, Path("db"))
 
-    def test_every_key(self) -> None:
+    def test_keys_are_parsed_into_their_fields(self) -> None:
         text = f"""{GROUPS}
 [cluster]
 name = shop.eu-1
@@ -101,7 +101,7 @@ password = eight888
         )
         self.assertEqual(configuration.topology.cluster, "shop.eu-1")
 
-    def test_shards_by_number(self) -> None:
+    def test_shards_are_sorted_by_number(self) -> None:
         text = GROUPS + "[shard:s10]\nreplicas = h:1\n[shard:s2]\nreplicas = h:2\n"
         text += "[cluster]\nsecret = x\n"
 
@@ -126,7 +126,7 @@ password = eight888
         st.integers(1, 10**6),
         st.sampled_from(["lexical", "none"]),
     )
-    def test_effective_text_says_the_same(
+    def test_printed_configuration_parses_to_the_same_value(
         self, hundredths: tuple[int, int, int], log_kept: int, prefer: str
     ) -> None:
         beat, election, request = (each / 100 + 0.03 for each in hundredths)
@@ -150,7 +150,7 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertNotIn("marker", shown)
         self.assertEqual(shown.count("(set)"), 3)
 
-    def test_engine(self) -> None:
+    def test_postgres_engine(self) -> None:
         """With PostgreSQL only balancers have replicas, and the password is masked."""
         text = (
             "[cluster]\nengine = postgresql://me:marker@db:5432/shop?password=marker\n"
@@ -175,13 +175,13 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
         self.assertEqual([g.name for g in both.groups], [g.name for g in own.groups])
         self.assertEqual(both.names, own.balancers.names)
 
-    def test_unencrypted_mail_password(self) -> None:
+    def test_unencrypted_mail_password_warns_unless_local(self) -> None:
         rest = "from = shop@example\ntls = none\nuser = shop\npassword = hunter2\n"
         for server, count in (("mail.example", 1), ("127.0.0.1", 0)):
             parsed = parse(f"{GROUPS}[mail]\nserver = {server}\n{rest}", "x.ini")
             self.assertEqual(len(parsed.warnings), count)
 
-    def test_mailed_links(self) -> None:
+    def test_reset_links_need_mail_and_a_shop_url(self) -> None:
         mail = "[mail]\nserver = mail.example\nfrom = shop@example\n"
         shop = "[shop]\nurl = https://shop.example\n"
         for more, mailed in (
@@ -190,13 +190,13 @@ request_timeout = {request + 1:.2f}\nlog_kept = {log_kept}\n"""
             (shop, False),
             (mail + shop, True),
         ):
-            self.assertEqual(parse(GROUPS + more, "x.ini").mails_links, mailed)
+            self.assertEqual(parse(GROUPS + more, "x.ini").can_mail_links, mailed)
 
 
-class RefusedTests(SynchronousTestCase):
+class RejectedTests(SynchronousTestCase):
     """Invalid configurations and their error messages."""
 
-    def refused(self, text: str, *words: str) -> str:
+    def assert_rejected(self, text: str, *words: str) -> str:
         """Assert that ``text`` is rejected with one line that contains ``words``."""
         with self.assertRaises(ConfigurationError) as caught:
             parse(text, "x.ini")
@@ -208,19 +208,19 @@ class RefusedTests(SynchronousTestCase):
 
     def test_unknown_section(self) -> None:
         """The error names the unknown section and lists the valid ones."""
-        self.refused(GROUPS + "[timings]\n", "[timings]", "[timing]")
-        self.refused(GROUPS + "[DEFAULT]\nname = x\n", "[DEFAULT]")
-        self.refused(GROUPS + "[shard:one]\nreplicas = h:1\n", "[shard:one]")
-        self.refused(GROUPS + "[shard:s01]\nreplicas = h:1\n", "[shard:s01]")
-        self.refused(GROUPS + "[\x1b[2J]\n", "\\x1b")
+        self.assert_rejected(GROUPS + "[timings]\n", "[timings]", "[timing]")
+        self.assert_rejected(GROUPS + "[DEFAULT]\nname = x\n", "[DEFAULT]")
+        self.assert_rejected(GROUPS + "[shard:one]\nreplicas = h:1\n", "[shard:one]")
+        self.assert_rejected(GROUPS + "[shard:s01]\nreplicas = h:1\n", "[shard:s01]")
+        self.assert_rejected(GROUPS + "[\x1b[2J]\n", "\\x1b")
 
     def test_unknown_key(self) -> None:
         """The error names the unknown key and its value, and suggests a correction."""
-        self.refused(
+        self.assert_rejected(
             GROUPS + "[timing]\nheart_beat = 1\n",
             *("[timing]", "heart_beat", "'1'", "did you mean heartbeat?"),
         )
-        line = self.refused(GROUPS + "[admin]\npasswrd = marker\n", "passwrd")
+        line = self.assert_rejected(GROUPS + "[admin]\npasswrd = marker\n", "passwrd")
         self.assertNotIn("marker", line)
 
     def test_bad_values(self) -> None:
@@ -247,11 +247,15 @@ class RefusedTests(SynchronousTestCase):
             ("shop", "payment_minutes", "2 weeks", "whole number"),
         ):
             text = f"{GROUPS}[{section}]\n{key} = {value}\n"
-            self.refused(text, f"[{section}] {key}", repr(value), "expected", expected)
+            self.assert_rejected(
+                text, f"[{section}] {key}", repr(value), "expected", expected
+            )
 
-    def test_mail_servers(self) -> None:
+    def test_mail_needs_a_valid_server(self) -> None:
         for key, value in ("from", "a@b.example"), ("server", "mail.example:25"):
-            self.refused(f"{GROUPS}[mail]\n{key} = {value}\n", "[mail] server", "host")
+            self.assert_rejected(
+                f"{GROUPS}[mail]\n{key} = {value}\n", "[mail] server", "host"
+            )
 
     def test_bad_passwords_are_not_shown(self) -> None:
         for section, key, value in (
@@ -265,7 +269,7 @@ class RefusedTests(SynchronousTestCase):
             ("console", "metrics_token", ""),
             ("console", "metrics_token", "(set)"),
         ):
-            line = self.refused(
+            line = self.assert_rejected(
                 f"{GROUPS}[{section}]\n{key} = {value}\n", f"[{section}] {key}"
             )
             self.assertNotIn("marker", line)
@@ -278,40 +282,46 @@ class RefusedTests(SynchronousTestCase):
             ("127.0.0.1:8005", "127.0.0.1:0"),
             ("127.0.0.1:8005", "127.0.0.1:8005,127.0.0.1:8006"),
         ):
-            self.refused(GROUPS.replace(old, new), "[balancer] replicas", "host:port")
-        self.refused("", "[shard:s1] replicas")
-        self.refused("[shard:s1]\nreplicas = h:1\n", "[balancer] replicas")
+            self.assert_rejected(
+                GROUPS.replace(old, new), "[balancer] replicas", "host:port"
+            )
+        self.assert_rejected("", "[shard:s1] replicas")
+        self.assert_rejected("[shard:s1]\nreplicas = h:1\n", "[balancer] replicas")
 
-    def test_one_address_twice(self) -> None:
+    def test_duplicate_address_is_rejected(self) -> None:
         for old, new in (
             ("127.0.0.1:5006", "127.0.0.1:5005"),
             ("127.0.0.1:7105", "127.0.0.1:5005"),
             ("127.0.0.1:7105", "localhost:5005"),
         ):
-            line = self.refused(GROUPS.replace(old, new), "same place", "s1r0", new)
+            line = self.assert_rejected(
+                GROUPS.replace(old, new), "same place", "s1r0", new
+            )
             self.assertIn("replicas = '127.0.0.1:5005'", line)
-        self.refused(
+        self.assert_rejected(
             GROUPS + "[admin]\nlisten = tcp:5005:interface=127.0.0.1\n",
             *("[admin] listen", "[shard:s1] replicas"),
         )
 
-    def test_engines(self) -> None:
+    def test_invalid_engine_uri_is_rejected_without_being_shown(self) -> None:
         for engine in ("mysql://db/shop", "db:5432", "postgresql://me:(set)@db/shop"):
             text = f"{GROUPS}[cluster]\nengine = {engine}\n"
-            self.assertNotIn(engine, self.refused(text, "engine", "postgresql://USER@"))
+            self.assertNotIn(
+                engine, self.assert_rejected(text, "engine", "postgresql://USER@")
+            )
 
-    def test_timing_relations(self) -> None:
+    def test_inconsistent_timeouts_are_rejected(self) -> None:
         for text, words in (
             ("heartbeat = 0.3\n", ("election_timeout", "0.3", "0.6")),
             ("heartbeat = 0.1\nelection_timeout = 0.2\n", ("twice the heartbeat",)),
             ("request_timeout = 0.5\n", ("request_timeout", "0.5", "0.6")),
         ):
-            self.refused(f"{GROUPS}[timing]\n{text}", "[timing]", *words)
+            self.assert_rejected(f"{GROUPS}[timing]\n{text}", "[timing]", *words)
 
     def test_off_loopback_needs_a_secret(self) -> None:
         text = GROUPS.replace("127.0.0.1:5006", "10.0.0.1:5006")
 
-        self.refused(text, "[cluster] secret", "s1r1", "10.0.0.1:5006")
+        self.assert_rejected(text, "[cluster] secret", "s1r1", "10.0.0.1:5006")
 
         parse(text + "[cluster]\nsecret = x\n", "x.ini")
 
@@ -319,20 +329,22 @@ class RefusedTests(SynchronousTestCase):
         for listen in ("tcp:8023", "tcp:8023:interface=10.0.0.1"):
             text = f"{GROUPS}[admin]\nlisten = {listen}\n"
 
-            self.refused(text, "[admin] password", listen)
+            self.assert_rejected(text, "[admin] password", listen)
 
             parse(text + "password = x\n", "x.ini")
 
-    def test_half_of_tls(self) -> None:
+    def test_tls_needs_all_three_files(self) -> None:
         half = GROUPS + "[cluster]\ntls_key = k.pem\n"
-        self.refused(half + "tls = offered\n", "tls_certificate")
+        self.assert_rejected(half + "tls = offered\n", "tls_certificate")
         self.assertIsNone(parse(half, "released.ini").tls)
 
-    def test_not_an_ini_file(self) -> None:
-        self.refused("hello\n", "line 1")
-        self.refused("[cluster]\nname\n", "line 2")
-        self.refused("[cluster]\nname = a\nname = b\n", "name", "line 3", "twice")
-        self.refused("[admin]\n[admin]\n", "[admin]", "line 2", "twice")
+    def test_syntax_error_names_the_line(self) -> None:
+        self.assert_rejected("hello\n", "line 1")
+        self.assert_rejected("[cluster]\nname\n", "line 2")
+        self.assert_rejected(
+            "[cluster]\nname = a\nname = b\n", "name", "line 3", "twice"
+        )
+        self.assert_rejected("[admin]\n[admin]\n", "[admin]", "line 2", "twice")
 
     def test_long_lines_are_not_slow(self) -> None:
         """A megabyte of invalid input is rejected quickly, with a short message."""
@@ -344,10 +356,10 @@ class RefusedTests(SynchronousTestCase):
             "[cluster]\nname = a\n" + " b\n" * (size // 3),
             "[" + "]" * size + "a\n",
         ):
-            self.assertLess(len(self.refused(text)), 1_100)
+            self.assertLess(len(self.assert_rejected(text)), 1_100)
 
     @given(st.text(alphabet="[]=#; \tab\n\r", max_size=40))
-    def test_ini_files(self, text: str) -> None:
+    def test_parser_agrees_with_configparser(self, text: str) -> None:
         parser = configparser.RawConfigParser(
             delimiters=("=",), empty_lines_in_values=False, default_section=""
         )
@@ -361,7 +373,7 @@ class RefusedTests(SynchronousTestCase):
             self.assertEqual(read_ini(text, "x.ini"), known)
 
     @given(st.text(alphabet="[]=:#s1 \n\tabc\x00\x1b%", max_size=60))
-    def test_any_text(self, text: str) -> None:
+    def test_any_text_parses_or_gives_a_printable_error(self, text: str) -> None:
         try:
             parse(text, "x.ini")
         except ConfigurationError as error:
@@ -371,28 +383,28 @@ class RefusedTests(SynchronousTestCase):
 class LoadTests(SynchronousTestCase):
     """Loading a configuration from a file."""
 
-    def load_refused(self, path: Path) -> str:
+    def load_error(self, path: Path) -> str:
         with self.assertRaises(ConfigurationError) as caught:
             load(path)
         self.assertIn(str(path), str(caught.exception))
         return str(caught.exception)
 
-    def test_unreadable(self) -> None:
+    def test_unreadable_file_is_rejected_with_the_reason(self) -> None:
         path = Path(self.mktemp())
 
-        self.assertIn("No such file", self.load_refused(path))
+        self.assertIn("No such file", self.load_error(path))
         path.mkdir()
-        self.assertIn("directory", self.load_refused(path))
+        self.assertIn("directory", self.load_error(path))
 
-    def test_not_text(self) -> None:
+    def test_undecodable_or_oversized_file_is_rejected(self) -> None:
         path = Path(self.mktemp())
 
         path.write_bytes(b"[cluster]\nname = \xff\n")
-        self.assertIn("UTF-8", self.load_refused(path))
+        self.assertIn("UTF-8", self.load_error(path))
         path.write_bytes(b"#" * (1024 * 1024 + 1))
-        self.assertIn("at most", self.load_refused(path))
+        self.assertIn("at most", self.load_error(path))
 
-    def test_source(self) -> None:
+    def test_source_is_recorded_and_byte_order_mark_skipped(self) -> None:
         path = Path(self.mktemp())
         path.write_bytes(b"\xef\xbb\xbf" + GROUPS.encode())
 

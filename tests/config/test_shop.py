@@ -8,13 +8,13 @@ from textwrap import dedent
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base.currencies import Currency, format_amount
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from cartnet.shop.pricing.currencies import Currency, written
 from tests.config.test_configuration import GROUPS
 
-WHOLE = """
+FULL_SECTION = """
 [console]
 pictures = /srv/pictures
 [shop]
@@ -34,8 +34,8 @@ tax = 2,6
 
 
 class ShopTests(SynchronousTestCase):
-    def test_whole(self) -> None:
-        configuration = parse(GROUPS + WHOLE, "x.ini")
+    def test_section_is_parsed_and_printed_back(self) -> None:
+        configuration = parse(GROUPS + FULL_SECTION, "x.ini")
         shop = configuration.shop
 
         self.assertEqual(shop.address, "Käserei Muster\nDorfstrasse 1, 3000 Bern")
@@ -45,7 +45,7 @@ class ShopTests(SynchronousTestCase):
         self.assertEqual((shop.currency, shop.decimals), ("CHF", 2))
         self.assertEqual(parse(to_ini(configuration), "x.ini"), configuration)
 
-    def test_decimals(self) -> None:
+    def test_decimals_default_to_those_of_the_currency(self) -> None:
         for text, amount in (
             ("", "0.05"),
             ("currency = JPY", "JPY 5"),
@@ -54,7 +54,7 @@ class ShopTests(SynchronousTestCase):
         ):
             shop = parse(f"{GROUPS}[shop]\n{text}", "x.ini").shop
             self.assertEqual(Currency(shop.currency, shop.decimals).format(5), amount)
-        self.assertEqual(written(1_005, 2, ","), "10,05")
+        self.assertEqual(format_amount(1_005, 2, ","), "10,05")
 
     def test_decimals_that_depend_on_the_shop(self) -> None:
         """``cartnet config`` must not print decimals that may be wrong."""
@@ -64,13 +64,13 @@ class ShopTests(SynchronousTestCase):
 
     def test_payment_warnings(self) -> None:
         """Settings that would keep customers from paying get a warning."""
-        for text, says in (
+        for text, expected in (
             ("payment_text = IBAN", "payment = outside"),
             ("payment_url = https://pay.example/", "payment = outside"),
             ("payment_text = IBAN\npayment = outside", "after 30 minutes"),
         ):
             (warning,) = parse(f"{GROUPS}[shop]\n{text}", "x.ini").warnings
-            self.assertIn(says, warning)
+            self.assertIn(expected, warning)
 
     def test_readme_shop_can_be_paid(self) -> None:
         readme = (Path(__file__).parents[2] / "README.md").read_text()
@@ -79,8 +79,8 @@ class ShopTests(SynchronousTestCase):
         self.assertFalse(configuration.warnings)
         self.assertGreater(configuration.shop.terms.payment_seconds, 7 * 24 * 3600)
 
-    def test_refusals(self) -> None:
-        for text, says in (
+    def test_invalid_value_is_rejected_with_the_expected_form(self) -> None:
+        for text, expected in (
             ("currency = Franken", "such as CHF"),
             ("pages = Imprint", "lines such as"),
             ("accept = Terms", "one of the pages"),
@@ -88,4 +88,4 @@ class ShopTests(SynchronousTestCase):
         ):
             with self.assertRaises(ConfigurationError) as raised:
                 parse(f"{GROUPS}[shop]\n{text}", "x.ini")
-            self.assertIn(says, str(raised.exception))
+            self.assertIn(expected, str(raised.exception))

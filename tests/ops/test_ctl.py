@@ -36,13 +36,13 @@ class CtlTests(TestCase):
         process = Process(world, clock, *world.topology.names)
         process.supervisor.claim()
         cluster = cluster_of(clock, process, Ports(process))
-        self.left = 0
+        self.exit_count = 0
         self.factory = AdminFactory(
-            reactor, cluster, self.password, self.leave, Logger()
+            reactor, cluster, self.password, self.on_exit, Logger()
         )
         port = reactor.listenTCP(0, self.factory, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
-        self.addCleanup(self.until_alone)
+        self.addCleanup(self.wait_until_disconnected)
         where = port.getHost()
         assert isinstance(where, IPv4Address)
         self.configuration = Configuration(
@@ -51,10 +51,10 @@ class CtlTests(TestCase):
             admin_password=self.password,
         )
 
-    def leave(self) -> None:
-        self.left += 1
+    def on_exit(self) -> None:
+        self.exit_count += 1
 
-    async def until_alone(self) -> None:
+    async def wait_until_disconnected(self) -> None:
         """Wait until the server has noticed that all clients have disconnected."""
         while self.factory.connections_count:
             await deferLater(reactor, 0.01)
@@ -81,7 +81,7 @@ class CtlTests(TestCase):
         self.assertIn("bad_request", reply)
         self.assertFalse(succeeded)
 
-    def test_endpoint_that_is_none(self) -> None:
+    def test_invalid_endpoint(self) -> None:
         """An invalid ``--admin`` endpoint gives a one-line error."""
         for endpoint in ("127.0.0.1:8023", "tcp:127.0.0.1:8023", "nonsense", "none"):
             with self.assertRaisesRegex(ToolError, f"--admin {endpoint}: .*expected"):
@@ -91,7 +91,7 @@ class CtlTests(TestCase):
         """``exit`` and ``quit`` succeed even though the connection closes."""
         self.assertEqual(await self.ctl("exit"), ("stopping\n", True))
         self.assertEqual(await self.ctl("quit"), ("bye\n", True))
-        self.assertEqual(self.left, 1)
+        self.assertEqual(self.exit_count, 1)
 
     async def test_unix_socket(self) -> None:
         """``ctl`` also connects to a UNIX socket."""
@@ -119,13 +119,13 @@ class PasswordTests(CtlTests):
         self.configuration = replace(self.configuration, admin_password="wrong")
 
         self.assertEqual(await self.ctl("exit"), ("error: wrong password\n", False))
-        self.assertEqual(self.left, 0)
+        self.assertEqual(self.exit_count, 0)
 
 
-class NobodyTests(SynchronousTestCase):
+class ConnectionErrorTests(SynchronousTestCase):
     """Errors that occur before a connection is made."""
 
-    def refused(self, listen: str | None, *words: str) -> str:
+    def error_message(self, listen: str | None, *words: str) -> str:
         configuration = Configuration(World().topology, admin_listen=listen)
         with self.assertRaises(ToolError) as raised:
             ctl.run(configuration, words or ("list",), None)
@@ -136,17 +136,17 @@ class NobodyTests(SynchronousTestCase):
         with socket.create_server(("127.0.0.1", 0)) as server:
             port = server.getsockname()[1]
 
-        message = self.refused(f"tcp:{port}:interface=127.0.0.1")
+        message = self.error_message(f"tcp:{port}:interface=127.0.0.1")
 
         self.assertIn("Connection refused; is the cluster running?", message)
         self.assertIn(f"tcp:{port}", message)
 
     def test_no_admin_port(self) -> None:
         """A missing or unsupported admin endpoint gives a clear error."""
-        self.assertIn("has no admin port", self.refused(None))
-        self.assertIn("tcp: and unix:", self.refused("tls:x:port=1"))
-        self.assertIn("Connect", self.refused("tcp:1:interface=127.0.0.1"))
+        self.assertIn("has no admin port", self.error_message(None))
+        self.assertIn("tcp: and unix:", self.error_message("tls:x:port=1"))
+        self.assertIn("Connect", self.error_message("tcp:1:interface=127.0.0.1"))
 
     def test_bad_command(self) -> None:
         """A command that contains a newline is not sent."""
-        self.assertIn("one line", self.refused("tcp:1", "list\nkill s1r0"))
+        self.assertIn("one line", self.error_message("tcp:1", "list\nkill s1r0"))

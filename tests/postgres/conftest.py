@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.postgres.moving import MovingShop
+from tests.postgres.copied_shop import CopiedShop
 from tests.postgres.server import Server
 
 _NUMBERS = itertools.count()
@@ -20,5 +20,5 @@ def engine(server: Server) -> str:
 
 
 @pytest.fixture
-def shop(tmp_path: Path, engine: str) -> MovingShop:
-    return MovingShop(tmp_path, engine)
+def shop(tmp_path: Path, engine: str) -> CopiedShop:
+    return CopiedShop(tmp_path, engine)

@@ -11,17 +11,17 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from tests.system.clusters import free_ports
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 
-def _programs() -> Path | None:
+def _find_binaries() -> Path | None:
     """Return the folder that ``POSTGRESQL_BIN`` names, or Debian's newest."""
     if chosen := os.environ.get("POSTGRESQL_BIN"):
         return Path(chosen)
     return max(Path("/usr/lib/postgresql").glob("*/bin"), default=None)
 
 
-BIN = _programs()
+BIN = _find_binaries()
 
 
 class Server:
@@ -52,7 +52,7 @@ class Server:
         """Whether a database can have an ICU collation, which needs version 15."""
         return "--icu-locale" in self.run("initdb", "--help")
 
-    def make(self, settings: str = "") -> None:
+    def initialise(self, settings: str = "") -> None:
         """Run initdb, with a linguistic collation as most real databases have."""
         text = ["--encoding=UTF8", "--locale=C", "--no-sync"]
         if self.has_icu:
@@ -94,7 +94,7 @@ class Server:
         )
 
     @property
-    def runs(self) -> bool:
+    def is_running(self) -> bool:
         return (self.folder / self.node / "postmaster.pid").exists()
 
     def sql(self, text: str, database: str = "postgres") -> str:
@@ -114,13 +114,13 @@ class Server:
 @contextmanager
 def folder() -> Iterator[Path]:
     """Provide a directory that the postgres user can write to, unlike pytest's."""
-    made = Path(tempfile.mkdtemp())
+    path = Path(tempfile.mkdtemp())
     if os.geteuid() == 0:
-        shutil.chown(made, "postgres")
+        shutil.chown(path, "postgres")
     try:
-        yield made
+        yield path
     finally:
-        shutil.rmtree(made)
+        shutil.rmtree(path)
 
 
 @contextmanager
@@ -131,19 +131,19 @@ def pair() -> Iterator[tuple[Server, Server]]:
         try:
             yield first, second
         finally:
-            if second.runs:
+            if second.is_running:
                 second.control("stop", "-m", "immediate")
 
 
 @contextmanager
 def running() -> Iterator[Server]:
     """Run a server with fsync off, since its data need not survive a power cut."""
-    with folder() as made:
-        server = Server(made, *free_ports(1))
-        server.make("fsync = off\n")
+    with folder() as path:
+        server = Server(path, *free_ports(1))
+        server.initialise("fsync = off\n")
         server.control("start")
         try:
             yield server
         finally:
-            if server.runs:
+            if server.is_running:
                 server.control("stop", "-m", "immediate")

@@ -12,7 +12,7 @@ from twisted.logger import Logger
 
 from cartnet.config.shop import Terms
 from cartnet.postgres import schema
-from cartnet.postgres.connections import Connections
+from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.shop.catalogue import rules as catalogue
@@ -30,7 +30,7 @@ TOPOLOGY = Topology(
 )
 
 
-class Shop:
+class DatabaseShop:
     """One process's stores for the directory, two shards and the inventory.
 
     :ivar groups: the store of each group, by name.
@@ -38,17 +38,17 @@ class Shop:
     """
 
     def __init__(self, engine: str, terms: Terms) -> None:
-        self.connections = Connections(reactor, deferToThread, engine)
+        self.pool = ConnectionPool(reactor, deferToThread, engine)
         self.changed: list[str] = []
         self._names = count()
-        seams: Any = SimpleNamespace(clock=reactor)
+        environment: Any = SimpleNamespace(clock=reactor)
         self.groups = {
             group.name: DatabaseStore(
                 "here",
                 group,
                 TOPOLOGY,
-                self.connections,
-                seams,
+                self.pool,
+                environment,
                 30.0,
                 lambda changed: self.changed.append(changed.name),
                 Logger(),
@@ -59,24 +59,22 @@ class Shop:
 
     async def open(self) -> None:
         """Create the tables and initialise the groups, unless that is already done."""
-        await self.connections.prepare(
-            lambda connection: schema.create(TOPOLOGY, connection)
-        )
+        await self.pool.prepare(lambda connection: schema.create(TOPOLOGY, connection))
         for name, store in self.groups.items():
-            await store.propose(commands.Found(f"{name}id"))
+            await store.propose(commands.InitGroup(f"{name}id"))
 
-    async def shopper(self, shard: str = "s1") -> Shopper:
+    async def new_customer(self, shard: str = "s1") -> LoggedInCustomer:
         """Register a new customer and log them in."""
         name = f"user{id(self)}-{next(self._names)}"
         store = self.groups[shard]
         await store.propose(commands.CreateAccount(name, "hash", None))
         await store.propose(commands.OpenSession(name, "hash", f"session of {name}"))
-        return Shopper(store, f"session of {name}")
+        return LoggedInCustomer(store, f"session of {name}")
 
-    def wait(self, seconds: int) -> None:
+    def advance_clock(self, seconds: int) -> None:
         """Move this process's clock forward."""
-        now = self.connections.now
-        self.connections.now = lambda: now() + seconds  # type: ignore[method-assign]
+        now = self.pool.now
+        self.pool.now = lambda: now() + seconds  # type: ignore[method-assign]
 
     async def stock(self, item: str) -> int:
         """Return the available stock of an item."""
@@ -87,7 +85,7 @@ class Shop:
         return found.stock
 
 
-class Shopper:
+class LoggedInCustomer:
     """A logged-in customer."""
 
     def __init__(self, store: DatabaseStore, session: str) -> None:

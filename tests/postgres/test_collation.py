@@ -8,13 +8,13 @@ import pytest
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
-from cartnet.postgres.dialect import translated
+from cartnet.postgres.dialect import translate
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.machines.commands import ConfirmPayment
-from cartnet.shop.machines.inventory_commands import NoteReceiver, PutItem
+from cartnet.shop.machines.inventory_commands import PutItem, UpdateSubscriber
 from cartnet.shop.orders import feed_offsets, search
 from tests.postgres.server import Server
-from tests.postgres.shop import Shop
+from tests.postgres.shop import DatabaseShop
 
 NAMES = ["a-2", "B-1", "a_1", "Z", "b.1", "ab", "a1", "10", "z-9"]
 """Every language sorts these differently from their bytes."""
@@ -31,9 +31,9 @@ class CollationTests(TestCase):
         turkish = "TEMPLATE template0 ICU_LOCALE 'tr-TR'"
         self.engine = server.database(request.node.name, turkish)
 
-    async def shop(self) -> Shop:
-        shop = Shop(self.engine, Terms(payment_seconds=3_600))
-        self.addCleanup(shop.connections.stop)
+    async def shop(self) -> DatabaseShop:
+        shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600))
+        self.addCleanup(shop.pool.stop)
         await shop.open()
         return shop
 
@@ -45,7 +45,7 @@ class CollationTests(TestCase):
         listed: list[str] = []
         after = None
         for _ in expected:
-            query = partial(catalogue.listing, after=after, length_max=250)
+            query = partial(catalogue.list_page, after=after, length_max=250)
             page = await inventory.read(query)
             listed += [item.id for item in page.items]
             after = page.next
@@ -56,19 +56,19 @@ class CollationTests(TestCase):
     async def test_names_are_listed_in_byte_order(self) -> None:
         inventory = (await self.shop()).groups["it"]
         for name in NAMES:
-            await inventory.propose(NoteReceiver(name, 0))
-        found = await inventory.read(feed_offsets.receivers)
+            await inventory.propose(UpdateSubscriber(name, 0))
+        found = await inventory.read(feed_offsets.subscribers)
         self.assertEqual([each.name for each in found], sorted(NAMES))
 
     async def test_search_ignores_the_case_of_ascii_letters(self) -> None:
         shop = await self.shop()
         shard = shop.groups["s1"]
-        order = await (await shop.shopper()).order()
+        order = await (await shop.new_customer()).order()
         await shard.propose(
             ConfirmPayment(None, None, order.id, order.total, "INV-7", by="operator")
         )
-        wanted = search.Wanted(text="inv-7")
-        found = await shard.read(partial(search.find, wanted=wanted))
+        wanted = search.OrderFilter(text="inv-7")
+        found = await shard.read(partial(search.find, criteria=wanted))
         self.assertEqual([each.id for each in found.orders], [order.id])
 
 
@@ -91,5 +91,7 @@ class CollationTests(TestCase):
         ("item = ? AND name <> ?", "item = $1 AND name <> $2"),
     ],
 )
-def test_translation(written: str, sent: str) -> None:
-    assert translated(written, "it").decode() == sent
+def test_collation_is_added_only_where_order_or_case_matters(
+    written: str, sent: str
+) -> None:
+    assert translate(written, "it").decode() == sent

@@ -23,7 +23,7 @@ from cartnet.tools.backup import backup, restore
 from cartnet.tools.backup import copy as copying
 from cartnet.tools.main import main
 from cartnet.verification.offline import check
-from tests.postgres.moving import MovingShop
+from tests.postgres.copied_shop import CopiedShop
 from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import free_ports
 from tests.verification.offline.cluster_files import topology
@@ -47,27 +47,29 @@ def digests(data: Path, replica: str) -> dict[str, int]:
 # --- contents of the copy ------------------------------------------------------------
 
 
-def test_backup(shop: MovingShop, tmp_path: Path) -> None:
+def test_database_backup_restores_into_either_engine(
+    shop: CopiedShop, tmp_path: Path
+) -> None:
     """A backup of a database can be restored into files or into a database."""
     shop.files.close()
     shop.copy()
-    database = replace(shop.here, engine=shop.engine)
+    database = replace(shop.source, engine=shop.engine)
     file = tmp_path / "shop.backup"
 
     backup.run(database, file, print, print, credentials=True)
-    made = restore.restore(shop.back, file, print, os.urandom, 2_000_000)
+    made = restore.restore(shop.target, file, print, os.urandom, 2_000_000)
     shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
     again = restore.restore(database, file, print, os.urandom, 2_000_000)
 
     assert made == again
     assert made.startswith("3 users, 3 items, 7 orders\n")
-    report = check.run(shop.back, print)
+    report = check.run(shop.target, print)
     assert report.clean, "\n".join(report.lines())
-    shop.back = replace(shop.back, data=tmp_path / "third")
+    shop.target = replace(shop.target, data=tmp_path / "third")
     assert shop.copy_back() == made.splitlines()[0]
 
 
-def test_there_and_back(shop: MovingShop) -> None:
+def test_round_trip_preserves_all_tables(shop: CopiedShop) -> None:
     """After a round trip, only the log time and the version differ."""
     shard = shop.files.groups["s1"]
     begun = shard.propose(commands.BeginCheckout("session-of-cat", "cut-off", None))
@@ -79,14 +81,14 @@ def test_there_and_back(shop: MovingShop) -> None:
     assert shop.copy_back() == "3 users, 3 items, 7 orders"
 
     for group in topology().groups:
-        before = digests(shop.here.data, group.names[0])
+        before = digests(shop.source.data, group.names[0])
         for name in group.names:
-            after = digests(shop.back.data, name)
+            after = digests(shop.target.data, name)
             assert before.pop("machine", None) != after.pop("machine")
             assert before == after
 
 
-def test_pending_orders(shop: MovingShop) -> None:
+def test_pending_checkouts_are_resolved(shop: CopiedShop) -> None:
     """Interrupted checkouts end as the inventory decided, or would have decided."""
     files = shop.files
     taken = files.begin("bob", "s2", None)
@@ -111,7 +113,7 @@ def test_pending_orders(shop: MovingShop) -> None:
     shop.copy_back()
 
 
-def test_later_orders(shop: MovingShop) -> None:
+def test_orders_placed_during_the_copy_are_left_out(shop: CopiedShop) -> None:
     """A running shop is copied as of the moment that its shards were read.
 
     Stock that was allocated later is put back, unless its item has been removed. Cat's
@@ -119,12 +121,12 @@ def test_later_orders(shop: MovingShop) -> None:
     """
     files = shop.files
 
-    def go_on() -> None:
+    def keep_shopping() -> None:
         files.checkout("ann", "s1", "later")
         remove = inventory_commands.RemoveItem(session=None, key=None, item="B")
         files.groups["it"].propose(remove)
 
-    shop.at["copying it0"] = go_on
+    shop.on_step["copying it0"] = keep_shopping
 
     assert shop.copy() == "3 users, 2 items, 6 orders"
 
@@ -134,25 +136,27 @@ def test_later_orders(shop: MovingShop) -> None:
     files.close()
 
 
-def test_numbers(shop: MovingShop) -> None:
+def test_new_indexes_and_revisions_exceed_the_copied_ones(shop: CopiedShop) -> None:
     shop.files.close()
     shop.copy()
 
     shop.copy_back()
 
     for group in topology().groups:
-        with closing(sqlite.connect(shop.back.data / f"{group.names[0]}.db")) as file:
+        with closing(sqlite.connect(shop.target.data / f"{group.names[0]}.db")) as file:
             ((index,),) = file.execute("SELECT idx FROM log_base").fetchall()
-        ((drawn,),) = shop.sql(f"SELECT nextval('{group.name}.log_index')")
+        ((next_index,),) = shop.sql(f"SELECT nextval('{group.name}.log_index')")
         ((revision,),) = shop.sql(f"SELECT revision FROM {group.name}.counters")
-        assert drawn - 1 == revision == index >= shop.files.groups[group.name].index
+        assert (
+            next_index - 1 == revision == index >= shop.files.groups[group.name].index
+        )
 
 
-def test_wrong_clocks(shop: MovingShop) -> None:
+def test_clock_skew_is_preserved(shop: CopiedShop) -> None:
     """Log time that is ahead of the database's clock is recorded as clock skew."""
     ((now,),) = shop.sql("SELECT extract(epoch FROM now())::bigint")
     command = commands.AddToCart("session-of-bob", None, "C", 1)
-    late = commands.Stamped(int(now) + 1_000_000, command)
+    late = commands.TimestampedCommand(int(now) + 1_000_000, command)
     shop.files.groups["s2"].append(msgspec.json.encode(late))
     shop.files.close()
 
@@ -163,12 +167,12 @@ def test_wrong_clocks(shop: MovingShop) -> None:
     assert shop.sql("SELECT ahead FROM s1.machine") == [(0,)]
 
 
-def test_minority(shop: MovingShop) -> None:
+def test_missing_and_damaged_files_are_tolerated(shop: CopiedShop) -> None:
     """One of three files may be missing, and one of the other two damaged."""
     shop.files.close()
     for name in ("lb0", "s1r1", "s2r2", "it0"):
-        (shop.here.data / f"{name}.db").unlink()
-    with closing(sqlite.connect(shop.here.data / "s1r0.db")) as file:
+        (shop.source.data / f"{name}.db").unlink()
+    with closing(sqlite.connect(shop.source.data / "s1r0.db")) as file:
         file.execute("UPDATE cart_lines SET quantity = quantity + 1")
         file.commit()
 
@@ -180,46 +184,46 @@ def test_minority(shop: MovingShop) -> None:
 # --- atomicity -----------------------------------------------------------------------
 
 
-def test_interrupted(shop: MovingShop) -> None:
+def test_interrupted_copy_leaves_nothing_behind(shop: CopiedShop) -> None:
     shop.files.close()
-    shop.at["it: takings"] = interrupt
+    shop.on_step["it: takings"] = interrupt
     with pytest.raises(KeyboardInterrupt):
         shop.copy()
     assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
     shop.copy()
 
-    shop.at["copying it for its replicas"] = interrupt
+    shop.on_step["copying it for its replicas"] = interrupt
     with pytest.raises(KeyboardInterrupt):
         shop.copy_back()
-    assert not list(shop.back.data.glob("*.db"))
-    assert not list(shop.back.data.glob("copying-*"))
+    assert not list(shop.target.data.glob("*.db"))
+    assert not list(shop.target.data.glob("copying-*"))
     shop.copy_back()
 
 
 @pytest.mark.parametrize("arrived", [False, True])
-def test_interrupted_table(
-    shop: MovingShop, arrived: bool, monkeypatch: pytest.MonkeyPatch
+def test_copy_interrupted_within_a_table_can_be_repeated(
+    shop: CopiedShop, arrived: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """An interruption while writing or verifying rows leaves nothing behind."""
-    monkeypatch.setattr(copying, "ROWS_BETWEEN_TELLING", 2)
+    monkeypatch.setattr(copying, "PROGRESS_INTERVAL_ROWS", 2)
     step = "s1: sessions, 2 rows"
 
     def interrupt_here() -> None:
         """Interrupt now while writing, or at the same step of the verification."""
         if not arrived:
             interrupt()
-        shop.at[step] = interrupt
+        shop.on_step[step] = interrupt
 
     shop.files.close()
     for copy in (shop.copy, shop.copy_back):
-        shop.at[step] = interrupt_here
+        shop.on_step[step] = interrupt_here
         with pytest.raises(KeyboardInterrupt):
             copy()
-        assert not shop.at
+        assert not shop.on_step
         copy()
 
 
-def test_lost_connection(shop: MovingShop) -> None:
+def test_copy_can_be_repeated_after_a_lost_connection(shop: CopiedShop) -> None:
     """A lost connection is reported, and the next copy succeeds."""
 
     def cut_off() -> None:
@@ -230,13 +234,13 @@ def test_lost_connection(shop: MovingShop) -> None:
 
     shop.files.close()
     for copy in (shop.copy, shop.copy_back):
-        shop.at["s1: orders"] = cut_off
+        shop.on_step["s1: orders"] = cut_off
         with pytest.raises(ToolError, match="the database cannot be used: "):
             copy()
         copy()
 
 
-def test_early_process(shop: MovingShop) -> None:
+def test_process_waits_for_the_copy(shop: CopiedShop) -> None:
     """A process that starts during the copy waits until it is complete."""
     waited = []
 
@@ -248,14 +252,14 @@ def test_early_process(shop: MovingShop) -> None:
             waited.append(True)
 
     shop.files.close()
-    shop.at["it: takings"] = start
+    shop.on_step["it: takings"] = start
 
     shop.copy()
 
     assert waited
 
 
-def test_arrival(shop: MovingShop) -> None:
+def test_written_rows_are_verified(shop: CopiedShop) -> None:
     """The copy is rolled back if the database alters the rows that it was sent."""
     shop.files.close()
     shop.sql("""
@@ -286,7 +290,10 @@ def test_arrival(shop: MovingShop) -> None:
     ("spoil", "says"),
     [
         (lambda shop: shop.copy(), "has a shop already, and nothing is overwritten"),
-        (lambda shop: shutil.rmtree(shop.here.data), "has the cluster ever run here?"),
+        (
+            lambda shop: shutil.rmtree(shop.source.data),
+            "has the cluster ever run here?",
+        ),
         (
             lambda shop: [shop.file(name).unlink() for name in ("s2r0", "s2r1")],
             "s2: 1 of 3 files are in .*here, and a majority is needed: collect them",
@@ -319,8 +326,8 @@ def test_arrival(shop: MovingShop) -> None:
         ),
     ],
 )
-def test_unfit_files(
-    shop: MovingShop, spoil: Callable[[MovingShop], Any], says: str
+def test_unusable_files_are_rejected(
+    shop: CopiedShop, spoil: Callable[[CopiedShop], Any], says: str
 ) -> None:
     """Unusable files give a one-line error and leave the database unchanged."""
     shop.files.close()
@@ -334,21 +341,21 @@ def test_unfit_files(
     assert shop.sql(query) == before
 
 
-def test_unfit_places(shop: MovingShop) -> None:
+def test_copy_into_files_overwrites_nothing(shop: CopiedShop) -> None:
     """An empty database, an existing file or WAL, or a held lock stops the copy."""
     shop.files.close()
     with pytest.raises(ToolError, match="the database has no lb and no s1 and no s2"):
         shop.copy_back()
-    assert not shop.back.data.exists()
+    assert not shop.target.data.exists()
     shop.copy()
-    shop.back.data.mkdir()
+    shop.target.data.mkdir()
     for name in ("s1r2.db-wal", "it0.db"):
-        there = shop.back.data / name
-        there.touch()
+        existing = shop.target.data / name
+        existing.touch()
         with pytest.raises(ToolError, match=f"{name} is there already"):
             shop.copy_back()
-        there.unlink()
-    held = FileLock(shop.back.data / "s1r1.db.lock")
+        existing.unlink()
+    held = FileLock(shop.target.data / "s1r1.db.lock")
     held.acquire("pid 12 cluster demo replica s1r1")
     with pytest.raises(ToolError, match="is in use"):
         shop.copy_back()
@@ -367,7 +374,7 @@ def test_unfit_places(shop: MovingShop) -> None:
         ("", "expected postgresql://USER@HOST"),
     ],
 )
-def test_unfit_addresses(
+def test_bad_url_is_reported_without_its_password(
     way: str,
     url: str,
     says: str,
@@ -380,8 +387,8 @@ def test_unfit_addresses(
 
     status = main(["copy", way, url.format(port=port)])
 
-    said = capsys.readouterr()
+    output = capsys.readouterr()
     assert status == 1
-    assert says in said.err
-    assert "secret" not in said.err + said.out
+    assert says in output.err
+    assert "secret" not in output.err + output.out
     assert not list(tmp_path.iterdir())

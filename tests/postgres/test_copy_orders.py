@@ -8,20 +8,20 @@ import msgspec
 import pytest
 
 from cartnet.base import versions
-from cartnet.config.shop import Shop, Terms
+from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.raft.messages import Upgrade
 from cartnet.shop.checkout import messages
 from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
-from tests.postgres.moving import MovingShop
+from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
+from tests.postgres.copied_shop import CopiedShop
 
 HOUR = 3_600
 
 
-class Handled:
+class OrderDriver:
     """Drives a shop's orders through numbering, payment, shipping and cancellation."""
 
-    def __init__(self, shop: MovingShop) -> None:
+    def __init__(self, shop: CopiedShop) -> None:
         self.shop, self.files = shop, shop.files
         for group in self.files.groups.values():
             group.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
@@ -29,9 +29,9 @@ class Handled:
     def order(self, user: str, shard: str, seconds: int = 0) -> CheckoutBegun:
         """Order two of A and two of B, with payment due within ``seconds``."""
         terms, begun = Terms(seconds), self.files.begin(user, shard, None)
-        taking = messages.taking(f"id-of-{shard}", begun, 0, terms)
+        taking = messages.allocate_command(f"id-of-{shard}", begun, 0, terms)
         decision = self.files.groups["it"].propose(taking)
-        finishing = messages.finishing(begun, decision, terms)
+        finishing = messages.finish_command(begun, decision, terms)
         self.files.groups[shard].propose(finishing)
         return begun
 
@@ -40,14 +40,14 @@ class Handled:
         log = self.files.groups[shard]
         command = commands.CancelOrder(None, None, begun.order, by="operator")
         returning = log.propose(command)
-        assert isinstance(returning, ReturnBegun)
+        assert isinstance(returning, RestockBegun)
         if steps > 1:
-            self.files.groups["it"].propose(messages.returning(returning))
+            self.files.groups["it"].propose(messages.restock_command(returning))
         if steps > 2:
-            log.propose(commands.FinishReturn(begun.order))
+            log.propose(commands.FinishRestock(begun.order))
 
     def report(self, shard: str, events: int) -> None:
-        command = inventory_commands.PlaceEvents(f"id-of-{shard}", events)
+        command = inventory_commands.AssignOffsets(f"id-of-{shard}", events)
         self.files.groups["it"].propose(command)
 
     def stock(self) -> int:
@@ -55,7 +55,7 @@ class Handled:
         ((stock,),) = self.shop.sql("SELECT stock FROM it.items WHERE item = 'A'")
         return int(stock)
 
-    def places(self) -> list[tuple[str, int]]:
+    def feed(self) -> list[tuple[str, int]]:
         """Return the feed as (shard, event) pairs, and check that it is complete."""
         rows = self.shop.sql("SELECT * FROM it.places ORDER BY place")
         found = []
@@ -72,11 +72,11 @@ class Handled:
 
 
 @pytest.fixture
-def handled(shop: MovingShop) -> Handled:
-    return Handled(shop)
+def handled(shop: CopiedShop) -> OrderDriver:
+    return OrderDriver(shop)
 
 
-def test_handled_orders(handled: Handled) -> None:
+def test_order_state_survives_a_round_trip(handled: OrderDriver) -> None:
     """Holds, order numbers and feed offsets survive, and restocking happens once."""
     shop = handled.shop
     unpaid = handled.order("ann", "s1", HOUR)
@@ -87,12 +87,12 @@ def test_handled_orders(handled: Handled) -> None:
     handled.report("s1", 2)
     handled.report("s2", 1)
     shop.files.close()
-    shop.here = replace(shop.here, shop=Shop(terms=Terms(HOUR, shipping=300)))
+    shop.source = replace(shop.source, shop=ShopConfig(terms=Terms(HOUR, shipping=300)))
 
     shop.copy()
 
     assert handled.stock() == 100 - 2 * (6 + 1 + 1 + 1), "the first ones, and Cat's"
-    assert handled.places()[:3] == [("id-of-s1", 1), ("id-of-s1", 2), ("id-of-s2", 1)]
+    assert handled.feed()[:3] == [("id-of-s1", 1), ("id-of-s1", 2), ("id-of-s2", 1)]
     holds = shop.sql("SELECT log_index FROM s1.holds ORDER BY ends_at")
     assert holds[0] == (unpaid.index,)
     (cats,) = shop.sql(
@@ -109,14 +109,14 @@ def test_handled_orders(handled: Handled) -> None:
 
     shop.copy_back()
 
-    shop.here = shop.back
+    shop.source = shop.target
     shop.sql("DROP SCHEMA lb, s1, s2, it CASCADE")
     shop.copy()
     for name, rows in before.items():
         assert shop.sql(f"SELECT * FROM {name} ORDER BY 1, 2") == rows
 
 
-def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
+def test_orders_changed_during_the_copy_are_reconciled(handled: OrderDriver) -> None:
     """The inventory's copy may be newer than the shards' copies of a running shop.
 
     An order that it has restocked is cancelled in the copy. Events that the shards'
@@ -126,7 +126,7 @@ def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
     first, unpaid = handled.order("ann", "s1"), handled.order("bob", "s2", HOUR)
     handled.report("s1", 1)
 
-    def go_on() -> None:
+    def keep_shopping() -> None:
         handled.cancel("s1", first, 3)
         handled.cancel("s2", unpaid, 2)
         later = handled.order("ann", "s1")
@@ -134,7 +134,7 @@ def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
         handled.cancel("s1", later, 2)
         handled.report("s2", 2)
 
-    shop.at["copying it0"] = go_on
+    shop.on_step["copying it0"] = keep_shopping
 
     shop.copy()
 
@@ -142,6 +142,6 @@ def test_orders_that_are_handled_meanwhile(handled: Handled) -> None:
     status = "SELECT status FROM {}.orders WHERE log_index = {}"
     assert shop.sql(status.format("s1", first.index)) == [("cancelled",)]
     assert shop.sql(status.format("s2", unpaid.index)) == [("cancelled",)]
-    assert handled.places()[0] == ("id-of-s1", 1)
+    assert handled.feed()[0] == ("id-of-s1", 1)
     shop.copy_back()
     shop.files.close()

@@ -16,71 +16,73 @@ import psycopg
 import pytest
 
 from tests.postgres.server import Server, folder
-from tests.system.clusters import Cluster, free_ports
-from tests.system.shoppers import Crowd
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, free_ports
+from tests.system.conditions import eventually
+from tests.system.shoppers import ShopperGroup
 
 OPERATOR = "the operator's own"
 
-CUT = """
+TERMINATE_CONNECTIONS = """
 SELECT pg_terminate_backend(pid) FROM pg_stat_activity
 WHERE application_name = 'cartnet'
 """
 
 
 @pytest.fixture
-def cluster(tmp_path: Path, engine: str) -> Iterator[Cluster]:
+def cluster(tmp_path: Path, engine: str) -> Iterator[ProcessCluster]:
     with processes(tmp_path, engine) as cluster:
         yield cluster
 
 
 @contextmanager
-def processes(tmp_path: Path, engine: str, extra: str = "") -> Iterator[Cluster]:
+def processes(tmp_path: Path, engine: str, extra: str = "") -> Iterator[ProcessCluster]:
     """Run two processes that share nothing but the database."""
     extra += f"[operator]\npassword = {OPERATOR}\n"
-    cluster = Cluster(tmp_path, {"lb": 2}, console=True, engine=engine, extra=extra)
+    cluster = ProcessCluster(
+        tmp_path, {"lb": 2}, console=True, engine=engine, extra=extra
+    )
     try:
         for name in cluster.addresses:
             cluster.start_replica(name)
-            cluster.wait_until_says(name, "serving after")
+            cluster.wait_for_output(name, "serving after")
         yield cluster
     finally:
-        cluster.end()
+        cluster.kill_all()
 
 
-def test_faults(cluster: Cluster, server: Server) -> None:
+def test_shopping_survives_faults(cluster: ProcessCluster, server: Server) -> None:
     """Customers of both processes can continue after each fault, and lose nothing."""
-    crowd = Crowd(cluster.balancers, OPERATOR)
+    crowd = ShopperGroup(cluster.balancers, OPERATOR)
     crowd.open(6)
     try:
-        crowd.shop_on()
+        crowd.wait_for_progress()
         for name in cluster.addresses:
             cluster.kill(name)
-            crowd.shop_on()
+            crowd.wait_for_progress()
             cluster.start_replica(name)
-        server.sql(CUT)
-        crowd.shop_on()
+        server.sql(TERMINATE_CONNECTIONS)
+        crowd.wait_for_progress()
         server.control("stop", "-m", "immediate")
         server.control("start")
-        crowd.shop_on()
+        crowd.wait_for_progress()
         crowd.verify()
         assert "Traceback" not in cluster.logs()
     finally:
         crowd.close()
 
 
-class Webhook(BaseHTTPRequestHandler):
+class RecordingWebhook(BaseHTTPRequestHandler):
     """A webhook that accepts every event.
 
     :cvar received: the order id and the number of changes of each event.
     """
 
-    taken: ClassVar[list[tuple[str, int]]] = []
+    received: ClassVar[list[tuple[str, int]]] = []
 
     def do_POST(self) -> None:  # Named by http.server, like log_message.
         event = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         order = event["order"]
-        self.taken.append((order["id"], len(order.get("changes") or ())))
+        self.received.append((order["id"], len(order.get("changes") or ())))
         self.send_response(204)
         self.end_headers()
 
@@ -88,25 +90,25 @@ class Webhook(BaseHTTPRequestHandler):
         """Suppress the access log."""
 
 
-def test_deliveries(tmp_path: Path, engine: str) -> None:
+def test_webhook_delivery_fails_over(tmp_path: Path, engine: str) -> None:
     """One process at a time sends the feed, and another takes over when it dies."""
-    taken = Webhook.taken
-    taken.clear()
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Webhook)
+    received = RecordingWebhook.received
+    received.clear()
+    server = ThreadingHTTPServer(("127.0.0.1", 0), RecordingWebhook)
     Thread(target=server.serve_forever).start()
     url = f"http://127.0.0.1:{server.server_port}/"
     secret = f"whsec_{b64encode(bytes(24)).decode()}"
     webhook = f"[webhook:books]\nurl = {url}\nsecret = {secret}\n"
     try:
         with processes(tmp_path, engine, webhook) as cluster:
-            crowd = Crowd(cluster.balancers, OPERATOR)
+            crowd = ShopperGroup(cluster.balancers, OPERATOR)
             crowd.open(2)
             try:
                 kills = 0
                 for name in (*cluster.addresses, *cluster.addresses):
-                    before = len(taken)
-                    crowd.shop_on()
-                    eventually(lambda: len(taken) > before + 2, "events come")  # noqa: B023 # at once
+                    before = len(received)
+                    crowd.wait_for_progress()
+                    eventually(lambda: len(received) > before + 2, "events come")  # noqa: B023 # at once
                     cluster.kill(name)
                     kills += 1
                     cluster.start_replica(name)
@@ -114,8 +116,8 @@ def test_deliveries(tmp_path: Path, engine: str) -> None:
                 with crowd.operator() as operator:
                     page = operator.call("find_orders", {"limit": 1000})
                 placed = {(order["id"], 0) for order in page["orders"]}
-                eventually(lambda: set(taken) == placed, "all is sent")
-                assert len(taken) <= len(placed) + kills
+                eventually(lambda: set(received) == placed, "all is sent")
+                assert len(received) <= len(placed) + kills
                 assert "Traceback" not in cluster.logs()
             finally:
                 crowd.close()
@@ -124,21 +126,23 @@ def test_deliveries(tmp_path: Path, engine: str) -> None:
         server.server_close()
 
 
-def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
+def test_shopping_survives_a_stalled_database(
+    cluster: ProcessCluster, server: Server, engine: str
+) -> None:
     """Processes survive while the database waits for a standby or for a lock."""
     standbys = "ALTER SYSTEM SET synchronous_standby_names = '{}'"
     waits = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
-    crowd = Crowd(cluster.balancers, OPERATOR)
+    crowd = ShopperGroup(cluster.balancers, OPERATOR)
     crowd.open(6)
     try:
-        crowd.shop_on()
+        crowd.wait_for_progress()
         server.sql(standbys.format("away"))
         server.control("reload")
         eventually(lambda: int(server.sql(waits)) > 1, "some wait for the standby")
-        server.sql(CUT)
+        server.sql(TERMINATE_CONNECTIONS)
         server.sql(standbys.format(""))
         server.control("reload")
-        crowd.shop_on()
+        crowd.wait_for_progress()
         with psycopg.connect(engine) as holder:
             holder.execute("LOCK TABLE it.items")
             log = server.folder / f"{server.node}.log"
@@ -147,7 +151,7 @@ def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
                 lambda: log.read_text().count("due to lock timeout") > before + 6,
                 "transactions give up on the lock",
             )
-        crowd.shop_on()
+        crowd.wait_for_progress()
         crowd.verify()
         assert "Traceback" not in cluster.logs()
     finally:
@@ -156,13 +160,13 @@ def test_waiting(cluster: Cluster, server: Server, engine: str) -> None:
         crowd.close()
 
 
-def test_failover(tmp_path: Path) -> None:
+def test_failover_loses_nothing(tmp_path: Path) -> None:
     """A promoted synchronous standby has every acknowledged write."""
-    with folder() as made:
+    with folder() as path:
         primary, standby = (
-            Server(made, port, f"n{n}") for n, port in enumerate(free_ports(2))
+            Server(path, port, f"n{n}") for n, port in enumerate(free_ports(2))
         )
-        primary.make()
+        primary.initialise()
         primary.control("start")
         try:
             primary.replicate_to([standby])
@@ -171,35 +175,37 @@ def test_failover(tmp_path: Path) -> None:
                 f"127.0.0.1:{primary.port}", hosts
             )
             with processes(tmp_path, engine) as cluster:
-                crowd = Crowd(cluster.balancers, OPERATOR)
+                crowd = ShopperGroup(cluster.balancers, OPERATOR)
                 crowd.open(6)
                 try:
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     primary.control("stop", "-m", "immediate")
                     cluster.kill("lb0")
                     standby.control("promote")
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     cluster.start_replica("lb0")
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     crowd.verify()
                 finally:
                     crowd.close()
         finally:
             for node in (standby, primary):
-                if node.runs:
+                if node.is_running:
                     node.control("stop", "-m", "immediate")
 
 
-def test_readiness(cluster: Cluster, server: Server) -> None:
+def test_console_is_ready_while_the_database_is_up(
+    cluster: ProcessCluster, server: Server
+) -> None:
 
     def status() -> int:
-        asked = HTTPConnection("127.0.0.1", cluster.console_port)
-        with closing(asked):
-            asked.request("GET", "/readyz")
-            return asked.getresponse().status
+        connection = HTTPConnection("127.0.0.1", cluster.console_port)
+        with closing(connection):
+            connection.request("GET", "/readyz")
+            return connection.getresponse().status
 
     cluster.start("console", "--role", "console", "--admin", "none")
-    cluster.wait_until_says("console", "serving after")
+    cluster.wait_for_output("console", "serving after")
     eventually(lambda: status() == 200, "the console is ready")
     server.control("stop", "-m", "immediate")
     try:

@@ -11,16 +11,16 @@ import pytest
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.trial.unittest import TestCase
 
-from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_A_DAY_MAX
+from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.config.shop import Terms
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.machines.commands import ConfirmPayment
-from cartnet.shop.machines.results import Order, Refusal
+from cartnet.shop.machines.results import CommandRejected, Order
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
 from tests.postgres.server import pair
-from tests.postgres.shop import Shop
-from tests.system.waiting import eventually
+from tests.postgres.shop import DatabaseShop
+from tests.system.conditions import eventually
 
 
 @dataclass(frozen=True)
@@ -32,11 +32,11 @@ class Sale:
     revision: int
 
 
-async def sell(shop: Shop) -> Sale:
-    order = await (await shop.shopper()).order()
+async def sell(shop: DatabaseShop) -> Sale:
+    order = await (await shop.new_customer()).order()
     read = shop.groups["it"].read
     return Sale(
-        order, await read(feed_offsets.last_place), await read(catalogue.revision)
+        order, await read(feed_offsets.last_offset), await read(catalogue.revision)
     )
 
 
@@ -52,9 +52,9 @@ class RestoreTests(TestCase):
             self.engine = f"postgresql://postgres@{hosts}/shop"
             yield
 
-    async def shop(self) -> Shop:
-        shop = Shop(self.engine, Terms(payment_seconds=3_600))
-        self.addCleanup(shop.connections.stop)
+    async def shop(self) -> DatabaseShop:
+        shop = DatabaseShop(self.engine, Terms(payment_seconds=3_600))
+        self.addCleanup(shop.pool.stop)
         await shop.open()
         return shop
 
@@ -65,31 +65,33 @@ class RestoreTests(TestCase):
         options = ("--clean", "--single-transaction", "-d", "shop")
         self.first.run("pg_restore", *self.first.target, *options, "dump")
 
-    async def sell_after_losing(self, shop: Shop, lost: Sale) -> Sale:
+    async def sell_after_losing(self, shop: DatabaseShop, lost: Sale) -> Sale:
         """Sell again, and check that the new sale reuses nothing of the lost one."""
         new = await sell(shop)
         shard, inventory = shop.groups["s1"], shop.groups["it"]
         payment = ConfirmPayment(None, None, lost.order.id, 100, "late", by="bank")
         answer = await shard.propose(payment)
-        self.assertIsInstance(answer, Refusal)
+        self.assertIsInstance(answer, CommandRejected)
         self.assertEqual(answer.code, "not_found")
         (part,) = await inventory.read(
-            partial(feed_offsets.parts, place=lost.place, limit=9)
+            partial(feed_offsets.ranges_after, offset=lost.place, limit=9)
         )
         events = await shard.read(
-            lambda tables: list(orders.events(tables, part.after, part.through))
+            lambda tables: list(
+                orders.orders_at_events(tables, part.after, part.through)
+            )
         )
         self.assertEqual(events, [new.order])
         since_lost = partial(catalogue.changes, from_revision=lost.revision)
         self.assertEqual(len((await inventory.read(since_lost)).items), 3)
         return new
 
-    async def check_loss(self, shop: Shop, lost: Sale) -> None:
+    async def check_loss(self, shop: DatabaseShop, lost: Sale) -> None:
         new = await self.sell_after_losing(shop, lost)
         self.assertGreater(new.order.number, lost.order.number)
 
     @pytest.mark.standard
-    async def test_dump(self) -> None:
+    async def test_restored_dump(self) -> None:
         """The restore is noticed although the server and its connections stay up."""
         shop = await self.shop()
         await sell(shop)
@@ -112,7 +114,7 @@ class RestoreTests(TestCase):
         self.first.sql("UPDATE it.heartbeat SET seen_at = seen_at - 86400", "shop")
         self.dump()
         self.restore_dump()
-        self.assertGreater((await sell(shop)).order.number, ORDERS_A_DAY_MAX)
+        self.assertGreater((await sell(shop)).order.number, ORDERS_PER_DAY_MAX)
 
     async def test_dump_of_an_earlier_release(self) -> None:
         """Such a dump has no heartbeat, so restoring it looks like an upgrade."""
@@ -205,9 +207,11 @@ class RestoreTests(TestCase):
         self.assertEqual((before.order.number, after.order.number), (1, 2))
         read = shop.groups["it"].read
         self.assertEqual(
-            len(await read(partial(feed_offsets.parts, place=0, limit=9))), 2
+            len(await read(partial(feed_offsets.ranges_after, offset=0, limit=9))), 2
         )
-        later = await read(partial(feed_offsets.parts, place=before.place, limit=9))
+        later = await read(
+            partial(feed_offsets.ranges_after, offset=before.place, limit=9)
+        )
         self.assertEqual([part.place + 1 for part in later], [after.place])
 
     async def test_several_processes_skip_once(self) -> None:

@@ -12,22 +12,22 @@ from twisted.internet.defer import Deferred, gatherResults
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
-from cartnet.postgres.connection import Connection
+from cartnet.postgres.connection import DatabaseConnection
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import Order, Part, Refusal
+from cartnet.shop.machines.results import CommandRejected, OffsetRange, Order
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
 from tests.postgres.server import Server
-from tests.postgres.shop import Shop
+from tests.postgres.shop import DatabaseShop
 
-SOLD_ON = Terms(shipping=500, shipping_free_from=1_000, tax=770)
+SHIPPING_AND_TAX = Terms(shipping=500, shipping_free_from=1_000, tax=770)
 
-TO_BE_PAID = Terms(payment_seconds=3_600)
+PREPAYMENT = Terms(payment_seconds=3_600)
 
 
-def at_once(done: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:
-    return gatherResults([Deferred.fromCoroutine(each) for each in done])
+def concurrently(coroutines: Iterable[Coroutine[Any, Any, Any]]) -> Deferred[list[Any]]:
+    return gatherResults([Deferred.fromCoroutine(each) for each in coroutines])
 
 
 class OrderTests(TestCase):
@@ -37,95 +37,97 @@ class OrderTests(TestCase):
     def _database(self, server: Server, engine: str) -> None:
         self.server, self.engine = server, engine
 
-    async def shop(self, terms: Terms = SOLD_ON) -> Shop:
+    async def shop(self, terms: Terms = SHIPPING_AND_TAX) -> DatabaseShop:
         """Start another process on this test's database."""
-        made = Shop(self.engine, terms)
-        self.addCleanup(made.connections.stop)
-        await made.open()
-        return made
+        shop = DatabaseShop(self.engine, terms)
+        self.addCleanup(shop.pool.stop)
+        await shop.open()
+        return shop
 
-    async def events(self, shop: Shop) -> list[Order]:
+    async def events(self, shop: DatabaseShop) -> list[Order]:
         """Read the whole feed as a subscriber does, and check that it has no gaps."""
 
-        def then(part: Part, tables: Tables) -> list[Order]:
-            return list(orders.events(tables, part.after, part.through))
+        def read_events(part: OffsetRange, tables: Tables) -> list[Order]:
+            return list(orders.orders_at_events(tables, part.after, part.through))
 
         inventory, found = shop.groups["it"], []
         while True:
-            after = partial(feed_offsets.parts, place=len(found), limit=100)
+            after = partial(feed_offsets.ranges_after, offset=len(found), limit=100)
             parts = await inventory.read(after)
             for part in parts:
                 self.assertEqual(part.place, len(found))
                 shard = shop.groups[part.group_id.removesuffix("id")]
-                found += await shard.read(partial(then, part))
+                found += await shard.read(partial(read_events, part))
                 self.assertEqual(len(found), part.place + part.through - part.after)
             if not parts:
                 self.assertEqual(
-                    await inventory.read(feed_offsets.last_place), len(found)
+                    await inventory.read(feed_offsets.last_offset), len(found)
                 )
                 return found
 
     @pytest.mark.standard
-    async def test_each_order_has_one_place_in_the_feed(self) -> None:
+    async def test_each_order_has_one_feed_offset(self) -> None:
         """Concurrent orders from several processes get unique numbers and offsets."""
         processes = [await self.shop(), await self.shop()]
         await processes[0].groups["it"].propose(inventory_commands.SetStock("A", 1_000))
-        shoppers = await at_once(
-            processes[n % 2].shopper("s1" if n % 3 else "s2") for n in range(50)
+        shoppers = await concurrently(
+            processes[n % 2].new_customer("s1" if n % 3 else "s2") for n in range(50)
         )
         placed = []
         for _ in range(4):
-            placed += await at_once(each.order() for each in shoppers)
+            placed += await concurrently(each.order() for each in shoppers)
         self.assertEqual(len({order.number for order in placed}), 200)
         events = Counter(event.id for event in await self.events(processes[0]))
         self.assertEqual(events, Counter(order.id for order in placed))
         self.assertEqual(await processes[1].stock("A"), 800)
 
     @pytest.mark.standard
-    async def test_what_a_checkout_costs(self) -> None:
-        for terms in (SOLD_ON, TO_BE_PAID):
+    async def test_checkout_takes_three_round_trips(self) -> None:
+        for terms in (SHIPPING_AND_TAX, PREPAYMENT):
             shop = await self.shop(terms)
-            shopper = await shop.shopper()
+            shopper = await shop.new_customer()
             await shopper.order()
             await shopper.add()
             begin = commands.BeginCheckout(shopper.session, "key", None, decimals=2)
-            self.assertEqual(await self.trips(shopper.store.propose, begin), 3)
+            self.assertEqual(
+                await self.count_round_trips(shopper.store.propose, begin), 3
+            )
 
     @pytest.mark.standard
-    async def test_what_payments_and_marks_cost(self) -> None:
+    async def test_payment_and_shipping_take_two_round_trips(self) -> None:
         """No round trip happens while the shared counters are locked."""
-        shop = await self.shop(TO_BE_PAID)
-        order = await (await shop.shopper()).order()
+        shop = await self.shop(PREPAYMENT)
+        order = await (await shop.new_customer()).order()
         for command in (
             commands.ConfirmPayment(None, None, order.id, 100, "ref", by="bank"),
             commands.MarkOrder(None, None, order.id, "shipped", "track", by="operator"),
         ):
-            trips = await self.trips(shop.groups["s1"].propose, command)
+            trips = await self.count_round_trips(shop.groups["s1"].propose, command)
             self.assertEqual(trips, 2)
 
-    async def trips(self, ask: Any, *arguments: Any) -> int:
+    async def count_round_trips(self, function: Any, *arguments: Any) -> int:
         """Call a function, and return the number of its round trips to the database."""
-        waited = []
-        there = Connection.ask
+        batches = []
+        execute = DatabaseConnection.execute
 
-        def counted(connection: Connection, statements: Any) -> Any:
-            waited.append(statements)
-            return there(connection, statements)
+        def counted(connection: DatabaseConnection, statements: Any) -> Any:
+            batches.append(statements)
+            return execute(connection, statements)
 
         with pytest.MonkeyPatch.context() as patched:
-            patched.setattr(Connection, "ask", counted)
-            self.assertNotIsInstance(await ask(*arguments), Refusal)
-        return len(waited)
+            patched.setattr(DatabaseConnection, "execute", counted)
+            self.assertNotIsInstance(await function(*arguments), CommandRejected)
+        return len(batches)
 
     async def test_the_first_of_payment_cancellation_and_expiry_counts(self) -> None:
         """Stock is returned at most once, and a late payment is due for a refund."""
-        processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
-        shoppers = await at_once(processes[0].shopper() for _ in range(30))
-        unpaid = await at_once(each.order(quantity=2) for each in shoppers)
+        processes = [await self.shop(PREPAYMENT), await self.shop(PREPAYMENT)]
+        shoppers = await concurrently(processes[0].new_customer() for _ in range(30))
+        unpaid = await concurrently(each.order(quantity=2) for each in shoppers)
         self.assertEqual({order.status for order in unpaid}, {"unpaid"})
         self.assertEqual(await processes[0].stock("A"), 40)
         for process in processes:
-            process.wait(TO_BE_PAID.payment_seconds)
+            process.advance_clock(PREPAYMENT.payment_seconds)
 
         async def end(number: int, way: int) -> Order:
             order, shopper = unpaid[number], shoppers[number]
@@ -136,11 +138,11 @@ class OrderTests(TestCase):
             )
             store = processes[(number + way) % 2].groups["s1"]
             answer = await store.propose(ways[(number + way) % 3])
-            if isinstance(answer, Refusal):
+            if isinstance(answer, CommandRejected):
                 self.assertEqual(answer.code, "conflict")
             return answer
 
-        await at_once(end(n, way) for n in range(30) for way in range(3))
+        await concurrently(end(n, way) for n in range(30) for way in range(3))
 
         def now(tables: Tables) -> list[Order | None]:
             return [orders.find(tables, None, order.id) for order in unpaid]
@@ -163,7 +165,7 @@ class OrderTests(TestCase):
     async def test_stock_of_a_cancelled_order_goes_back_once(self) -> None:
         """Concurrent and repeated cancellations restock an order only once."""
         shop = await self.shop()
-        order = await (await shop.shopper()).order("B", 7)
+        order = await (await shop.new_customer()).order("B", 7)
         self.assertEqual(await shop.stock("B"), 93)
         cancel = partial(commands.CancelOrder, None, order=order.id, by="operator")
         store = shop.groups["s1"]
@@ -175,21 +177,23 @@ class OrderTests(TestCase):
         self.assertEqual({len(each.changes) for each in answers}, {1})
         self.assertEqual(await shop.stock("B"), 100)
 
-    async def test_an_order_that_nobody_pays_ends_by_itself(self) -> None:
+    async def test_unpaid_order_expires(self) -> None:
         """Unpaid orders expire once, even if several processes clean up together."""
-        processes = [await self.shop(TO_BE_PAID), await self.shop(TO_BE_PAID)]
+        processes = [await self.shop(PREPAYMENT), await self.shop(PREPAYMENT)]
         shop = processes[0]
-        unpaid = [await (await shop.shopper(name)).order() for name in ("s1", "s2")]
-        paid = await (await shop.shopper()).order()
+        unpaid = [
+            await (await shop.new_customer(name)).order() for name in ("s1", "s2")
+        ]
+        paid = await (await shop.new_customer()).order()
         payment = commands.ConfirmPayment(None, None, paid.id, 100, "ref", by="bank")
         placed = await shop.groups["s1"].propose(payment)
         self.assertEqual((placed.status, placed.payment.amount), ("placed", 100))
         stores = [each.groups[name] for each in processes for name in ("s1", "s2")]
-        await at_once(store.tidy() for store in stores)
+        await concurrently(store.clean_up() for store in stores)
         self.assertEqual(await shop.stock("A"), 97)
         for process in processes:
-            process.wait(TO_BE_PAID.payment_seconds)
-        await at_once(store.tidy() for store in stores)
+            process.advance_clock(PREPAYMENT.payment_seconds)
+        await concurrently(store.clean_up() for store in stores)
         self.assertEqual(await shop.stock("A"), 99)
         events = [(event.id, event.status) for event in await self.events(shop)]
         self.assertEqual(

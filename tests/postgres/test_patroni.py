@@ -17,8 +17,8 @@ import pytest
 from tests.postgres.server import Server, folder
 from tests.postgres.test_faults import OPERATOR, processes
 from tests.system.clusters import free_ports
-from tests.system.shoppers import Crowd
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
+from tests.system.shoppers import ShopperGroup
 
 pytestmark = pytest.mark.skipif(
     not (shutil.which("patroni") and shutil.which("etcd")),
@@ -49,9 +49,9 @@ def started(server: Server, *command: str) -> Iterator[subprocess.Popen[bytes]]:
 class Host:
     """One PostgreSQL server and the Patroni that runs it."""
 
-    def __init__(self, made: Path, name: str, etcd_port: int) -> None:
+    def __init__(self, path: Path, name: str, etcd_port: int) -> None:
         port, self._api_port = free_ports(2)
-        self.server = Server(made, port, name)
+        self.server = Server(path, port, name)
         self._running = ExitStack()
         api, address = f"127.0.0.1:{self._api_port}", f"127.0.0.1:{port}"
         timing = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}
@@ -72,17 +72,17 @@ class Host:
             "postgresql": {
                 "listen": address,
                 "connect_address": address,
-                "data_dir": str(made / name),
+                "data_dir": str(path / name),
                 "bin_dir": str(self.server.bin),
-                "pgpass": str(made / f"{name}.pgpass"),
+                "pgpass": str(path / f"{name}.pgpass"),
                 "authentication": {
                     "superuser": {"username": "postgres"},
                     "replication": {"username": "replicator"},
                 },
-                "parameters": {"unix_socket_directories": str(made), "fsync": "off"},
+                "parameters": {"unix_socket_directories": str(path), "fsync": "off"},
             },
         }
-        (made / f"{name}.yml").write_text(json.dumps(settings))
+        (path / f"{name}.yml").write_text(json.dumps(settings))
 
     def start(self) -> None:
         command = started(self.server, "patroni", f"{self.server.node}.yml")
@@ -91,7 +91,7 @@ class Host:
     def crash(self) -> None:
         """Kill Patroni and the server together, so that Patroni cannot hand over."""
         self._running.close()
-        if self.server.runs:
+        if self.server.is_running:
             self.server.control("stop", "-m", "immediate")
 
     def wait_until(self, role: str) -> None:
@@ -110,8 +110,8 @@ def hosts(server: Server) -> Iterator[tuple[Host, Host]]:
     """A primary and its synchronous standby."""
     client_port, peer_port = free_ports(2)
     clients, peers = f"http://127.0.0.1:{client_port}", f"http://127.0.0.1:{peer_port}"
-    with folder() as made, ExitStack() as stack:
-        primary, standby = (Host(made, name, client_port) for name in ("n0", "n1"))
+    with folder() as path, ExitStack() as stack:
+        primary, standby = (Host(path, name, client_port) for name in ("n0", "n1"))
         etcd = started(
             primary.server,
             "etcd",
@@ -135,22 +135,22 @@ def test_automatic_failover(tmp_path: Path, hosts: tuple[Host, Host]) -> None:
     primary.server.database("shop")
     addresses = ",".join(f"127.0.0.1:{host.server.port}" for host in hosts)
     with processes(tmp_path, f"postgresql://postgres@{addresses}/shop") as cluster:
-        crowd = Crowd(cluster.balancers, OPERATOR)
+        crowd = ShopperGroup(cluster.balancers, OPERATOR)
         crowd.open(4)
         try:
-            crowd.shop_on()
+            crowd.wait_for_progress()
             primary.crash()
             crashed = time.monotonic()
             standby.wait_until("primary")
             promoted = time.monotonic()
-            crowd.shop_on()
+            crowd.wait_for_progress()
             print(
                 f"promoted after {promoted - crashed:.1f} s, everybody has ordered"
                 f" again {time.monotonic() - promoted:.1f} s later"
             )
             primary.start()
             primary.wait_until("synchronous")
-            crowd.shop_on()
+            crowd.wait_for_progress()
             crowd.verify()
         finally:
             crowd.close()

@@ -14,8 +14,8 @@ import pytest
 from tests.postgres import test_faults
 from tests.postgres.server import Server, folder
 from tests.system.clusters import free_ports
-from tests.system.shoppers import Crowd
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
+from tests.system.shoppers import ShopperGroup
 
 POOL_SIZE = 4
 """Fewer sessions than the processes have connections, so that they share them."""
@@ -52,33 +52,33 @@ def pooled(server: Server, engine: str) -> Iterator[str]:
     (port,) = free_ports(1)
     address = engine.replace(f":{server.port}/", f":{port}/")
 
-    def answers() -> bool:
+    def is_up() -> bool:
         with suppress(psycopg.OperationalError), psycopg.connect(address):
             return True
         return False
 
-    with folder() as made:
-        settings = made / "pgbouncer.ini"
+    with folder() as path:
+        settings = path / "pgbouncer.ini"
         settings.write_text(
             SETTINGS.format(server=server.port, port=port, size=POOL_SIZE)
         )
         with subprocess.Popen([program, "-q", settings], user=server.user) as pooler:
             try:
-                eventually(answers, "PgBouncer answers")
+                eventually(is_up, "PgBouncer answers")
                 yield address
             finally:
                 pooler.kill()
 
 
 @pytest.mark.standard
-def test_shopping(tmp_path: Path, pooled: str) -> None:
+def test_shopping_leaves_no_session_state(tmp_path: Path, pooled: str) -> None:
     """No statements are mixed up, and nothing is left in the shared sessions."""
     with test_faults.processes(tmp_path, pooled) as cluster:
-        crowd = Crowd(cluster.balancers, test_faults.OPERATOR)
+        crowd = ShopperGroup(cluster.balancers, test_faults.OPERATOR)
         crowd.open(4)
         try:
             for _ in range(3):
-                crowd.shop_on()
+                crowd.wait_for_progress()
             crowd.verify()
         finally:
             crowd.close()
@@ -90,10 +90,10 @@ def test_shopping(tmp_path: Path, pooled: str) -> None:
                 assert other.execute(LEFT_IN_SESSION).fetchone() == (0, 0, 0, 0)
 
 
-def test_faults_behind_it(tmp_path: Path, server: Server, pooled: str) -> None:
+def test_faults_behind_the_pooler(tmp_path: Path, server: Server, pooled: str) -> None:
     with test_faults.processes(tmp_path, pooled) as cluster:
-        test_faults.test_faults(cluster, server)
+        test_faults.test_shopping_survives_faults(cluster, server)
 
 
-def test_deliveries_behind_it(tmp_path: Path, pooled: str) -> None:
-    test_faults.test_deliveries(tmp_path, pooled)
+def test_webhooks_behind_the_pooler(tmp_path: Path, pooled: str) -> None:
+    test_faults.test_webhook_delivery_fails_over(tmp_path, pooled)

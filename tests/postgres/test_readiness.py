@@ -13,35 +13,39 @@ import pytest
 from cartnet.postgres import schema
 from tests.postgres.server import Server, pair
 from tests.postgres.shop import TOPOLOGY
-from tests.system.clusters import Cluster
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster
+from tests.system.conditions import eventually
 
 
 @contextmanager
-def process(folder: Path, engine: str, extra: str = "") -> Iterator[Cluster]:
+def process(folder: Path, engine: str, extra: str = "") -> Iterator[ProcessCluster]:
     """Run a whole shop, with its console, in one process."""
-    cluster = Cluster(folder, {"lb": 1}, console=True, engine=engine, extra=extra)
+    cluster = ProcessCluster(
+        folder, {"lb": 1}, console=True, engine=engine, extra=extra
+    )
     try:
         cluster.start("all", "--role", "all")
-        cluster.wait_until_says("all", "serving after")
+        cluster.wait_for_output("all", "serving after")
         yield cluster
         assert "Traceback" not in cluster.logs()
     finally:
-        cluster.end()
+        cluster.kill_all()
 
 
-def wait_for_readyz(cluster: Cluster, status: int, text: str = "") -> None:
-    def answers() -> bool:
+def wait_for_readyz(cluster: ProcessCluster, status: int, text: str = "") -> None:
+    def matches() -> bool:
         with closing(HTTPConnection("127.0.0.1", cluster.console_port)) as connection:
             connection.request("GET", "/readyz")
             response = connection.getresponse()
             return response.status == status and text in response.read().decode()
 
-    eventually(answers, f"/readyz says {status} {text}", 0.1)
+    eventually(matches, f"/readyz says {status} {text}", 0.1)
 
 
 @pytest.mark.standard
-def test_read_only(tmp_path: Path, server: Server, engine: str) -> None:
+def test_read_only_database_is_not_ready(
+    tmp_path: Path, server: Server, engine: str
+) -> None:
     """Managed databases become read-only when their disk is nearly full."""
     with process(tmp_path, engine) as cluster:
         wait_for_readyz(cluster, 200)
@@ -57,7 +61,7 @@ def test_read_only(tmp_path: Path, server: Server, engine: str) -> None:
 
 
 @pytest.mark.usefixtures("server")
-def test_synchronous_standby_away(tmp_path: Path) -> None:
+def test_missing_synchronous_standby_is_not_ready(tmp_path: Path) -> None:
     with pair() as (primary, standby):
         primary.replicate_to([standby])
         with process(tmp_path, primary.database("shop")) as cluster:
@@ -89,13 +93,13 @@ def test_refused_functions_are_logged(
         wait_for_readyz(cluster, 200)
 
 
-def test_missing_shard(tmp_path: Path, engine: str) -> None:
+def test_shard_mismatch_is_not_ready(tmp_path: Path, engine: str) -> None:
     with psycopg.connect(engine, autocommit=True) as connection:
         schema.create(TOPOLOGY, connection)
-    cluster = Cluster(tmp_path, {"lb": 1}, console=True, engine=engine)
+    cluster = ProcessCluster(tmp_path, {"lb": 1}, console=True, engine=engine)
     try:
         cluster.start("all", "--role", "all")
-        cluster.wait_until_says("all", "console ")
+        cluster.wait_for_output("all", "console ")
         wait_for_readyz(cluster, 503, "has the shards s1, s2")
     finally:
-        cluster.end()
+        cluster.kill_all()

@@ -12,16 +12,16 @@ import pytest
 
 from cartnet.replication.storage import owner
 from cartnet.tools.backup import copy as copying
-from tests.postgres.moving import MovingShop
+from tests.postgres.copied_shop import CopiedShop
 from tests.replication.storage.doubles import sqlite
-from tests.system.clusters import running
-from tests.system.customers import Customer
-from tests.tools.backup.small_disk import quiet, refusals
+from tests.system.clusters import temporary_cluster
+from tests.system.customers import RetryingClient
+from tests.tools.backup.small_disk import errors_until_space, quiet
 
 GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 
 
-def buy(customer: Customer) -> str:
+def buy(customer: RetryingClient) -> str:
     customer.call("add_to_cart", {"item": "A", "quantity": 1})
     return str(customer.call("checkout")["id"])
 
@@ -30,36 +30,36 @@ def buy(customer: Customer) -> str:
 def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
     """The command fills the configured database, and refuses to do so twice."""
     backup = str(tmp_path / "shop.backup")
-    with running(tmp_path / "files", GROUPS) as cluster:
+    with temporary_cluster(tmp_path / "files", GROUPS) as cluster:
         cluster.start_all()
-        with Customer("ada", cluster.balancers) as ada:
-            ada.enter()
+        with RetryingClient("ada", cluster.balancers) as ada:
+            ada.sign_up()
             kept = buy(ada)
             assert cluster.tool("backup", "--with-credentials", backup).returncode == 0
             lost = buy(ada)
         cluster.stop()
 
-    with running(tmp_path / "database", GROUPS, engine=engine) as cluster:
+    with temporary_cluster(tmp_path / "database", GROUPS, engine=engine) as cluster:
         done = cluster.tool("restore", backup)
         assert (done.returncode, done.stderr) == (0, "")
         assert done.stdout.startswith("restored: 1 user, 3 items, 1 order\n")
         assert "has a shop already" in cluster.tool("restore", backup).stderr
         cluster.start("all")
         with (
-            Customer("ada", cluster.balancers) as ada,
-            Customer("bob", cluster.balancers) as bob,
+            RetryingClient("ada", cluster.balancers) as ada,
+            RetryingClient("bob", cluster.balancers) as bob,
         ):
             ada.log_in()
             assert ada.call("get_order", {"order": kept})["id"] == kept
             new = buy(ada)
             assert new not in (kept, lost)
             assert [order["id"] for order in ada.orders()] == [new, kept]
-            bob.enter()
+            bob.sign_up()
             buy(bob)
         cluster.stop()
 
 
-def test_copy_fences(shop: MovingShop) -> None:
+def test_copied_files_have_a_newer_epoch(shop: CopiedShop) -> None:
     """Files copied from a database fence off the shop's earlier replicas."""
     shop.files.close()
     shop.copy()
@@ -67,17 +67,17 @@ def test_copy_fences(shop: MovingShop) -> None:
 
     shop.copy_back()
 
-    for name in shop.back.topology.names:
-        with closing(sqlite.connect(shop.back.data / f"{name}.db")) as file:
+    for name in shop.target.topology.names:
+        with closing(sqlite.connect(shop.target.data / f"{name}.db")) as file:
             assert owner.epoch(owner.read(file.cursor())) >= 1000 * before
 
 
-def test_copy_onto_a_full_disk(shop: MovingShop) -> None:
+def test_copy_onto_a_full_disk(shop: CopiedShop) -> None:
     shop.files.close()
     shop.copy()
-    shop.back.data.mkdir(exist_ok=True)
-    copy = partial(copying.into_files, shop.back, shop.engine, quiet, os.urandom)
+    shop.target.data.mkdir(exist_ok=True)
+    copy = partial(copying.into_files, shop.target, shop.engine, quiet, os.urandom)
 
-    said = refusals(shop.back.data, copy)
+    errors = errors_until_space(shop.target.data, copy)
 
-    assert any("disk is full; nothing was changed" in line for line in said)
+    assert any("disk is full; nothing was changed" in line for line in errors)

@@ -5,19 +5,19 @@ from __future__ import annotations
 from pathlib import Path
 
 from cartnet.web.files.pictures import stem_of
-from tests.system.clusters import running
-from tests.system.monitoring import metrics
-from tests.system.waiting import eventually
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.probes import metrics
 
 EXTRA = "[shard:s1]\n[shard:s2]\n[backup]\nfolder = daily\n"
 
 
-def test_backups(tmp_path: Path, engine: str) -> None:
+def test_scheduled_backup_is_complete(tmp_path: Path, engine: str) -> None:
     """A scheduled backup verifies, and includes the pictures under ``--data``.
 
     No backup is made if the configuration omits a shard.
     """
-    with running(
+    with temporary_cluster(
         tmp_path / "shop", {"lb": 1}, console=True, engine=engine, extra=EXTRA
     ) as cluster:
         path = cluster.folder / "cartnet.ini"

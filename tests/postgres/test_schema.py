@@ -10,9 +10,9 @@ import pytest
 
 from cartnet.base import versions
 from cartnet.postgres import schema
-from cartnet.postgres.dialect import translated
+from cartnet.postgres.dialect import translate
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.shop.machines.state import Order
+from cartnet.shop.machines.state import OrderRow
 from tests.postgres.server import Server
 
 TOPOLOGY = Topology(
@@ -35,7 +35,7 @@ SELECT schemaname, tablename, indexdef FROM pg_indexes
 WHERE schemaname IN ('lb', 's1', 'it') ORDER BY 1, 2, 3
 """
 
-BEFORE = Path(__file__).with_name("version_3.sql")
+VERSION_3_SCHEMA = Path(__file__).with_name("version_3.sql")
 
 
 @pytest.fixture
@@ -46,7 +46,7 @@ def connection(engine: str) -> Any:
 
 
 @pytest.mark.standard
-def test_a_later_release_adds_what_it_has_besides(
+def test_migration_is_backwards_compatible(
     connection: Any, server: Server, engine: str
 ) -> None:
     """Rows are kept, and the previous release can still read and write them."""
@@ -57,7 +57,7 @@ def test_a_later_release_adds_what_it_has_besides(
     with psycopg.connect(
         server.database(f"{engine.rpartition('/')[2]}-older"), autocommit=True
     ) as older:
-        older.execute(BEFORE.read_bytes())
+        older.execute(VERSION_3_SCHEMA.read_bytes())
         older.execute(write, (7,), prepare=True)
         assert older.execute(read, prepare=True).fetchall() == [(7, "a")]
 
@@ -68,16 +68,16 @@ def test_a_later_release_adds_what_it_has_besides(
             assert older.execute(listing).fetchall() == now
         older.execute(write, (8,), prepare=True)
         assert older.execute(read, prepare=True).fetchall() == [(7, "a"), (8, "a")]
-        orders = older.execute(translated("SELECT * FROM orders", "s1")).fetchall()
-        assert [Order(*row) for row in orders] == [
-            Order(7, "s", "a"),
-            Order(8, "s", "a"),
+        orders = older.execute(translate("SELECT * FROM orders", "s1")).fetchall()
+        assert [OrderRow(*row) for row in orders] == [
+            OrderRow(7, "s", "a"),
+            OrderRow(8, "s", "a"),
         ]
         versions_now = older.execute("SELECT version FROM s1.machine").fetchall()
         assert versions_now == [(versions.NEWEST,)]
 
 
-def test_a_start_that_was_cut_off_goes_on(connection: Any) -> None:
+def test_interrupted_creation_is_resumed(connection: Any) -> None:
     """Some databases keep the tables that a failed transaction created."""
     columns = connection.execute(COLUMNS).fetchall()
     connection.execute("DELETE FROM it.machine; DROP TABLE it.takings")
@@ -88,7 +88,7 @@ def test_a_start_that_was_cut_off_goes_on(connection: Any) -> None:
     assert connection.execute(rows).fetchone() == (1,)
 
 
-def test_a_start_between_two_shards_goes_on(connection: Any) -> None:
+def test_creation_interrupted_between_shards_is_resumed(connection: Any) -> None:
     """Until the inventory exists, a missing shard is created rather than rejected."""
     lb, _, it = TOPOLOGY.groups
     s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
@@ -103,7 +103,9 @@ def test_other_shards_are_refused(connection: Any) -> None:
     lb, _, it = TOPOLOGY.groups
     s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
     for groups in ((lb, *TOPOLOGY.shards, s2, it), (lb, s2, it)):
-        with pytest.raises(schema.OtherShards, match="its shop has the shards s1, and"):
+        with pytest.raises(
+            schema.ShardMismatch, match="its shop has the shards s1, and"
+        ):
             schema.create(Topology("shop", groups), connection)
     assert connection.execute(COLUMNS.replace("'s1'", "'s2'")).fetchall()
     assert not connection.execute("SELECT to_regclass('s2.accounts')").fetchone()[0]

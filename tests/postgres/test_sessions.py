@@ -7,9 +7,9 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.machines.commands import AddToCart, KeepSession
-from cartnet.shop.machines.state import Session
-from tests.postgres.shop import Shop
+from cartnet.shop.machines.commands import AddToCart, ExtendSession
+from cartnet.shop.machines.state import SessionRow
+from tests.postgres.shop import DatabaseShop
 
 
 class SessionTests(TestCase):
@@ -17,20 +17,22 @@ class SessionTests(TestCase):
     def _database(self, engine: str) -> None:
         self.engine = engine
 
-    async def test_kept_and_ended(self) -> None:
+    async def test_session_expires_unless_extended(self) -> None:
         """A session is valid while it is extended, then expires and is deleted."""
-        shop = Shop(self.engine, Terms())
-        self.addCleanup(shop.connections.stop)
+        shop = DatabaseShop(self.engine, Terms())
+        self.addCleanup(shop.pool.stop)
         await shop.open()
-        ada = await shop.shopper()
+        ada = await shop.new_customer()
         for _ in range(3):
-            await ada.store.propose(KeepSession(ada.session, 1000))
-            shop.wait(600)
+            await ada.store.propose(ExtendSession(ada.session, 1000))
+            shop.advance_clock(600)
             await ada.order()
-        shop.wait(600)
-        await ada.store.propose(KeepSession(ada.session, 1000))
+        shop.advance_clock(600)
+        await ada.store.propose(ExtendSession(ada.session, 1000))
 
         answer = await ada.store.propose(AddToCart(ada.session, None, "A", 1))
         self.assertEqual(answer, UNAUTHENTICATED)
-        await ada.store.tidy()
-        self.assertIsNone(await ada.store.read(lambda t: t.get(Session, ada.session)))
+        await ada.store.clean_up()
+        self.assertIsNone(
+            await ada.store.read(lambda t: t.get(SessionRow, ada.session))
+        )

@@ -13,10 +13,10 @@ from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 
 from cartnet.base.limits import DATABASE_WRITERS_MAX
-from cartnet.postgres.change_notifier import News
-from cartnet.postgres.connection import Lost
-from cartnet.postgres.connections import Connections
-from cartnet.postgres.transaction import READ, WRITE, Transaction
+from cartnet.postgres.change_notifier import ChangeNotifier
+from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.pool import ConnectionPool
+from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from tests.postgres.server import Server
 
 TABLE = "CREATE TABLE things (id bigint PRIMARY KEY, name text)"
@@ -31,143 +31,143 @@ class TransactionTests(TestCase):
     def _database(self, server: Server, engine: str) -> None:
         self.server, self.engine = server, engine
 
-    async def connections(self) -> Connections:
-        made = Connections(reactor, deferToThread, self.engine)
-        self.addCleanup(made.stop)
-        await made.prepare(lambda connection: connection.execute(TABLE))
-        return made
+    async def open_pool(self) -> ConnectionPool:
+        pool = ConnectionPool(reactor, deferToThread, self.engine)
+        self.addCleanup(pool.stop)
+        await pool.prepare(lambda connection: connection.execute(TABLE))
+        return pool
 
-    async def run_in(self, connections: Connections, act: Any, begin=WRITE) -> Any:
-        return await connections.use(
-            lambda each: Transaction(begin).run(each, act), writes=begin == WRITE
+    async def run_in(self, pool: ConnectionPool, body: Any, begin=BEGIN_WRITE) -> Any:
+        return await pool.run(
+            lambda each: Transaction(begin).run(each, body), writes=begin == BEGIN_WRITE
         )
 
-    async def rows(self, connections: Connections) -> list[Any]:
-        def act(transaction: Transaction) -> list[Any]:
-            return transaction.rows(transaction.ask(ALL))
+    async def rows(self, pool: ConnectionPool) -> list[Any]:
+        def body(transaction: Transaction) -> list[Any]:
+            return transaction.rows(transaction.queue(ALL))
 
-        return await self.run_in(connections, act, READ)
+        return await self.run_in(pool, body, BEGIN_READ)
 
-    async def test_what_is_read_decides_what_is_written(self) -> None:
+    async def test_writes_can_depend_on_reads(self) -> None:
         """Reads and writes can alternate, and each read sees the earlier writes."""
-        connections = await self.connections()
+        pool = await self.open_pool()
 
-        def act(transaction: Transaction) -> int:
-            transaction.ask(ADD, (1, "it's \\ % ü"))
-            first = transaction.rows(transaction.ask(ALL))
-            transaction.ask(ADD, (first[0][0] + 1, None))
-            second = transaction.rows(transaction.ask(ALL))
-            transaction.ask(ADD, (len(second) + 1, ""))
+        def body(transaction: Transaction) -> int:
+            transaction.queue(ADD, (1, "it's \\ % ü"))
+            first = transaction.rows(transaction.queue(ALL))
+            transaction.queue(ADD, (first[0][0] + 1, None))
+            second = transaction.rows(transaction.queue(ALL))
+            transaction.queue(ADD, (len(second) + 1, ""))
             return len(first)
 
-        self.assertEqual(await self.run_in(connections, act), 1)
+        self.assertEqual(await self.run_in(pool, body), 1)
         self.assertEqual(
-            await self.rows(connections), [(1, "it's \\ % ü"), (2, None), (3, "")]
+            await self.rows(pool), [(1, "it's \\ % ü"), (2, None), (3, "")]
         )
 
     async def test_many_rows_in_one_statement(self) -> None:
         """Array parameters carry quotes, backslashes and NULL intact."""
-        connections = await self.connections()
+        pool = await self.open_pool()
         texts = ['a "quoted" {one}, \\ and\n a line', "", "NULL", None, "ü€😀", "'"]
         texts += [f"row {n}" for n in range(5_000)]
         numbers = [*range(len(texts) - 1), 2**62]
 
-        def act(transaction: Transaction) -> None:
-            transaction.ask(
+        def body(transaction: Transaction) -> None:
+            transaction.queue(
                 b"INSERT INTO things SELECT * FROM unnest($1::bigint[], $2::text[])",
                 (numbers, texts),
             )
 
-        await self.run_in(connections, act)
-        found = await self.rows(connections)
+        await self.run_in(pool, body)
+        found = await self.rows(pool)
         self.assertEqual(found, list(zip(numbers, texts, strict=True)))
 
-    async def test_what_the_commit_says_counts(self) -> None:
+    async def test_failed_commit_is_reported(self) -> None:
         """A deferred constraint can fail the commit after all statements passed."""
-        connections = await self.connections()
+        pool = await self.open_pool()
         self.server.sql(
             "ALTER TABLE things ADD CONSTRAINT one UNIQUE (name)"
             " DEFERRABLE INITIALLY DEFERRED",
             self.engine.rpartition("/")[2],
         )
 
-        def act(transaction: Transaction) -> int:
-            transaction.ask(ADD, (1, "one"))
-            transaction.ask(ADD, (2, "one"))
-            return len(transaction.rows(transaction.ask(ALL)))
+        def body(transaction: Transaction) -> int:
+            transaction.queue(ADD, (1, "one"))
+            transaction.queue(ADD, (2, "one"))
+            return len(transaction.rows(transaction.queue(ALL)))
 
         with self.assertRaises(errors.UniqueViolation):
-            await self.run_in(connections, act)
-        self.assertEqual(await self.rows(connections), [])
+            await self.run_in(pool, body)
+        self.assertEqual(await self.rows(pool), [])
 
     @pytest.mark.standard
-    async def test_an_error_undoes_all(self) -> None:
+    async def test_error_rolls_back(self) -> None:
         """An error in SQL or in Python rolls back, and the connection is reused."""
-        connections = await self.connections()
+        pool = await self.open_pool()
 
         def doubled(transaction: Transaction) -> None:
-            transaction.ask(ADD, (1, "one"))
-            transaction.ask(ADD, (1, "another"))
-            transaction.ask(ADD, (2, "two"))
+            transaction.queue(ADD, (1, "one"))
+            transaction.queue(ADD, (1, "another"))
+            transaction.queue(ADD, (2, "two"))
 
         def refused(transaction: Transaction) -> None:
-            transaction.ask(ADD, (3, "three"))
-            transaction.rows(transaction.ask(ALL))
+            transaction.queue(ADD, (3, "three"))
+            transaction.rows(transaction.queue(ALL))
             raise ZeroDivisionError
 
-        for act, error in (
+        for body, error in (
             (doubled, errors.UniqueViolation),
             (refused, ZeroDivisionError),
         ):
             with self.assertRaises(error):
-                await self.run_in(connections, act)
-            self.assertEqual(await self.rows(connections), [])
+                await self.run_in(pool, body)
+            self.assertEqual(await self.rows(pool), [])
         self.assertEqual(self.count_connections(), 1)
 
     @pytest.mark.standard
-    async def test_whoever_is_cut_off_hears_of_it(self) -> None:
+    async def test_lost_connection_fails_its_job(self) -> None:
         """A read that is waiting for a lock fails too, and its outcome is known."""
-        connections = await self.connections()
+        pool = await self.open_pool()
         holding: Deferred[None] = Deferred()
 
         async def hold(connection: Any) -> None:
             await connection.ask([(b"BEGIN", ()), (b"LOCK TABLE things", ())])
             holding.callback(None)
-            await connection.ended
+            await connection.closed
 
-        holder = Deferred.fromCoroutine(connections.use(hold, writes=True))
+        holder = Deferred.fromCoroutine(pool.run(hold, writes=True))
         await holding
-        waiter = Deferred.fromCoroutine(self.rows(connections))
+        waiter = Deferred.fromCoroutine(self.rows(pool))
         self.server.sql(
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
             " WHERE application_name = 'cartnet'"
         )
-        with self.assertRaises(Lost) as lost:
+        with self.assertRaises(DatabaseLost) as lost:
             await waiter
         self.assertFalse(lost.exception.unknown)
         await holder
-        self.assertEqual(await self.rows(connections), [])
+        self.assertEqual(await self.rows(pool), [])
 
-    async def test_whoever_gives_up_keeps_the_turn(self) -> None:
+    async def test_cancelled_job_keeps_its_slot(self) -> None:
         """Cancelled writes do not free their slots early, and reads still proceed."""
-        connections = await self.connections()
+        pool = await self.open_pool()
 
-        def act(transaction: Transaction) -> None:
-            transaction.ask(ADD, (1, "one"))
-            transaction.rows(transaction.ask(b"SELECT pg_sleep(60)"))
+        def body(transaction: Transaction) -> None:
+            transaction.queue(ADD, (1, "one"))
+            transaction.rows(transaction.queue(b"SELECT pg_sleep(60)"))
 
-        asked = [
-            Deferred.fromCoroutine(self.run_in(connections, act))
+        jobs = [
+            Deferred.fromCoroutine(self.run_in(pool, body))
             for _ in range(3 * DATABASE_WRITERS_MAX)
         ]
-        self.assertEqual(await self.rows(connections), [])
-        for each in asked:
+        self.assertEqual(await self.rows(pool), [])
+        for each in jobs:
             each.cancel()
         ended = await gatherResults(
-            [each.addErrback(lambda f: f.type) for each in asked]
+            [each.addErrback(lambda f: f.type) for each in jobs]
         )
         self.assertEqual(set(ended), {CancelledError})
-        self.assertEqual(await self.rows(connections), [])
+        self.assertEqual(await self.rows(pool), [])
         self.assertLessEqual(self.count_connections(), DATABASE_WRITERS_MAX + 1)
 
     def count_connections(self) -> int:
@@ -179,22 +179,22 @@ class TransactionTests(TestCase):
         )
 
     @pytest.mark.standard
-    async def test_news(self) -> None:
-        heard: list[str] = []
+    async def test_notification_reaches_only_other_processes(self) -> None:
+        own_notifications: list[str] = []
         first: Deferred[str] = Deferred()
-        here, there = (
-            await self.connections(),
-            Connections(reactor, deferToThread, self.engine),
+        local_pool, remote_pool = (
+            await self.open_pool(),
+            ConnectionPool(reactor, deferToThread, self.engine),
         )
-        self.addCleanup(there.stop)
-        await there.prepare(lambda _: None)
-        teller = News(here, reactor, heard.append, Logger())
-        listener = News(there, reactor, first.callback, Logger())
-        for each in (teller, listener):
+        self.addCleanup(remote_pool.stop)
+        await remote_pool.prepare(lambda _: None)
+        sender = ChangeNotifier(local_pool, reactor, own_notifications.append, Logger())
+        listener = ChangeNotifier(remote_pool, reactor, first.callback, Logger())
+        for each in (sender, listener):
             each.start()
             self.addCleanup(each.stop)
-        while not (teller.comes and listener.comes):
-            await self.rows(here)
-        teller.tell("it")
+        while not (sender.is_listening and listener.is_listening):
+            await self.rows(local_pool)
+        sender.notify("it")
         self.assertEqual(await first, "it")
-        self.assertEqual(heard, [])
+        self.assertEqual(own_notifications, [])

@@ -2,22 +2,24 @@
 
 from __future__ import annotations
 
-from cartnet.shop.machines.inventory_commands import NoteMail, NoteReceiver
-from tests.postgres.moving import MovingShop
-from tests.postgres.test_copy_orders import Handled
+from cartnet.shop.machines.inventory_commands import RecordMailFailure, UpdateSubscriber
+from tests.postgres.copied_shop import CopiedShop
+from tests.postgres.test_copy_orders import OrderDriver
 
 
-def test_mail_of_a_missing_event(shop: MovingShop) -> None:
+def test_mail_of_a_missing_event(shop: CopiedShop) -> None:
     """The mail of an event that the shard's copy lacks is dropped.
 
     The event's feed offset will be reused, and must not inherit the mail.
     """
-    handled, inventory = Handled(shop), shop.files.groups["it"]
-    inventory.propose(NoteReceiver("mail"))
+    handled, inventory = OrderDriver(shop), shop.files.groups["it"]
+    inventory.propose(UpdateSubscriber("mail"))
     order = handled.order("ann", "s1").order
     handled.report("s1", 9)
     for place in (1, 9):
-        inventory.propose(NoteMail("mail", place, order, 1, "placed", 0, "450", 0, 0))
+        inventory.propose(
+            RecordMailFailure("mail", place, order, 1, "placed", 0, "450", 0, 0)
+        )
 
     shop.copy()
 

@@ -120,16 +120,16 @@ def _examples(page: str) -> Iterator[Request]:
             yield replace(request, ends=refused.get(str(number), ""))
 
 
-def has_ended(answer: dict[str, Any], ends: str) -> bool:
+def has_outcome(response: dict[str, Any], ends: str) -> bool:
     """Return whether a response has the outcome that the conversation expects."""
     status, _, words = ends.partition(" ")
-    match answer:
+    match response:
         case {"failed": _}:
             return False
         case {"closed": code}:
             return ends == ("closed" if code is None else f"closed {code}")
-        case {"err": complaint}:
-            return str(answer["status"]) == (status or "0") and words in complaint
+        case {"err": stderr}:
+            return str(response["status"]) == (status or "0") and words in stderr
         case {"status": int(number), "body": {"error": {"code": code}}}:
             return ends == f"{number} {code}"
         case {"error": {"code": code}} | {"reply": {"error": {"code": code}}}:

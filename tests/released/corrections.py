@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from tests.released.comparing import Difference
+from tests.released.comparison import Difference
 
 _PAYMENT_WITHOUT_ORDERS_RIGHT: Final = (
     'till@lb0> {"id": 1, "call": "confirm_payment", "args": {"order": "{second}",'

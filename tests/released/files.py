@@ -19,20 +19,20 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.released import clock
-from tests.system.clusters import Cluster
+from tests.system.clusters import ProcessCluster
+from tests.system.conditions import eventually
 from tests.system.customers import TRANSIENT
-from tests.system.lines import Line, Lost
-from tests.system.waiting import eventually
+from tests.system.line_clients import LineClient, NoResponse
 
 ARCHIVE: Final = Path(__file__).with_name("files-0.1.0.tar.xz")
-TOLD: Final = "told.json"
+RECORDING_FILE: Final = "told.json"
 
-TURN, *PORTS = range(19_500, 19_515)
+LOCK_PORT, *PORTS = range(19_500, 19_515)
 """Fixed ports, because the files record their members' addresses. They lie below the
 range that other tests use. The first port serves as a lock on the others.
 """
 
-FLEETING: Final = frozenset({"message", "revision", "session"})
+VOLATILE_FIELDS: Final = frozenset({"message", "revision", "session"})
 """Fields that vary between runs: messages, log indexes and new tokens."""
 
 
@@ -53,7 +53,7 @@ class Question:
 
 
 @dataclass(frozen=True)
-class Told:
+class Recording:
     """The contents of ``told.json``.
 
     :ivar stopped_at: the time at which the cluster was stopped, in Unix seconds.
@@ -63,34 +63,34 @@ class Told:
     questions: tuple[Question, ...]
 
 
-def unpack(folder: Path) -> Told:
+def unpack(folder: Path) -> Recording:
     """Unpack the files into a folder, and return the recorded requests."""
     with tarfile.open(ARCHIVE) as archive:
         # Extraction filters need Python 3.11.4, and Debian 12 has 3.11.2.
         archive.extraction_filter = getattr(tarfile, "data_filter", None)
         archive.extractall(folder)
-    told = json.loads((folder / TOLD).read_text("utf-8"))
-    questions = tuple(Question(**each) for each in told["questions"])
-    return Told(told["stopped_at"], questions)
+    recording = json.loads((folder / RECORDING_FILE).read_text("utf-8"))
+    questions = tuple(Question(**each) for each in recording["questions"])
+    return Recording(recording["stopped_at"], questions)
 
 
 @contextmanager
-def turn() -> Iterator[None]:
+def reserved_ports() -> Iterator[None]:
     """Reserve the fixed ports, waiting for any concurrent test run to release them."""
     with socket.socket() as guard:
 
         def is_ours() -> bool:
             try:
-                guard.bind(("127.0.0.1", TURN))
+                guard.bind(("127.0.0.1", LOCK_PORT))
             except OSError:
                 return False
             return True
 
-        eventually(is_ours, f"port {TURN} is free")
+        eventually(is_ours, f"port {LOCK_PORT} is free")
         yield
 
 
-def start(cluster: Cluster, now: float) -> None:
+def start(cluster: ProcessCluster, now: float) -> None:
     """Start the whole cluster with its clock set to ``now``, in Unix seconds."""
     wrapper = [sys.executable, clock.__file__, str(now)]
     cluster.start("all", "--role", "all", wrapper=wrapper)
@@ -100,48 +100,54 @@ def start(cluster: Cluster, now: float) -> None:
 # --- Sending requests ----------------------------------------------------------------
 
 
-def answers(
-    cluster: Cluster, asked: Iterable[tuple[str, dict[str, Any]]]
+def responses_to(
+    cluster: ProcessCluster, requests: Iterable[tuple[str, dict[str, Any]]]
 ) -> list[dict[str, Any]]:
     """Send each request to its group's leader in turn, and return the responses."""
     leaders = {group: cluster.wait_for_leader(group) for group in cluster.groups}
     # A balancer answers this once it has cached the catalogue, which carts need.
-    ask(cluster.addresses[leaders["lb"]], {"call": "watch_inventory", "args": {}})
+    send_with_retry(
+        cluster.addresses[leaders["lb"]], {"call": "watch_inventory", "args": {}}
+    )
     return [
-        lasting(ask(cluster.addresses[leaders[group]], request))
-        for group, request in asked
+        without_volatile(send_with_retry(cluster.addresses[leaders[group]], request))
+        for group, request in requests
     ]
 
 
-def ask(address: str, request: dict[str, Any]) -> dict[str, Any]:
+def send_with_retry(address: str, request: dict[str, Any]) -> dict[str, Any]:
     """Send a request on a new connection, retrying after transient errors."""
 
-    def answer() -> dict[str, Any] | None:
+    def attempt() -> dict[str, Any] | None:
         try:
-            with Line(address) as line:
+            with LineClient(address) as line:
                 line.request(**request)
-                told = line.receive()
-                if request["call"] == "watch_inventory" and "ok" in told:
-                    told = line.receive()
-        except Lost:
+                response = line.receive()
+                if request["call"] == "watch_inventory" and "ok" in response:
+                    response = line.receive()
+        except NoResponse:
             return None
-        del told["id"]
-        return None if told.get("error", {}).get("code") in TRANSIENT else told
+        del response["id"]
+        return None if response.get("error", {}).get("code") in TRANSIENT else response
 
-    return eventually(answer, f"an answer to {request}")
+    return eventually(attempt, f"an answer to {request}")
 
 
-def lasting(told: Any) -> Any:
+def without_volatile(value: Any) -> Any:
     """Return a response without its volatile fields."""
-    if isinstance(told, dict):
-        return {k: lasting(v) for k, v in told.items() if k not in FLEETING}
-    return [lasting(each) for each in told] if isinstance(told, list) else told
+    if isinstance(value, dict):
+        return {
+            k: without_volatile(v) for k, v in value.items() if k not in VOLATILE_FIELDS
+        }
+    return (
+        [without_volatile(each) for each in value] if isinstance(value, list) else value
+    )
 
 
-def as_then(now: Any, then: Any) -> Any:
+def without_new_fields(now: Any, then: Any) -> Any:
     """Return ``now`` without the fields that the older response ``then`` lacks."""
     if isinstance(now, dict) and isinstance(then, dict):
-        return {k: as_then(v, then[k]) for k, v in now.items() if k in then}
+        return {k: without_new_fields(v, then[k]) for k, v in now.items() if k in then}
     if isinstance(now, list) and isinstance(then, list) and len(now) == len(then):
-        return [as_then(*both) for both in zip(now, then, strict=True)]
+        return [without_new_fields(*both) for both in zip(now, then, strict=True)]
     return now

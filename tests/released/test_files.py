@@ -8,9 +8,17 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released.files import PORTS, Told, answers, as_then, start, turn, unpack
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
+from tests.released.files import (
+    PORTS,
+    Recording,
+    reserved_ports,
+    responses_to,
+    start,
+    unpack,
+    without_new_fields,
+)
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.customers import RetryingClient
 
 HOUR = 3600
 
@@ -20,7 +28,7 @@ class FilesTests(SynchronousTestCase):
 
     def test_tools(self) -> None:
         """``check`` and ``databases`` read the old files without changing them."""
-        with running(Path(self.mktemp()), ports=PORTS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ports=PORTS) as cluster:
             unpack(cluster.folder)
 
             def contents() -> dict[str, str]:
@@ -44,38 +52,43 @@ class FilesTests(SynchronousTestCase):
 
     def test_opened(self) -> None:
         """The old files give the recorded responses, take new orders, and open again."""
-        with turn(), running(Path(self.mktemp()), ports=PORTS) as cluster:
-            told = unpack(cluster.folder)
-            asked = [(each.group, each.request) for each in told.questions]
-            start(cluster, told.stopped_at)
-            now = answers(cluster, asked)
-            for question, answer in zip(told.questions, now, strict=True):
+        with (
+            reserved_ports(),
+            temporary_cluster(Path(self.mktemp()), ports=PORTS) as cluster,
+        ):
+            recording = unpack(cluster.folder)
+            requests = [(each.group, each.request) for each in recording.questions]
+            start(cluster, recording.stopped_at)
+            now = responses_to(cluster, requests)
+            for question, response in zip(recording.questions, now, strict=True):
                 then = question.answer
-                self.assertEqual(as_then(answer, then), then, question.request)
+                self.assertEqual(
+                    without_new_fields(response, then), then, question.request
+                )
 
-            self._shop_on(cluster, told)
-            latest = answers(cluster, asked)
+            self._continue_shopping(cluster, recording)
+            latest = responses_to(cluster, requests)
             for group in cluster.groups:
                 cluster.wait_until_caught_up(group)
             cluster.stop()
             checked = cluster.tool("check")
             self.assertEqual(checked.returncode, 0, checked.stdout)
 
-            start(cluster, told.stopped_at + HOUR)
-            self.assertEqual(answers(cluster, asked), latest)
+            start(cluster, recording.stopped_at + HOUR)
+            self.assertEqual(responses_to(cluster, requests), latest)
             cluster.stop()
 
-    def _shop_on(self, cluster: Cluster, told: Told) -> None:
+    def _continue_shopping(self, cluster: ProcessCluster, recording: Recording) -> None:
         """Add one item to each cart, check out, and verify that the stock has fallen."""
         left = self._stock(cluster)
         orders = 0
-        for question in told.questions:
+        for question in recording.questions:
             cart = question.answer.get("ok", {})
             if question.request["call"] != "get_cart" or not cart["items"]:
                 continue
             if any(line["price"] is None for line in cart["items"]):
                 continue  # The cart has an item that is no longer sold.
-            with Customer("", cluster.balancers) as customer:
+            with RetryingClient("", cluster.balancers) as customer:
                 customer.session = question.request["session"]
                 more = customer.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(more["total"], cart["total"] + 100)
@@ -86,7 +99,7 @@ class FilesTests(SynchronousTestCase):
         self.assertGreater(orders, 1)
         self.assertEqual(self._stock(cluster), left)
 
-    def _stock(self, cluster: Cluster) -> Counter[str]:
-        with Customer("", cluster.balancers) as anybody:
-            items = anybody.call("get_inventory")["items"]
+    def _stock(self, cluster: ProcessCluster) -> Counter[str]:
+        with RetryingClient("", cluster.balancers) as visitor:
+            items = visitor.call("get_inventory")["items"]
         return Counter({item["id"]: item["stock"] for item in items})

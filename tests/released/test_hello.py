@@ -30,9 +30,11 @@ class ReleasedHelloTests(SynchronousTestCase):
         """Run a handshake. Return each side's view of its peer, and the first reply."""
 
         def side(release: Any, which: str, **fields: Any) -> Any:
-            mine = release.Identity(cluster="demo", **fields)
+            identity = release.Identity(cluster="demo", **fields)
             known = (SECRET,) if release is handshake else SECRET
-            return release.Handshake(which, lambda: mine, "c", known, lambda _: None)
+            return release.Handshake(
+                which, lambda: identity, "c", known, lambda _: None
+            )
 
         one = side(dialer, "dialer", replica="s1r0", purpose=purpose, members="m")
         other = side(
@@ -54,22 +56,29 @@ class ReleasedHelloTests(SynchronousTestCase):
     def test_members(self) -> None:
         """Members exchange their full identity, whichever release dials."""
         for dialer, listener in ((self.old, handshake), (handshake, self.old)):
-            met, dialled_by, _ = self.shake(dialer, listener, "peer")
+            listener_seen, dialer_seen, _ = self.shake(dialer, listener, "peer")
 
-            self.assertEqual((met.file, met.founders), ("f", {"s1r1": "f"}))
-            self.assertEqual(dialled_by.members, "m")
+            self.assertEqual(
+                (listener_seen.file, listener_seen.founders), ("f", {"s1r1": "f"})
+            )
+            self.assertEqual(dialer_seen.members, "m")
 
     def test_clients(self) -> None:
         """An old client learns which replica it has reached, and whether that leads."""
         for purpose in ("client", "supervisor"):
-            met, _, first = self.shake(self.old, handshake, purpose)
+            listener_seen, _, first = self.shake(self.old, handshake, purpose)
 
-            self.assertEqual((met.replica, met.group, met.leads), ("s1r1", "s1", True))
+            self.assertEqual(
+                (listener_seen.replica, listener_seen.group, listener_seen.leads),
+                ("s1r1", "s1", True),
+            )
             self.assertNotIn("founders", msgspec.json.decode(first)["hello"])
 
     def test_versions(self) -> None:
         """Each side learns the other's format version."""
-        met, _, _ = self.shake(handshake, self.old, "client")
-        _, dialled_by, _ = self.shake(self.old, handshake, "client")
+        listener_seen, _, _ = self.shake(handshake, self.old, "client")
+        _, dialer_seen, _ = self.shake(self.old, handshake, "client")
 
-        self.assertEqual((met.speaks, dialled_by.speaks), (versions.FIRST,) * 2)
+        self.assertEqual(
+            (listener_seen.speaks, dialer_seen.speaks), (versions.FIRST,) * 2
+        )

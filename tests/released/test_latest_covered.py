@@ -52,11 +52,11 @@ def test_calls_and_their_arguments() -> None:
     calls = page("protocol.md").partition("## Between processes")[0]
     tables = "".join(re.findall(r"(?m)^\| call \| args .*\n((?:\|.*\n)+)", calls))
     rows = re.findall(r"(?m)^\| `(\w+)` \|([^|]*)\|", tables)
-    said = requests()
+    texts = requests()
 
     missing = set()
     for call, arguments in rows:
-        uses = " ".join(text for text in said if f'"call": "{call}"' in text)
+        uses = " ".join(text for text in texts if f'"call": "{call}"' in text)
         names = (call, *re.findall(r"`(\w+)[`:]", arguments))
         missing |= {(call, name) for name in names if f'"{name}"' not in uses}
     assert len(rows) > 50
@@ -65,13 +65,13 @@ def test_calls_and_their_arguments() -> None:
 
 def test_routes() -> None:
     routes = re.findall(r"(?m)^\| `([A-Z]+) (/\S+)`", page("api.md"))
-    said = "\n".join(requests())
+    texts = "\n".join(requests())
 
     missing = set()
     for method, path in routes:
         option = "" if method == "GET" else f"-X {method} "
         pattern = re.sub(r"{\w+}", r"[^/ ]+", path)
-        if not re.search(rf"(?m)curl {option}'?/api/v1{pattern}([ ?']|$)", said):
+        if not re.search(rf"(?m)curl {option}'?/api/v1{pattern}([ ?']|$)", texts):
             missing.add((method, path))
     assert len(routes) > 40
     assert missing == set()
@@ -80,14 +80,14 @@ def test_routes() -> None:
 def test_tools_admin_commands_and_keys() -> None:
     command = [sys.executable, "-c", LIST_NAMES]
     names = json.loads(subprocess.check_output(command, cwd=source(LATEST)))
-    said = requests()
-    admin = " ".join(text for text in said if "@admin>" in text).split()
+    texts = requests()
+    admin = " ".join(text for text in texts if "@admin>" in text).split()
     settings = "".join(path.read_text("utf-8") for path in FOLDER.rglob("*.ini"))
 
     missing = {verb for verb in names["verbs"] if verb not in admin}
     missing |= {key for key in names["keys"] if f"\n{key} =" not in settings}
     for tool, options in names["tools"].items():
-        uses = " ".join(text for text in said if f"cartnet {tool}" in text).split()
+        uses = " ".join(text for text in texts if f"cartnet {tool}" in text).split()
         wanted = {tool, *options} - SHARED_OPTIONS
         missing |= {f"{tool}: {name}" for name in wanted if name not in uses}
     assert missing == set()

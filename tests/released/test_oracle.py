@@ -65,8 +65,10 @@ def rows(cursor: Any, tables: list[str]) -> Rows:
 
 
 def plain(answer: Any) -> tuple[str, Any]:
-    if isinstance(answer, state.Cart):
-        answer = carts.shown(answer)  # A cart is formatted only for a waiting client.
+    if isinstance(answer, state.CartRow):
+        answer = carts.to_response(
+            answer
+        )  # A cart is formatted only for a waiting client.
     return type(answer).__name__, msgspec.json.decode(msgspec.json.encode(answer))
 
 
@@ -282,7 +284,7 @@ class OracleTests(SynchronousTestCase):
                 self.applied(
                     self.store.apply(self.oracle.entries[self.index : last], last)
                 )
-            if self.store.owes_digest:
+            if self.store.is_digest_due:
                 self.written(self.store.flush())
             elif self.index < last:
                 through = random.randint(self.index + 1, last)
@@ -302,7 +304,7 @@ class OracleTests(SynchronousTestCase):
             expected = self.oracle.answers[self.index]
             command = bytes(self.oracle.entries[self.index - 1].command).decode()
             self.same(
-                cut(plain(each.answer), expected), expected, f"answer to {command}"
+                cut(plain(each.response), expected), expected, f"answer to {command}"
             )
 
     def check_tables(self) -> None:

@@ -14,17 +14,17 @@ from typing import Any
 import pytest
 
 from tests.released import FIRST, LATEST, RELEASES, source
-from tests.released.comparing import Difference, differences
+from tests.released.comparison import Difference, differences
 from tests.released.conversation import (
     CONVERSATIONS,
     LATEST_CONVERSATIONS,
     Request,
-    has_ended,
+    has_outcome,
     parse,
     read,
 )
 from tests.released.corrections import CORRECTED
-from tests.released.playing import Player, play, play_both
+from tests.released.player import Player, play, play_both
 
 STANDARD = {"0.5.0/orders", "0.5.0/http", "0.1.0/http"}
 """The conversations of the standard tier."""
@@ -48,8 +48,10 @@ def test_versions(version: str, tmp_path: Path) -> None:
     where = parse("here", "$ python -c 'import cartnet; print(cartnet.__file__)'")
     for release in (True, False):
         player = Player(tmp_path / str(release), release=release, version=version)
-        ((answer, _),) = play(player, [where])
-        assert Path(answer["out"]).is_relative_to(source(version)) is release, answer
+        ((response, _),) = play(player, [where])
+        assert Path(response["out"]).is_relative_to(source(version)) is release, (
+            response
+        )
 
 
 @pytest.mark.parametrize(("version", "path"), list(cases()))
@@ -65,9 +67,9 @@ def test_conversation(version: str, path: Path, tmp_path: Path) -> None:
 def compare(release: Player, today: Player, requests: list[Request]) -> None:
     """Fail unless the differences are exactly the known corrections."""
     found: list[Difference] = []
-    for request, theirs, ours in play_both(release, today, requests):
-        assert has_ended(theirs[0], request.ends), (request.place, theirs[0])
-        found += differences(request.text, theirs[1], ours[1])
+    for request, released, current in play_both(release, today, requests):
+        assert has_outcome(released[0], request.ends), (request.place, released[0])
+        found += differences(request.text, released[1], current[1])
     texts = {request.text for request in requests}
     expected = {each for each in CORRECTED if each.request in texts}
     assert not set(found) ^ expected, "\n".join(map(str, set(found) ^ expected))

@@ -6,7 +6,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released.comparing import differences, plain
+from tests.released.comparison import differences, plain
 
 CART = {
     "version": 3,

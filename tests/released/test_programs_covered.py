@@ -34,7 +34,7 @@ NOT_PROVOKED: Final = {
     "closed 4408": "ten minutes of silence",
 }
 
-ELSEWHERE: Final = {
+EXEMPT_TABLES: Final = {
     "docs/protocol.md, Calls: value": "no names; calls.txt has the greatest values",
     "docs/protocol.md, Between processes: messages": "no program's",
     "docs/operations.md, Files and logs: path": "files have tests of their own",
@@ -83,19 +83,19 @@ def requests() -> list[Request]:
     return [request for path in CONVERSATIONS for request in read(path)]
 
 
-def good() -> list[Request]:
+def successful_requests() -> list[Request]:
     """Return the requests that succeed."""
     return [request for request in requests() if not request.ends]
 
 
 @cache
-def ends() -> set[str]:
+def failure_outcomes() -> set[str]:
     """Return the expected outcomes of the requests that fail."""
     return {request.ends for request in requests()} - {""}
 
 
 @cache
-def said() -> list[tuple[str, dict[str, Any]]]:
+def json_requests() -> list[tuple[str, dict[str, Any]]]:
     """Return the expected outcome and decoded JSON of each line or WebSocket request."""
     found = []
     for request in requests():
@@ -105,18 +105,18 @@ def said() -> list[tuple[str, dict[str, Any]]]:
     return [(end, line) for end, line in found if isinstance(line, dict)]
 
 
-def typed(words: str) -> list[str]:
+def command_lines(words: str) -> list[str]:
     """Return the successful command lines that contain ``words``."""
-    lines = [request.parts.get("command", "") for request in good()]
+    lines = [request.parts.get("command", "") for request in successful_requests()]
     return [line for line in lines if words in line]
 
 
-def asked(method: str, path: str) -> list[str]:
+def http_requests(method: str, path: str) -> list[str]:
     """Return the successful HTTP requests for a path, which may have
     ``{placeholders}``.
     """
     found = []
-    for request in good():
+    for request in successful_requests():
         words = shlex.split(request.parts.get("words", ""))
         of = words[words.index("-X") + 1] if "-X" in words else "GET"
         pattern = re.sub(r"{\w+}", "[^/]+", path) + r"(\?.*)?"
@@ -128,68 +128,72 @@ def asked(method: str, path: str) -> list[str]:
 # --- The names in a table row that no conversation uses -------------------------------
 
 
-def no_field(row: Row) -> Iterable[str]:
-    return set(code(row[0])) - {name for _, line in said() for name in line}
+def missing_fields(row: Row) -> Iterable[str]:
+    return set(code(row[0])) - {name for _, line in json_requests() for name in line}
 
 
-def no_call(row: Row) -> Iterator[str]:
+def missing_calls(row: Row) -> Iterator[str]:
     """Yield a call, its arguments and its errors, if no request uses them."""
     for call in code(row[0]):
-        mine = [(end, line) for end, line in said() if line["call"] == call]
-        done = [line.get("args", {}) for end, line in mine if not end]
+        matching = [
+            (end, line) for end, line in json_requests() if line["call"] == call
+        ]
+        done = [line.get("args", {}) for end, line in matching if not end]
         if not done:
             yield call
-        seen = {end for end, _ in mine}
+        seen = {end for end, _ in matching}
         seen |= {str(part) for args in done for pair in args.items() for part in pair}
         names = [*code(row[1]), *(code(row[3]) if len(row) > 3 else ())]
         yield from (f"{call}: {name}" for name in names if name not in seen)
 
 
-def no_error(row: Row) -> Iterable[str]:
-    return set(code(row[0])) - ends()
+def missing_errors(row: Row) -> Iterable[str]:
+    return set(code(row[0])) - failure_outcomes()
 
 
-def no_status(row: Row) -> Iterable[str]:
+def missing_statuses(row: Row) -> Iterable[str]:
     rows = tables()["docs/protocol.md, Errors: code"]
     errors = {name for each in rows for name in code(each[0])}
-    return {f"{row[0]} {name}" for name in code(row[1]) if name in errors} - ends()
+    return {
+        f"{row[0]} {name}" for name in code(row[1]) if name in errors
+    } - failure_outcomes()
 
 
-def no_route(row: Row) -> Iterator[str]:
+def missing_routes(row: Row) -> Iterator[str]:
     """Yield a route, its query parameters and its commands, if no request uses them."""
     (route,) = code(row[0])
     method, path = route.split()
-    found = asked(method, f"/api/v1{path}")
+    found = http_requests(method, f"/api/v1{path}")
     if not found:
         yield route
     names = [name for name in code(row[1]) if re.fullmatch(r"\??\w+=?", name)]
-    for name in set(names) - {line["call"] for _, line in said()}:
+    for name in set(names) - {line["call"] for _, line in json_requests()}:
         if not any(name.lstrip("?") in words for words in found):
             yield f"{route}: {name}"
 
 
-def no_path(row: Row) -> Iterable[str]:
-    return [path for path in code(row[0]) if not asked("GET", path)]
+def missing_paths(row: Row) -> Iterable[str]:
+    return [path for path in code(row[0]) if not http_requests("GET", path)]
 
 
-def no_option(words: str, column: int = 0) -> Callable[[Row], Iterable[str]]:
+def missing_options(words: str, column: int = 0) -> Callable[[Row], Iterable[str]]:
     """Return a check for options that no command line with ``words`` uses."""
     return lambda row: (
-        options(" ".join(code(row[column]))) - options(" ".join(typed(words)))
+        options(" ".join(code(row[column]))) - options(" ".join(command_lines(words)))
     )
 
 
-def no_tool(row: Row) -> Iterator[str]:
+def missing_tools(row: Row) -> Iterator[str]:
     """Yield a subcommand and its options, if no command line uses them."""
     for usage in code(row[0]):
         tool = re.sub(r" [A-Z].*", "", usage)
-        lines = typed(tool)
+        lines = command_lines(tool)
         if not lines:
             yield tool
         yield from options(" ".join(code(row[1]))) - options(" ".join(lines))
 
 
-def no_key(row: Row) -> Iterable[str]:
+def missing_keys(row: Row) -> Iterable[str]:
     """Return the configuration keys that no ``.ini`` file sets."""
     known = set()
     for path in FOLDER.glob("*.ini"):
@@ -201,11 +205,11 @@ def no_key(row: Row) -> Iterable[str]:
     return set(code(row[0])) - known
 
 
-def no_command(row: Row) -> Iterator[str]:
+def missing_commands(row: Row) -> Iterator[str]:
     """Yield each argument count of an admin command that no request uses."""
     lines = [
         request.parts["said"].removeprefix("json ").split()
-        for request in good()
+        for request in successful_requests()
         if request.parts.get("place") == "admin"
     ]
     for usage in code(row[0]):
@@ -217,28 +221,32 @@ def no_command(row: Row) -> Iterator[str]:
             yield f"{usage}, {count} words"
 
 
-def no_complaint(row: Row) -> Iterable[str]:
+def missing_start_errors(row: Row) -> Iterable[str]:
     """Return the startup errors that no conversation provokes."""
-    complaints = {end.partition(" ")[2] for end in ends() if end.startswith("1 ")}
+    complaints = {
+        end.partition(" ")[2] for end in failure_outcomes() if end.startswith("1 ")
+    }
     return [text for text in code(row[0]) if not any(c in text for c in complaints)]
 
 
-LACKS: Final[dict[str, Callable[[Row], Iterable[str]]]] = {
-    "README.md, On several machines: what": no_option("twistd", column=1),
-    "docs/protocol.md, Lines: field": no_field,
-    "docs/protocol.md, Calls: call": no_call,
-    "docs/protocol.md, Errors: code": no_error,
-    "docs/protocol.md, Over a WebSocket: call": no_call,
-    "docs/api.md, Routes: route": no_route,
-    "docs/api.md, Errors: status": no_status,
-    "docs/api.md, Monitoring: path": no_path,
-    "docs/operations.md, Starting: option": no_option("twistd"),
-    "docs/operations.md, cartnet.ini: key": no_key,
-    "docs/operations.md, Admin commands: command": no_command,
-    "docs/operations.md, The console: path": no_path,
-    "docs/operations.md, Tools: command": no_tool,
-    "docs/operations.md, Checking a running cluster: option": no_option("check --live"),
-    "docs/operations.md, What start errors mean: error": no_complaint,
+FIND_MISSING: Final[dict[str, Callable[[Row], Iterable[str]]]] = {
+    "README.md, On several machines: what": missing_options("twistd", column=1),
+    "docs/protocol.md, Lines: field": missing_fields,
+    "docs/protocol.md, Calls: call": missing_calls,
+    "docs/protocol.md, Errors: code": missing_errors,
+    "docs/protocol.md, Over a WebSocket: call": missing_calls,
+    "docs/api.md, Routes: route": missing_routes,
+    "docs/api.md, Errors: status": missing_statuses,
+    "docs/api.md, Monitoring: path": missing_paths,
+    "docs/operations.md, Starting: option": missing_options("twistd"),
+    "docs/operations.md, cartnet.ini: key": missing_keys,
+    "docs/operations.md, Admin commands: command": missing_commands,
+    "docs/operations.md, The console: path": missing_paths,
+    "docs/operations.md, Tools: command": missing_tools,
+    "docs/operations.md, Checking a running cluster: option": missing_options(
+        "check --live"
+    ),
+    "docs/operations.md, What start errors mean: error": missing_start_errors,
 }
 """For each table, the function that finds a row's names that no request uses."""
 
@@ -248,26 +256,26 @@ class CoveredTests(SynchronousTestCase):
 
     def test_tables(self) -> None:
         """Every name in every table occurs in a request."""
-        self.assertEqual(tables().keys(), LACKS.keys() | ELSEWHERE.keys())
-        lacking = {
+        self.assertEqual(tables().keys(), FIND_MISSING.keys() | EXEMPT_TABLES.keys())
+        missing = {
             f"{table}: {name}"
-            for table, lacks in LACKS.items()
+            for table, find_missing in FIND_MISSING.items()
             for row in tables()[table]
-            for name in lacks(row)
+            for name in find_missing(row)
             if name not in NOT_PROVOKED
         }
-        self.assertEqual(lacking, set())
+        self.assertEqual(missing, set())
 
     def test_close_codes(self) -> None:
         """Every documented WebSocket close code is provoked."""
         page = (source() / "docs" / "api.md").read_text("utf-8")
-        (told,) = re.findall(r"by which close code \(([\d, ]+)\)", page)
-        codes = {f"closed {number}" for number in told.split(", ")}
-        self.assertEqual(codes - ends() - NOT_PROVOKED.keys(), set())
+        (documented,) = re.findall(r"by which close code \(([\d, ]+)\)", page)
+        codes = {f"closed {number}" for number in documented.split(", ")}
+        self.assertEqual(codes - failure_outcomes() - NOT_PROVOKED.keys(), set())
 
     def test_corrections(self) -> None:
         """Every listed correction belongs to a request in some conversation."""
         corrected = {difference.request for difference in CORRECTED}
         paths = (*CONVERSATIONS, *LATEST_CONVERSATIONS)
-        asked = {request.text for path in paths for request in read(path)}
-        self.assertEqual(corrected - asked, set())
+        requested = {request.text for path in paths for request in read(path)}
+        self.assertEqual(corrected - requested, set())

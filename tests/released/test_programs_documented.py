@@ -11,7 +11,7 @@ from typing_extensions import override
 
 from cartnet.web.http.routes import ROUTES
 from tests.released import source
-from tests.released.comparing import differences
+from tests.released.comparison import differences
 from tests.web import test_documented
 
 
@@ -25,8 +25,8 @@ class ReleasedPageTests(test_documented.DocumentedTests):
     @override
     def compare(self, got: Any, shown: str, where: str) -> None:
         expected = msgspec.json.decode(shown) if shown else ""
-        released = test_documented.plain(expected, expected)
-        today = test_documented.plain(got, expected)
+        released = test_documented.normalise(expected, expected)
+        today = test_documented.normalise(got, expected)
         self.assertEqual(list(differences(where, released, today)), [])
 
     @override

@@ -10,7 +10,7 @@ import pytest
 from tests.postgres.server import Server
 from tests.released import LATEST
 from tests.released.conversation import FOLDER, read
-from tests.released.playing import Player
+from tests.released.player import Player
 from tests.released.test_programs import compare
 
 

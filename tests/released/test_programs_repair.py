@@ -14,8 +14,8 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.released import source
-from tests.system.clusters import running
-from tests.system.waiting import eventually
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
 
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 
@@ -25,19 +25,20 @@ class RepairTests(SynchronousTestCase):
 
     def test_most_are_lost(self) -> None:
         """A group that lost two of its three files serves the third one's data again."""
-        with running(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
+        with temporary_cluster(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")
-            cluster.do("stock A 42")
+            cluster.admin_command("stock A 42")
             cluster.wait_until_caught_up("it")
             for name in ("it1", "it2"):
-                cluster.do(f"kill {name}")
+                cluster.admin_command(f"kill {name}")
                 for path in (cluster.folder / "db").glob(f"{name}.db*"):
                     path.unlink()
             for name in ("it1", "it2"):
-                cluster.do(f"start {name}")
+                cluster.admin_command(f"start {name}")
             eventually(
-                lambda: cluster.do("list").count("stopped") == 3, "it has stopped"
+                lambda: cluster.admin_command("list").count("stopped") == 3,
+                "it has stopped",
             )
             cluster.stop()
 
@@ -48,9 +49,11 @@ class RepairTests(SynchronousTestCase):
             subprocess.run(repair, cwd=cluster.folder, check=True)
 
             cluster.start_all()
-            eventually(lambda: "learner" not in cluster.do("list"), "all count")
+            eventually(
+                lambda: "learner" not in cluster.admin_command("list"), "all count"
+            )
             cluster.wait_until_caught_up("it")
-            self.assertRegex(cluster.do("stock"), r"(?m)^A +42$")
+            self.assertRegex(cluster.admin_command("stock"), r"(?m)^A +42$")
             cluster.stop()
             checked = cluster.tool("check")
             self.assertEqual(checked.returncode, 0, checked.stdout)

@@ -11,11 +11,11 @@ import pytest
 from cartnet import __version__
 from tests.postgres.server import Server
 from tests.released import LATEST, source
-from tests.released.files import as_then
+from tests.released.files import without_new_fields
 from tests.released.stored.history import CONTACT
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 PASSWORD = "of the operator"
 SETTINGS = f"""[operator]
@@ -34,7 +34,7 @@ class Rollout:
     :ivar orders: the staff's last view of each order, by id.
     """
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ProcessCluster) -> None:
         self.cluster = cluster
         self.orders: dict[str, dict[str, Any]] = {}
         for host in range(len(cluster.balancers)):
@@ -42,9 +42,9 @@ class Rollout:
             if "it" not in cluster.groups:
                 # The release's processes log errors if they create the tables
                 # concurrently.
-                cluster.wait_until_says(f"host{host}", "serving after")
+                cluster.wait_for_output(f"host{host}", "serving after")
         cluster.wait_until_serving()
-        with Customer("operator", cluster.balancers, PASSWORD) as operator:
+        with RetryingClient("operator", cluster.balancers, PASSWORD) as operator:
             operator.log_in()
             rights = {"name": "office", "rights": ["orders", "payments"]}
             self._token = operator.call("create_token", rights)["token"]
@@ -59,27 +59,29 @@ class Rollout:
     def replace(self, host: int) -> None:
         """Run today's version on a host, and wait until it serves."""
         name = f"host{host}"
-        self.cluster.wait_until_says(name, f"cartnet {LATEST},")
+        self.cluster.wait_for_output(name, f"cartnet {LATEST},")
         self.cluster.stop(name)
         self._start(host, {})
 
         def serves() -> bool:
             self.cluster.check_running()
-            said = self.cluster.out(name).partition(f"cartnet {__version__},")[2]
-            return "serving after" in said
+            output = self.cluster.out(name).partition(f"cartnet {__version__},")[2]
+            return "serving after" in output
 
         eventually(serves, f"{name} serves")
 
-    def _staff(self, balancer: str) -> Customer:
-        staff = Customer("", [balancer])
+    def _staff(self, balancer: str) -> RetryingClient:
+        staff = RetryingClient("", [balancer])
         staff.session = self._token
         return staff
 
     def sell(self) -> None:
         """Through each balancer, sell to a guest; ship through the next balancer."""
         balancers = self.cluster.balancers
-        for here, there in zip(balancers, [*balancers[1:], balancers[0]], strict=True):
-            with Customer("", [here]) as guest, self._staff(there) as staff:
+        for shop_at, ship_at in zip(
+            balancers, [*balancers[1:], balancers[0]], strict=True
+        ):
+            with RetryingClient("", [shop_at]) as guest, self._staff(ship_at) as staff:
                 guest.session = guest.call("create_guest")["session"]
                 cart = guest.call("add_to_cart", {"item": "A", "quantity": 1})
                 terms = {"version": cart["version"], "contact": CONTACT}
@@ -98,7 +100,7 @@ class Rollout:
         with self._staff(self.cluster.balancers[0]) as staff:
             found = {each["id"]: each for each in staff.call("find_orders")["orders"]}
             assert found.keys() == self.orders.keys()
-            assert as_then(found, self.orders) == self.orders
+            assert without_new_fields(found, self.orders) == self.orders
             assert staff.call("get_item", {"item": "A"})["stock"] == 100 - len(found)
             feed = partial(staff.call, "list_order_events")
             eventually(lambda: len(feed()["events"]) >= 3 * len(found), "a whole feed")
@@ -110,7 +112,7 @@ class Rollout:
 def test_replicas(tmp_path: Path) -> None:
     """A rolling upgrade works with old leaders and then with new ones."""
     groups = {"lb": 3, "s1": 3, "it": 3}
-    with running(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
+    with temporary_cluster(tmp_path / "cluster", groups, extra=SETTINGS) as cluster:
         rollout = Rollout(cluster)
         rollout.sell()
         for host in (1, 0, 2):
@@ -132,7 +134,7 @@ def test_replicas(tmp_path: Path) -> None:
 def test_postgresql(tmp_path: Path, server: Server) -> None:
     """An old and a new process share the database."""
     engine = server.database("rolling")
-    with running(
+    with temporary_cluster(
         tmp_path / "cluster", {"lb": 2}, engine=engine, extra=SETTINGS
     ) as cluster:
         rollout = Rollout(cluster)

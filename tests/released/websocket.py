@@ -43,7 +43,7 @@ class WebSocket:
         self._socket.close()
         self._connection.close()
 
-    def say(self, text: str) -> None:
+    def send_text(self, text: str) -> None:
         """Send a text message in one frame."""
         payload = text.encode()
         if len(payload) < 126:
@@ -59,7 +59,7 @@ class WebSocket:
         """Send raw bytes."""
         self._socket.sendall(data)
 
-    def hear(self) -> dict[str, Any]:
+    def receive(self) -> dict[str, Any]:
         """Return the next message, or ``{"closed": code}`` for a close frame."""
         message = b""
         while True:
@@ -74,8 +74,8 @@ class WebSocket:
             if first & 0x0F != PING:
                 message += payload
                 if first & 0x80:
-                    heard: dict[str, Any] = json.loads(message)
-                    return heard
+                    decoded: dict[str, Any] = json.loads(message)
+                    return decoded
 
     def _read(self, count: int) -> bytes:
         data = self._file.read(count)

@@ -19,11 +19,19 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 from tests.released import source
-from tests.released.files import ARCHIVE, PORTS, TOLD, Question, Told, answers, turn
+from tests.released.files import (
+    ARCHIVE,
+    PORTS,
+    RECORDING_FILE,
+    Question,
+    Recording,
+    reserved_ports,
+    responses_to,
+)
 from tests.released.story import Story
-from tests.system.clusters import Cluster, running
-from tests.system.lines import Line
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.line_clients import LineClient
 
 CATALOGUE: Final = Path(__file__).with_name("catalogue.csv")
 
@@ -54,33 +62,36 @@ inventory, and the other shards lose its decision.
 def write(folder: Path) -> None:
     """Write the archive, with ``folder`` as scratch space."""
     kept = folder / "kept"
-    with turn(), running(folder / "cluster", ports=PORTS, extra=EXTRA) as cluster:
+    with (
+        reserved_ports(),
+        temporary_cluster(folder / "cluster", ports=PORTS, extra=EXTRA) as cluster,
+    ):
         cluster.environment = {"PYTHONPATH": str(source())}
         check_release(cluster)
         story = Story(cluster)
-        pending = tell(story, cluster)
+        pending = play_story(story, cluster)
         stopped_at = int(time.time())
         shutil.copytree(cluster.folder / "db", kept / "db")
         shutil.copy(cluster.folder / "cartnet.ini", kept)
 
         # Reopen the files with the release to get the expected responses.
         cluster.start_all()
-        story.look()
-        told = without_times(answers(cluster, story.asked), pending)
+        story.read_everything()
+        responses = without_times(responses_to(cluster, story.requests), pending)
         cluster.stop()
     questions = tuple(
         Question(group, request, answer)
-        for (group, request), answer in zip(story.asked, told, strict=True)
+        for (group, request), answer in zip(story.requests, responses, strict=True)
     )
-    text = json.dumps(asdict(Told(stopped_at, questions)))
-    (kept / TOLD).write_text(text, "utf-8")
+    text = json.dumps(asdict(Recording(stopped_at, questions)))
+    (kept / RECORDING_FILE).write_text(text, "utf-8")
     with tarfile.open(ARCHIVE, "w:xz", preset=9) as archive:
         for path in sorted(kept.iterdir()):
             archive.add(path, path.name, filter=without_owner)
     print(f"{ARCHIVE}: {ARCHIVE.stat().st_size:,} bytes, {len(questions)} questions")
 
 
-def check_release(cluster: Cluster) -> None:
+def check_release(cluster: ProcessCluster) -> None:
     """Assert that the cluster will run the release, not this checkout."""
     code = "import cartnet; print(cartnet.__file__)"
     env = {**os.environ, **cluster.environment}
@@ -89,7 +100,7 @@ def check_release(cluster: Cluster) -> None:
     assert Path(found).is_relative_to(source()), found
 
 
-def tell(story: Story, cluster: Cluster) -> list[str]:
+def play_story(story: Story, cluster: ProcessCluster) -> list[str]:
     """Play the story, stop the cluster, and return the ids of the pending orders."""
     cluster.start_all()
     cluster.operator_password()
@@ -97,13 +108,13 @@ def tell(story: Story, cluster: Cluster) -> list[str]:
     assert imported.returncode == 0, imported
     story.register()
     # Two replicas stay down: s1r2 will need a snapshot, and it2 some log entries.
-    cluster.do("kill s1r2")
+    cluster.admin_command("kill s1r2")
     for shard in story.users:
         story.shop(shard)
-    cluster.do("kill it2")
+    cluster.admin_command("kill it2")
     story.operate()
     for name in ("s1r0", "s2r0", "it0"):
-        with Line(cluster.addresses[name]) as line:
+        with LineClient(cluster.addresses[name]) as line:
             assert line.call("status")["first"] > 1, f"{name} has its whole log"
     lose_file(cluster, "s2r1")
     cluster.stop()
@@ -117,25 +128,25 @@ def tell(story: Story, cluster: Cluster) -> list[str]:
     return pending
 
 
-def lose_file(cluster: Cluster, name: str) -> None:
+def lose_file(cluster: ProcessCluster, name: str) -> None:
     """Delete a replica's file, and wait until the group has admitted a new one."""
-    cluster.do(f"kill {name}")
+    cluster.admin_command(f"kill {name}")
     for path in cluster.folder.glob(f"db/{name}.db*"):
         path.unlink()
-    cluster.do(f"start {name}")
+    cluster.admin_command(f"start {name}")
     log = cluster.folder / "logs" / f"{name}.log"
     admitted = f"the new file of {name} is admitted"
     eventually(lambda: admitted in log.read_text(), admitted)
 
 
-def without_times(told: Any, orders: list[str]) -> Any:
+def without_times(responses: Any, orders: list[str]) -> Any:
     """Return the responses without the ``placed_at`` of the given orders."""
-    if isinstance(told, list):
-        return [without_times(each, orders) for each in told]
-    if not isinstance(told, dict):
-        return told
-    late = {"placed_at"} if told.get("id") in orders else set()
-    return {k: without_times(v, orders) for k, v in told.items() if k not in late}
+    if isinstance(responses, list):
+        return [without_times(each, orders) for each in responses]
+    if not isinstance(responses, dict):
+        return responses
+    late = {"placed_at"} if responses.get("id") in orders else set()
+    return {k: without_times(v, orders) for k, v in responses.items() if k not in late}
 
 
 def without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:

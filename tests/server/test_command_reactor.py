@@ -7,7 +7,7 @@ import sys
 
 from twisted.trial.unittest import SynchronousTestCase
 
-AFTERWARDS = """
+SIGNAL_AFTER_REACTOR = """
 import os, signal
 from cartnet.server import command_reactor
 
@@ -19,7 +19,7 @@ os.kill(os.getpid(), signal.SIGINT)
 print("goes on")
 """
 
-MEANWHILE = """
+SIGNAL_DURING_REACTOR = """
 import os, signal
 from twisted.internet.defer import Deferred
 from cartnet.server import command_reactor
@@ -39,11 +39,11 @@ except KeyboardInterrupt:
 """
 
 
-class ReactingTests(SynchronousTestCase):
-    def test_interrupted_afterwards(self) -> None:
+class RunReactorTests(SynchronousTestCase):
+    def test_signal_handlers_are_restored(self) -> None:
         """After the reactor has stopped, Ctrl-C still interrupts the command."""
         process = subprocess.run(
-            [sys.executable, "-c", AFTERWARDS],
+            [sys.executable, "-c", SIGNAL_AFTER_REACTOR],
             capture_output=True,
             text=True,
             check=False,
@@ -52,9 +52,9 @@ class ReactingTests(SynchronousTestCase):
         self.assertEqual(process.stdout, "done\n")
         self.assertIn("KeyboardInterrupt", process.stderr)
 
-    def test_interrupted_meanwhile(self) -> None:
+    def test_signal_cancels_the_command(self) -> None:
         """An interrupted command cleans up at once, not at interpreter shutdown."""
-        command = [sys.executable, "-c", MEANWHILE]
+        command = [sys.executable, "-c", SIGNAL_DURING_REACTOR]
         ran = subprocess.run(command, capture_output=True, text=True, check=False)
 
         self.assertEqual((ran.stdout, ran.stderr), ("tidies up\ninterrupted\n", ""))

@@ -14,14 +14,14 @@ from twisted.internet.testing import MemoryReactor
 from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import CONSOLE_ALONE_SECONDS_MAX
+from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
 from cartnet.config.configuration import load
-from cartnet.config.placement import Plan
+from cartnet.config.placement import ProcessPlan
 from cartnet.server.process import Process
-from tests.replication.replica.listening import logger, seams
+from tests.replication.replica.listener_harness import logger, seams
 
 
-class Ending:
+class FakePart:
     """A fake console or supervisor, which records when it is stopped.
 
     :ivar ended: the test fires this to let the stop finish.
@@ -40,7 +40,7 @@ class Ending:
 
 
 class StartTests(SynchronousTestCase):
-    def test_unexpected(self) -> None:
+    def test_unexpected_error_is_reported(self) -> None:
         """The terminal gets one line, and the log gets the traceback."""
         err = io.StringIO()
         self.patch(sys, "__stderr__", err)
@@ -50,10 +50,10 @@ class StartTests(SynchronousTestCase):
             raise ZeroDivisionError("a mistake")
 
         process = Process(
-            Plan(load(), ()),
+            ProcessPlan(load(), ()),
             MemoryReactor(),
             seams(Clock()),
-            cast("Any", Ending("replicas", [])),
+            cast("Any", FakePart("replicas", [])),
             cast("Any", None),
             cast("Any", SimpleNamespace(listen=listen)),
             cast("Any", None),
@@ -79,8 +79,8 @@ class StopTests(SynchronousTestCase):
         self.clock = Clock()
         self.events: list[str] = []
         self.logged: list[LogEvent] = []
-        self.console = Ending("console", self.events)
-        self.replicas = Ending("replicas", self.events)
+        self.console = FakePart("console", self.events)
+        self.replicas = FakePart("replicas", self.events)
         self.replicas.ended = succeed(None)
         configuration = SimpleNamespace(data=Path("db"))
         process = Process(
@@ -95,11 +95,11 @@ class StopTests(SynchronousTestCase):
         )
         self.stopping = process.stopService()
 
-    def test_console_first(self) -> None:
+    def test_slow_console_delays_replicas_briefly(self) -> None:
         """The replicas keep serving a stopping console, but only until a timeout."""
         self.assertEqual(self.events, ["console stops"])
 
-        self.clock.advance(CONSOLE_ALONE_SECONDS_MAX)
+        self.clock.advance(CONSOLE_DRAIN_SECONDS_MAX)
 
         self.assertEqual(self.events, ["console stops", "replicas stops"])
         self.assertNoResult(self.stopping)
@@ -107,13 +107,13 @@ class StopTests(SynchronousTestCase):
         self.successResultOf(self.stopping)
         self.assertEqual(self.events[-1], "links")
 
-    def test_console_at_once(self) -> None:
+    def test_replicas_stop_as_soon_as_the_console_has(self) -> None:
         self.console.ended.callback(None)
 
         self.assertEqual(self.events, ["console stops", "replicas stops", "links"])
         self.successResultOf(self.stopping)
 
-    def test_broken_console(self) -> None:
+    def test_replicas_stop_even_if_the_console_fails(self) -> None:
         self.console.ended.errback(ZeroDivisionError("a mistake"))
 
         self.assertEqual(self.events, ["console stops", "replicas stops", "links"])

@@ -18,20 +18,20 @@ from cartnet.base.limits import (
     KEEP_ALIVE_PROBES_MAX,
     UNACKNOWLEDGED_SECONDS_MAX,
 )
-from cartnet.replication.rpc.resolver import Names
+from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.server.system_environment import SocketNetwork
 from tests.system.clusters import free_ports
 
 
-class Greeted(Protocol):
+class AcceptedProtocol(Protocol):
     """Fires a Deferred with its transport once it is connected."""
 
-    def __init__(self, made: Deferred[Any]) -> None:
-        self._made = made
+    def __init__(self, connected: Deferred[Any]) -> None:
+        self._connected = connected
 
     @override
     def connectionMade(self) -> None:
-        self._made.callback(self.transport)
+        self._connected.callback(self.transport)
 
 
 class SocketNetworkTests(TestCase):
@@ -43,14 +43,14 @@ class SocketNetworkTests(TestCase):
         (number,) = free_ports(1)
         address = f"127.0.0.1:{number}"
         accepted: Deferred[Any] = Deferred()
-        listening = Factory.forProtocol(lambda: Greeted(accepted))
+        listening = Factory.forProtocol(lambda: AcceptedProtocol(accepted))
         port = await network.server(address).listen(listening)
         self.addCleanup(port.stopListening)
         client = await network.client(address).connect(Factory.forProtocol(Protocol))
         self.addCleanup(client.transport.abortConnection)
-        there = await accepted
-        self.addCleanup(there.abortConnection)
-        return client.transport.getHandle(), there.getHandle()
+        server_transport = await accepted
+        self.addCleanup(server_transport.abortConnection)
+        return client.transport.getHandle(), server_transport.getHandle()
 
     async def test_a_dead_host_ends_a_connection(self) -> None:
         """TCP_USER_TIMEOUT is set, on systems that have it."""
@@ -66,17 +66,17 @@ class SocketNetworkTests(TestCase):
         idle = "TCP_KEEPIDLE" if hasattr(socket, "TCP_KEEPIDLE") else "TCP_KEEPALIVE"
 
         for end in await self.connected():
-            pace = [
+            timers = [
                 end.getsockopt(socket.IPPROTO_TCP, getattr(socket, option))
                 for option in (idle, "TCP_KEEPINTVL", "TCP_KEEPCNT")
             ]
             expected = [KEEP_ALIVE_IDLE_SECONDS, KEEP_ALIVE_INTERVAL_SECONDS]
-            self.assertEqual(pace, [*expected, KEEP_ALIVE_PROBES_MAX])
+            self.assertEqual(timers, [*expected, KEEP_ALIVE_PROBES_MAX])
 
     async def test_a_host_with_several_addresses(self) -> None:
         """All of a host's addresses are tried before a connection is refused."""
         (number,) = free_ports(1)
-        names = Names(reactor, lambda host: ("127.0.0.1", "::1"))
+        names = HostResolver(reactor, lambda host: ("127.0.0.1", "::1"))
         network = SocketNetwork(reactor, {"shop": "::1"}, names)
         address = f"shop:{number}"
 

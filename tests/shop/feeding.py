@@ -20,12 +20,12 @@ from cartnet.shop.machines import state
 from cartnet.shop.machines.commands import (
     Command,
     CreateAccount,
-    Found,
+    InitGroup,
     OpenSession,
-    Stamped,
+    TimestampedCommand,
 )
 from cartnet.shop.machines.inventory_commands import SetOperatorPassword
-from cartnet.shop.machines.results import Answer
+from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
 
@@ -46,14 +46,14 @@ class Replica:
         self.cursor = connection.cursor()
         create(self.cursor, self.machine.kinds)
         self._tables = Tables(self.cursor)
-        applying.upgrade(self._tables, version)
+        applying.migrate(self._tables, version)
         self._tables.flush()
 
-    def apply(self, index: int, payload: bytes) -> Answer:
+    def apply(self, index: int, payload: bytes) -> CommandResult:
         """Apply a command, and flush its changes."""
-        answer = self.machine.apply(self._tables, index, payload)
+        result = self.machine.apply(self._tables, index, payload)
         self._tables.flush()
-        return answer
+        return result
 
     def tables(self) -> dict[str, list[tuple[Any, ...]]]:
         """Return the sorted rows of every table."""
@@ -77,15 +77,17 @@ class Group:
         self.index = 0
         self.time = START
         self.log: list[tuple[int, bytes]] = []
-        self.do(Found(group_id))
+        self.do(InitGroup(group_id))
 
-    def do(self, command: Command) -> Answer:
+    def do(self, command: Command) -> CommandResult:
         """Append a command to the log, apply it, and return its response."""
         self.index += 1
-        payload = msgspec.json.encode(Stamped(self.time, command))
+        payload = msgspec.json.encode(TimestampedCommand(self.time, command))
         self.log.append((self.index, payload))
-        answer = self.replica.apply(self.index, payload)
-        return carts.shown(answer) if isinstance(answer, state.Cart) else answer
+        result = self.replica.apply(self.index, payload)
+        return (
+            carts.to_response(result) if isinstance(result, state.CartRow) else result
+        )
 
     def read(self, query: Callable[[Tables], T]) -> T:
         """Run a query against the flushed tables."""

@@ -8,19 +8,19 @@ import msgspec
 from twisted.internet.task import Clock
 from twisted.logger import Logger
 
-from cartnet.base.logs.audit import Act
-from cartnet.config.shop import Shop
+from cartnet.base.logs.audit import AuditRecord
+from cartnet.config.shop import ShopConfig
 from cartnet.postgres.gateway.local_client import LocalClient
 from cartnet.replication.cluster.topology import Topology
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.accounts.passwords import Passwords
-from cartnet.shop.api.directory_handlers import DirectoryCalls
-from cartnet.shop.api.inventory_handlers import InventoryCalls
+from cartnet.shop.api.directory_handlers import DirectoryHandlers
+from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.router import Router
-from cartnet.shop.api.shard_handlers import ShardCalls
-from cartnet.shop.catalogue.cache import Catalogue
-from tests.shop.api.groups_fixture import STRANGER, FirstPasswords
+from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.catalogue.cache import CatalogueCache
+from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile
 from tests.shop.memory import (
     FastHasher,
     MemoryGroup,
@@ -52,15 +52,15 @@ class Sink:
         self.room -= 1
         self.events.append(msgspec.json.decode(event))
 
-    def end(self, refused: Exception) -> None:
-        self.ended = refused
+    def end(self, error: Exception) -> None:
+        self.ended = error
 
 
 class Market:
     """A whole shop in memory: a router in front of groups with one replica each."""
 
     def __init__(
-        self, shop: Shop | None = None, receivers: tuple[str, ...] = ()
+        self, shop: ShopConfig | None = None, receivers: tuple[str, ...] = ()
     ) -> None:
         self.clock = Clock()
         self.caller = STRANGER
@@ -73,37 +73,41 @@ class Market:
             for name in ("s1", "s2", "it")
         }
         self.groups["lb"] = MemoryGroup("lb", "balancer", self.clock, 1)
-        self.seams = memory_seams(self.clock, counting_bytes())
+        self.environment = memory_seams(self.clock, counting_bytes())
         passwords = Passwords(
-            FastHasher(), self.seams.in_thread, self.seams.token_bytes
+            FastHasher(), self.environment.in_thread, self.environment.token_bytes
         )
         common: tuple[Any, ...] = (TIMEOUT, quiet(), self.broken.append)
         self.clients: dict[str, Any] = {}
-        inventory = InventoryCalls(
+        inventory = InventoryHandlers(
             self.groups["it"].members["it0"],
-            self.seams,
+            self.environment,
             passwords,
             *common,
             operator_password=PASSWORD,
-            first_password=FirstPasswords([]),
+            first_password=FakePasswordFile([]),
             receivers=receivers,
             shop=shop,
         )
         self.calls = {"it": inventory}
-        self._reach("it")
+        self._connect("it")
         for name in ("s1", "s2"):
-            self.calls[name] = ShardCalls(  # type: ignore[assignment]
+            self.calls[name] = ShardHandlers(  # type: ignore[assignment]
                 self.groups[name].members[f"{name}r0"],
-                self.seams,
+                self.environment,
                 self.clients["it"],
                 passwords,
                 *common,
-                shop or Shop(),
+                shop or ShopConfig(),
             )
-            self._reach(name)
+            self._connect(name)
         balancers = self.groups["lb"].group
-        directory = DirectoryCalls(
-            self.groups["lb"].members["lb0"], None, ("s1", "s2"), self.seams, *common
+        directory = DirectoryHandlers(
+            self.groups["lb"].members["lb0"],
+            None,
+            ("s1", "s2"),
+            self.environment,
+            *common,
         )
         self.clients["lb"] = LocalClient(balancers, directory, self.clock)
         self.groups["lb"].elect("lb0")
@@ -111,12 +115,12 @@ class Market:
             "test",
             (balancers, *(self.groups[name].group for name in ("s1", "s2", "it"))),
         )
-        self.catalogue = Catalogue(self.clients["it"])
+        self.catalogue = CatalogueCache(self.clients["it"])
         self.router = Router(
             topology,
             self.clients,
             self.catalogue,
-            self.seams,
+            self.environment,
             TIMEOUT,
             Logger(observer=self._events.append),
             shop=shop,
@@ -126,11 +130,11 @@ class Market:
         self.operator = self.log_in("it", "operator", PASSWORD)
 
     @property
-    def acts(self) -> list[Act]:
+    def acts(self) -> list[AuditRecord]:
         """The audit records that the router has logged."""
         return [event["audit"] for event in self._events if "audit" in event]
 
-    def _reach(self, name: str) -> None:
+    def _connect(self, name: str) -> None:
         group, calls = self.groups[name], self.calls[name]
         self.clients[name] = LocalClient(group.group, calls, self.clock)
         leader = group.group.names[0]
@@ -149,8 +153,8 @@ class Market:
         args = {"username": username, "password": password}
         if group != "it":
             self.wait(self.clients[group].call("create_account", args, resend=True))
-        answer = self.wait(self.clients[group].call("login", args, resend=True))
-        session: str = msgspec.json.decode(answer)["session"]
+        result = self.wait(self.clients[group].call("login", args, resend=True))
+        session: str = msgspec.json.decode(result)["session"]
         return session
 
     def ask(self, call: str, session: str | None = None, **args: Any) -> Any:
@@ -160,10 +164,10 @@ class Market:
         """
         key = args.pop("key", None)
         request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)
-        answer = self.wait(self.router.call(request, self.caller))
-        if isinstance(answer, Watching):
-            return answer
-        return msgspec.json.decode(msgspec.json.encode(answer))
+        result = self.wait(self.router.call(request, self.caller))
+        if isinstance(result, WatchResult):
+            return result
+        return msgspec.json.decode(msgspec.json.encode(result))
 
     def order(self, session: str, item: str = "A", **args: Any) -> Any:
         """Buy one unit of an item."""
@@ -181,10 +185,10 @@ class Market:
             calls.stop()
         assert not self.broken, self.broken
 
-    def wait(self, asking: Any) -> Any:
+    def wait(self, deferred: Any) -> Any:
         """Advance the clock until a Deferred has fired, and return its result."""
         results: list[Any] = []
-        asking.addBoth(results.append)
+        deferred.addBoth(results.append)
         for _ in range(200):
             if results:
                 break

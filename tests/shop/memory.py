@@ -22,22 +22,22 @@ from twisted.internet.task import Clock
 from twisted.logger import Logger, LogPublisher
 
 from cartnet.base import versions
-from cartnet.base.environment import Seams
-from cartnet.base.errors import Refused
-from cartnet.base.timeouts import within
+from cartnet.base.environment import Environment
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
-from cartnet.shop.machines.commands import Stamped
+from cartnet.shop.machines.commands import TimestampedCommand
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network
     from cartnet.replication.cluster.topology import Group, Kind
-    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.shop.machines.commands import Command
-    from cartnet.shop.machines.results import Answer
+    from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
 
@@ -52,15 +52,15 @@ def counting_bytes() -> Callable[[int], bytes]:
     return lambda count: next(counter).to_bytes(count, "big")
 
 
-def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Seams:
+def memory_seams(clock: Clock, token_bytes: Callable[[int], bytes]) -> Environment:
     """Return an environment without network, disk or threads."""
-    return Seams(
+    return Environment(
         clock=cast(Any, clock),
         uptime=clock,
         # The wall clock is a year ahead, to show that sessions and keys use only log
         # time.
         wall=lambda: EPOCH + clock.seconds() + 366 * 86_400,
-        crowded=lambda: False,
+        is_low_on_descriptors=lambda: False,
         random=Random(7),
         token_bytes=token_bytes,
         network=cast("Network", None),
@@ -95,12 +95,12 @@ class FastHasher:
 
 
 @dataclass
-class _Waiting:
+class _Proposal:
     """A proposal that is not committed yet."""
 
     member: MemoryLog
     payload: bytes
-    answer: Deferred[Answer]
+    answer: Deferred[CommandResult]
 
 
 @dataclass
@@ -123,7 +123,7 @@ class MemoryGroup:
     answers_lost: int = 0
     version: int = versions.NEWEST
     entries: list[bytes] = field(default_factory=list)
-    waiting: list[_Waiting] = field(default_factory=list)
+    waiting: list[_Proposal] = field(default_factory=list)
 
     def __post_init__(self) -> None:
         addresses = tuple(f"127.0.0.1:{5005 + at}" for at in range(self.size))
@@ -138,14 +138,14 @@ class MemoryGroup:
         former = None if self.leader is None else self.members[self.leader]
         self.leader = name
         if former is not None and unnoticed:
-            former.deluded = True
+            former.is_stale_leader = True
         elif former is not None:
-            former.notice()
+            former.step_down()
         if name is not None:
             leader = self.members[name]
             leader.lagging = False
             self._append(NULL)
-            leader.deluded = False
+            leader.is_stale_leader = False
             leader.begin()
 
     def commit(self, count: int | None = None) -> None:
@@ -160,51 +160,51 @@ class MemoryGroup:
         lost, self.waiting = self.waiting, []
         for proposal in lost:
             if not proposal.answer.called:
-                proposal.answer.errback(Refused("unavailable", "not done"))
+                proposal.answer.errback(ApiError("unavailable", "not done"))
 
-    def propose(self, member: MemoryLog, command: Command) -> Deferred[Answer]:
+    def propose(self, member: MemoryLog, command: Command) -> Deferred[CommandResult]:
         if self.leader != member.name:
-            if member.deluded:
+            if member.is_stale_leader:
                 # The member wrongly believes that it leads, so the entry never commits.
-                return fail(Refused("unavailable", "not done"))
-            return fail(self.not_leader())
-        payload = msgspec.json.encode(Stamped(member.now(), command))
-        proposal = _Waiting(member, payload, Deferred())
+                return fail(ApiError("unavailable", "not done"))
+            return fail(self.not_leader_error())
+        payload = msgspec.json.encode(TimestampedCommand(member.now(), command))
+        proposal = _Proposal(member, payload, Deferred())
         if self.holds:
             self.waiting.append(proposal)
         else:
             self._decide(proposal)
-        late = Refused("timeout", "whether it was done is not known here")
+        late = ApiError("timeout", "whether it was done is not known here")
         clock = cast(Any, self.clock)
-        return within(clock, PROPOSAL_SECONDS_MAX, proposal.answer, lambda: late)
+        return with_timeout(clock, PROPOSAL_SECONDS_MAX, proposal.answer, lambda: late)
 
-    def not_leader(self) -> Refused:
+    def not_leader_error(self) -> ApiError:
         leader = self.leader and self.group.member(self.leader).address
-        return Refused("not_leader", "ask the leader", {"leader": leader})
+        return ApiError("not_leader", "ask the leader", {"leader": leader})
 
     def query(self, query: Callable[[Tables], T]) -> T:
         """Run a query against the committed state."""
         names = [name for name, log in self.members.items() if not log.lagging]
         return query(Tables(self.members[names[0]].cursor))
 
-    def _decide(self, proposal: _Waiting) -> None:
-        answer = self._append(msgspec.Raw(proposal.payload), proposal.member)
+    def _decide(self, proposal: _Proposal) -> None:
+        result = self._append(msgspec.Raw(proposal.payload), proposal.member)
         if self.answers_lost > 0:
             self.answers_lost -= 1
         elif not proposal.answer.called:
-            proposal.answer.callback(cast("Answer", answer))
+            proposal.answer.callback(cast("CommandResult", result))
 
     def _append(
         self, payload: msgspec.Raw, proposer: MemoryLog | None = None
-    ) -> Answer | None:
+    ) -> CommandResult | None:
         self.entries.append(bytes(payload))
-        answer = None
+        result = None
         for log in self.members.values():
             if not log.lagging:
                 applied = log.catch_up()
                 if log is proposer:
-                    answer = applied
-        return answer
+                    result = applied
+        return result
 
 
 class MemoryLog:
@@ -215,17 +215,17 @@ class MemoryLog:
     :ivar is_stale_leader: Whether it wrongly believes that it is the leader.
     """
 
-    settles = False
+    atomic_checkout = False
 
     def __init__(self, memory: MemoryGroup, name: str) -> None:
         self.memory = memory
         self.name = name
         self.lagging = False
-        self.deluded = False
+        self.is_stale_leader = False
         self.reads = 0
-        self.reads_refused: Exception | None = None
+        self.read_error: Exception | None = None
         self.reads_hang = False
-        self.calls: list[Calls | Any] = []
+        self.calls: list[RequestHandler | Any] = []
         self._index = 0
         self._machine = machine_for(memory.kind)
         connection = sqlite3.connect(
@@ -236,7 +236,7 @@ class MemoryLog:
         self.cursor: Any = connection.cursor()
         self._tables = Tables(self.cursor)
         create(self.cursor, self._machine.kinds)
-        apply.upgrade(self._tables, memory.version)
+        apply.migrate(self._tables, memory.version)
         self._tables.flush()
 
     @property
@@ -248,57 +248,57 @@ class MemoryLog:
         return self.memory.group
 
     @property
-    def leads(self) -> bool:
-        return self.deluded or self.memory.leader == self.name
+    def is_leader(self) -> bool:
+        return self.is_stale_leader or self.memory.leader == self.name
 
     @property
     def leader(self) -> str | None:
-        return self.name if self.deluded else self.memory.leader
+        return self.name if self.is_stale_leader else self.memory.leader
 
     def now(self) -> int:
         return EPOCH + int(self.memory.clock.seconds())
 
-    def ahead(self, seconds: int) -> None:
+    def report_clock_skew(self, seconds: int) -> None:
         """Do nothing, because this fake reports no status."""
 
-    def propose(self, command: Command) -> Deferred[Answer]:
+    def propose(self, command: Command) -> Deferred[CommandResult]:
         return self.memory.propose(self, command)
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
         self.reads += 1
-        if self.reads_refused is not None:
-            return fail(self.reads_refused)
+        if self.read_error is not None:
+            return fail(self.read_error)
         if self.reads_hang:
             return Deferred()
         if not stale:
-            if self.deluded:
-                return fail(Refused("unavailable", "no majority"))
-            if not self.leads:
-                return fail(self.memory.not_leader())
+            if self.is_stale_leader:
+                return fail(ApiError("unavailable", "no majority"))
+            if not self.is_leader:
+                return fail(self.memory.not_leader_error())
         return execute(query, Tables(self.cursor))
 
-    def catch_up(self) -> Answer | None:
+    def catch_up(self) -> CommandResult | None:
         """Apply all committed entries, and return the last one's result."""
         self.lagging = False
-        answer = None
+        result = None
         while self._index < len(self.memory.entries):
             payload = self.memory.entries[self._index]
             self._index += 1
             if payload != bytes(NULL):
                 self.cursor.execute("BEGIN")
-                answer = self._machine.apply(self._tables, self._index, payload)
+                result = self._machine.apply(self._tables, self._index, payload)
                 self._tables.flush()
                 self.cursor.execute("COMMIT")
             for calls in self.calls:
-                calls.applied(self._index)
-        return answer
+                calls.on_applied(self._index)
+        return result
 
     def begin(self) -> None:
         for calls in self.calls:
-            calls.led()
+            calls.on_elected()
 
-    def notice(self) -> None:
+    def step_down(self) -> None:
         """Learn that another member is the leader, and step down."""
-        self.deluded = False
+        self.is_stale_leader = False
         for calls in self.calls:
-            calls.deposed()
+            calls.on_step_down()

@@ -3,12 +3,12 @@ from __future__ import annotations
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.objects.machine import group_id
-from cartnet.shop.machines.commands import Found
+from cartnet.shop.machines.commands import InitGroup
 from cartnet.shop.machines.inventory import find, items
 from cartnet.shop.machines.inventory_commands import SetStock
-from cartnet.shop.machines.results import Nothing
+from cartnet.shop.machines.results import NoResult
 from tests.shop.memory import MemoryGroup
 
 
@@ -19,49 +19,49 @@ class MemoryLogTests(SynchronousTestCase):
         self.group = MemoryGroup("it", "inventory", Clock())
         self.leader, self.follower, _ = self.group.members.values()
 
-    def test_without_a_leader(self) -> None:
-        refused = self.failureResultOf(self.leader.propose(Found(group_id="x")))
+    def test_only_stale_reads_work_without_a_leader(self) -> None:
+        error = self.failureResultOf(self.leader.propose(InitGroup(group_id="x")))
 
-        self.assertEqual(refused.value.code, "not_leader")
-        self.assertEqual(refused.value.details, {"leader": None})
-        self.failureResultOf(self.leader.read(items), Refused)
+        self.assertEqual(error.value.code, "not_leader")
+        self.assertEqual(error.value.details, {"leader": None})
+        self.failureResultOf(self.leader.read(items), ApiError)
         self.successResultOf(self.leader.read(items, stale=True))
         self.assertIsNone(self.leader.leader)
 
-    def test_applied_everywhere(self) -> None:
+    def test_acknowledged_write_is_visible_on_all_members(self) -> None:
         self.group.elect("it0")
 
-        answer = self.successResultOf(self.leader.propose(Found(group_id="x")))
+        result = self.successResultOf(self.leader.propose(InitGroup(group_id="x")))
 
-        self.assertEqual(answer, Nothing())
+        self.assertEqual(result, NoResult())
         self.assertEqual(self.successResultOf(self.leader.read(group_id)), "x")
         for log in self.group.members.values():
             reading = log.read(group_id, stale=True)
             self.assertEqual(self.successResultOf(reading), "x")
 
-    def test_followers_say_who_leads(self) -> None:
+    def test_follower_redirects_to_the_leader(self) -> None:
         self.group.elect("it0")
 
         for failed in (
-            self.follower.propose(Found(group_id="x")),
+            self.follower.propose(InitGroup(group_id="x")),
             self.follower.read(items),
         ):
-            refused = self.failureResultOf(failed, Refused).value
-            self.assertEqual(refused.code, "not_leader")
-            self.assertEqual(refused.details, {"leader": "127.0.0.1:5005"})
+            error = self.failureResultOf(failed, ApiError).value
+            self.assertEqual(error.code, "not_leader")
+            self.assertEqual(error.details, {"leader": "127.0.0.1:5005"})
 
-    def test_a_former_leader_does_nothing(self) -> None:
+    def test_replaced_leader_can_neither_write_nor_read(self) -> None:
         self.group.elect("it0")
         self.group.elect("it1", unnoticed=True)
 
-        self.assertTrue(self.leader.leads)
-        self.failureResultOf(self.leader.propose(Found(group_id="x")), Refused)
-        self.failureResultOf(self.leader.read(items), Refused)
+        self.assertTrue(self.leader.is_leader)
+        self.failureResultOf(self.leader.propose(InitGroup(group_id="x")), ApiError)
+        self.failureResultOf(self.leader.read(items), ApiError)
         self.assertIsNone(self.group.query(group_id))
 
-    def test_answers_come_when_decided(self) -> None:
+    def test_proposal_resolves_when_committed_or_lost(self) -> None:
         self.group.elect("it0")
-        self.successResultOf(self.leader.propose(Found(group_id="x")))
+        self.successResultOf(self.leader.propose(InitGroup(group_id="x")))
         self.group.holds = True
         first, second = (
             self.leader.propose(SetStock(item="A", stock=stock)) for stock in (1, 2)
@@ -72,16 +72,16 @@ class MemoryLogTests(SynchronousTestCase):
         self.group.lose()
 
         self.successResultOf(first)
-        refused = self.failureResultOf(second, Refused).value
-        self.assertEqual(refused.code, "unavailable")
+        error = self.failureResultOf(second, ApiError).value
+        self.assertEqual(error.code, "unavailable")
         item = self.group.query(lambda cursor: find(cursor, "A"))
         assert item is not None
         self.assertEqual(item.stock, 1)
 
-    def test_laggards(self) -> None:
+    def test_lagging_member_serves_old_state_until_it_catches_up(self) -> None:
         self.group.elect("it0")
         self.follower.lagging = True
-        self.leader.propose(Found(group_id="x"))
+        self.leader.propose(InitGroup(group_id="x"))
         reading = self.follower.read(group_id, stale=True)
         self.assertIsNone(self.successResultOf(reading))
 

@@ -73,22 +73,22 @@ class Node(MultiService):
 
     def __init__(self, host: Host) -> None:
         super().__init__()
-        seams = host.seams
+        environment = host.environment
         self.lines: dict[Echo, int] = {}
-        self.worker = seams.disk.open(Path("lines.db"), read_only=False)
+        self.worker = environment.disk.open(Path("lines.db"), read_only=False)
         self.worker.run(lambda c: c.execute("CREATE TABLE lines (line)"))
         factory = EchoFactory(self)
-        server = seams.network.server(NAMES[host.name])
+        server = environment.network.server(NAMES[host.name])
         self.addService(StreamServerEndpointService(server, factory))
         for name, address in NAMES.items():
             if name < host.name:
-                client = seams.network.client(address)
-                policy = backoffPolicy(0.1, 1.0, jitter=seams.random.random)
+                client = environment.network.client(address)
+                policy = backoffPolicy(0.1, 1.0, jitter=environment.random.random)
                 self.addService(
-                    ClientService(client, factory, policy, clock=seams.clock)
+                    ClientService(client, factory, policy, clock=environment.clock)
                 )
         self.loop = LoopingCall(self.greet)
-        self.loop.clock = seams.clock
+        self.loop.clock = environment.clock
 
     @override
     def startService(self) -> None:

@@ -14,7 +14,9 @@ def heal_balancer(run: ScriptedRun) -> None:
     gate = run.cluster.replicas[name].gate
     gate.inject("isolate")
     run.cluster.run_for(0.4)
-    ends = [e for e in run.cluster.world.network.ends(name) if not e.disconnecting]
+    ends = [
+        e for e in run.cluster.world.network.transports(name) if not e.disconnecting
+    ]
     gate.inject("heal")
     closed = [end for end in ends if end.disconnecting]
     assert len(closed) >= 3, f"the heal closed only {len(closed)} connections"
@@ -22,5 +24,5 @@ def heal_balancer(run: ScriptedRun) -> None:
 
 if __name__ == "__main__":
     outcome = scripted(heal_balancer, sizes={"lb": 5, "s1": 1, "it": 1}).run(1)
-    assert outcome.status == 0, outcome.told
+    assert outcome.status == 0, outcome.error
     print(outcome.digest)

@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[2]
 """The folder that contains ``tests``, which need not be installed."""
 
 
-def said(module: str, *arguments: object, hash_seed: int) -> str:
+def output_of(module: str, *arguments: object, hash_seed: int) -> str:
     """Run ``python -m MODULE ARGUMENTS`` with a hash seed, and return its output."""
     command = [
         sys.executable,

@@ -14,14 +14,14 @@ from typing import Any
 
 from typing_extensions import override
 
-from cartnet.verification.simulator.disk import Speed
-from cartnet.verification.simulator.options import Options
-from cartnet.verification.simulator.run import Outcome, Run
+from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.options import SimulationOptions
+from cartnet.verification.simulator.run import RunResult, Simulation
 from cartnet.verification.workload.history import Operation
 
 WAIT_SECONDS_MAX = 20.0
 
-DEFAULTS = Options(
+DEFAULTS = SimulationOptions(
     sizes={"lb": 1, "s1": 3, "it": 1},
     heartbeat=0.1,
     election_timeout=0.6,
@@ -31,7 +31,7 @@ DEFAULTS = Options(
     delay_min=0.000_2,
     delay_mean=0.000_5,
     split=0.02,
-    disk=Speed(job=0.000_1, sync=0.001),
+    disk=DiskSpeed(job=0.000_1, sync=0.001),
     target="s1",
     faults=(),
     pause_seconds=0.3,
@@ -46,13 +46,13 @@ class NotReached(Exception):
     """A script did not reach the situation that it is meant to test."""
 
 
-class ScriptedRun(Run):
+class ScriptedRun(Simulation):
     """A run whose faults come from a script. Healing and all checks are as usual."""
 
     def __init__(
         self,
         seed: int,
-        options: Options,
+        options: SimulationOptions,
         script: Script,
         trace: Callable[[str], None] | None = None,
     ) -> None:
@@ -60,31 +60,35 @@ class ScriptedRun(Run):
         self._script = script
 
     @override
-    def safety(self, seconds: float) -> None:
+    def run_safety_phase(self, seconds: float) -> None:
         self._script(self)
         self.cluster.run_for(seconds)
-        self.crowd.check()
+        self.workload.check()
 
     def open_shop(self) -> None:
         """Start the cluster and the customers, and wait until they have logged in."""
         self.cluster.start()
         self.cluster.run_until_serving()
-        self.crowd.begin()
-        callers = (*self.crowd.devices, self.crowd.operator)
+        self.workload.start()
+        callers = (*self.workload.devices, self.workload.operator)
         self.wait("all have logged in", lambda: all(c.session for c in callers))
 
     def open_idle_shop(self) -> None:
         """Log in, stop the customers, empty the first cart, and stock ten of item A."""
         self.open_shop()
-        self.crowd.stop()
-        self.wait("customers have stopped", lambda: self.crowd.at_work() is None)
-        self.cluster.do(self.crowd.operator.put("A", 10))
-        self.cluster.do(self.crowd.devices[0].empty_cart())
+        self.workload.stop()
+        self.wait(
+            "customers have stopped", lambda: self.workload.still_running() is None
+        )
+        self.cluster.run_until_complete(self.workload.operator.put("A", 10))
+        self.cluster.run_until_complete(self.workload.devices[0].empty_cart())
 
     def call(self, call: str, **args: object) -> Operation:
         """Have the first customer make a call under a new key."""
-        device = self.crowd.devices[0]
-        return self.cluster.do(device.do(device.user, call, args, key=device.key()))
+        device = self.workload.devices[0]
+        return self.cluster.run_until_complete(
+            device.call(device.user, call, args, key=device.new_key())
+        )
 
     def wait(self, situation: str, condition: Callable[[], object]) -> None:
         """Run until ``condition`` is true.
@@ -99,7 +103,7 @@ class ScriptedRun(Run):
         clock = self.cluster.world.clock
         reached = clock.run_while(lambda: not condition(), seconds_max=seconds_max)
         self.cluster.check()
-        self.crowd.check()
+        self.workload.check()
         return reached
 
 
@@ -116,19 +120,19 @@ class Profile:
     :ivar upgrade: whether the cluster is upgraded from a former release.
     """
 
-    options: Options
+    options: SimulationOptions
     seconds: float
     script: Script | None = None
     upgrade: bool = False
 
-    def run(self, seed: int, former: Path | None = None) -> Outcome:
+    def run(self, seed: int, former: Path | None = None) -> RunResult:
         """:param former: the source of the former release; an upgrade needs it."""
         options = self.options
         if self.upgrade:
             assert former is not None
             options = replace(options, former=former)
         if self.script is None:
-            return Run(seed, options).run(self.seconds / 60)
+            return Simulation(seed, options).run(self.seconds / 60)
         return ScriptedRun(seed, options, self.script).run(self.seconds / 60)
 
 

@@ -6,7 +6,7 @@ from twisted.internet.task import LoopingCall
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.clock import HostClock, SimulatedClock
-from cartnet.verification.simulator.process import Process
+from cartnet.verification.simulator.process import SimulatedProcess
 
 
 class SimulatedClockTests(SynchronousTestCase):
@@ -16,13 +16,13 @@ class SimulatedClockTests(SynchronousTestCase):
         self.clock = SimulatedClock()
         self.ran: list[tuple[float, str]] = []
 
-    def note(self, what: str) -> None:
-        self.ran.append((self.clock.seconds(), what))
+    def note(self, label: str) -> None:
+        self.ran.append((self.clock.seconds(), label))
 
     def test_order(self) -> None:
         """Calls run by time, and those of one time in the order of scheduling."""
-        for delay, what in ((2, "c"), (1, "a"), (1, "b"), (3, "d")):
-            self.clock.callLater(delay, self.note, what)
+        for delay, label in ((2, "c"), (1, "a"), (1, "b"), (3, "d")):
+            self.clock.callLater(delay, self.note, label)
 
         self.clock.run_until(2.5)
 
@@ -87,10 +87,10 @@ class SimulatedClockTests(SynchronousTestCase):
         loop.start(1)
 
         ended = self.clock.run_while(lambda: len(self.ran) < 4, seconds_max=60)
-        in_vain = self.clock.run_while(lambda: True, seconds_max=10.5)
+        timed_out = self.clock.run_while(lambda: True, seconds_max=10.5)
 
         self.assertTrue(ended)
-        self.assertFalse(in_vain)
+        self.assertFalse(timed_out)
         self.assertEqual(self.clock.seconds(), 13.5)
 
     def test_error_goes_through(self) -> None:
@@ -101,7 +101,7 @@ class SimulatedClockTests(SynchronousTestCase):
 
     def test_host_drift(self) -> None:
         """A fast clock fires early in true time, but never early by its own time."""
-        host = HostClock(self.clock, Process(), rate=1.01)
+        host = HostClock(self.clock, SimulatedProcess(), rate=1.01)
         called: list[tuple[float, float]] = []
         for delay in (1.01, 101.0):
             host.callLater(
@@ -116,7 +116,7 @@ class SimulatedClockTests(SynchronousTestCase):
 
     def test_host_crash(self) -> None:
         """A crashed host's calls never run; others' do."""
-        process = Process()
+        process = SimulatedProcess()
         host = HostClock(self.clock, process)
         host.callLater(1, self.note, "host")
         self.clock.callLater(1, self.note, "world")

@@ -9,7 +9,7 @@ import msgspec
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from tests.simulator.shopper import Shopper
 
@@ -21,23 +21,27 @@ class ClusterTests(SynchronousTestCase):
         self.cluster = SimulatedCluster(seed=1)
         self.cluster.start()
         self.formed = self.cluster.run_until_serving()
-        seams = self.cluster.world.host("client").seams
-        self.shopper = Shopper("ada", self.cluster.client(), seams)
+        environment = self.cluster.world.host("client").environment
+        self.shopper = Shopper("ada", self.cluster.client(), environment)
 
     def leaders(self) -> list[str | None]:
         return [self.cluster.leader(group) for group in ("lb", "s1", "it")]
 
     def order(self) -> Any:
         """Put something into the cart and check out."""
-        self.cluster.do(
-            self.shopper.surely("add_to_cart", {"item": "A", "quantity": 2})
+        self.cluster.run_until_complete(
+            self.shopper.call_with_retry("add_to_cart", {"item": "A", "quantity": 2})
         )
-        return self.cluster.do(self.shopper.surely("checkout", {}))
+        return self.cluster.run_until_complete(
+            self.shopper.call_with_retry("checkout", {})
+        )
 
     def sign_up(self) -> None:
         account = {"username": "ada", "password": "password1"}
-        self.cluster.do(self.shopper.surely("create_account", account))
-        self.cluster.do(self.shopper.log_in())
+        self.cluster.run_until_complete(
+            self.shopper.call_with_retry("create_account", account)
+        )
+        self.cluster.run_until_complete(self.shopper.log_in())
 
     def test_first_election(self) -> None:
         """The smallest address of each group leads, well within a second."""
@@ -54,22 +58,22 @@ class ClusterTests(SynchronousTestCase):
 
         self.assertLess(took, 0.1)
         self.assertEqual(self.leaders(), ["lb1", "s1r1", "it1"])
-        found = self.cluster.do(
-            self.shopper.surely("get_order", {"order": order["id"]})
+        found = self.cluster.run_until_complete(
+            self.shopper.call_with_retry("get_order", {"order": order["id"]})
         )
         self.assertEqual(found, order)
 
     def test_killed_while_it_stops(self) -> None:
         """A disk failure is reported to the checkers, unless the replica was killed."""
         stopped: list[str] = []
-        self.cluster.stopped = lambda replica: stopped.append(replica.name)
+        self.cluster.on_disk_failure = lambda replica: stopped.append(replica.name)
         trouble = Failure(OperationalError("disk I/O error"))
         replicas = self.cluster.replicas
         killed = replicas["s1r1"]
         self.cluster.kill("s1r1")
 
-        killed.failed_by(trouble)
-        replicas["s1r2"].failed_by(trouble)
+        killed.on_failure(trouble)
+        replicas["s1r2"].on_failure(trouble)
 
         self.assertEqual(stopped, ["s1r2"])
 
@@ -96,25 +100,31 @@ class ClusterTests(SynchronousTestCase):
         self.cluster.start()
         self.cluster.run_until_serving()
 
-        listed = self.cluster.do(self.shopper.surely("list_orders", {}))["orders"]
+        listed = self.cluster.run_until_complete(
+            self.shopper.call_with_retry("list_orders", {})
+        )["orders"]
         self.assertEqual(listed, orders[::-1])
 
     def test_wall_clock_that_jumps(self) -> None:
         """A clock jump of a year expires no session and no idempotency key."""
         self.sign_up()
         args = {"item": "A", "quantity": 2}
-        self.cluster.do(self.shopper.surely("add_to_cart", args))
+        self.cluster.run_until_complete(
+            self.shopper.call_with_retry("add_to_cart", args)
+        )
         client, session = self.cluster.client(), self.shopper.session
 
         def check_out() -> Any:
             checkout = client.call("checkout", session=session, key="k", resend=True)
-            return msgspec.json.decode(self.cluster.do(checkout))
+            return msgspec.json.decode(self.cluster.run_until_complete(checkout))
 
         order = check_out()
         for name in self.cluster.topology.names:
             self.cluster.world.hosts[name].wall_offset += 366 * 86_400
 
-        listed = self.cluster.do(self.shopper.surely("list_orders", {}))["orders"]
+        listed = self.cluster.run_until_complete(
+            self.shopper.call_with_retry("list_orders", {})
+        )["orders"]
         self.assertEqual(listed, [order])
         self.assertEqual(check_out(), order)
 
@@ -126,10 +136,10 @@ class ClusterTests(SynchronousTestCase):
 
         network.partition(["s1r0", "client"], ["s1r1", "s1r2"])
         cut_off = direct.call("get_cart", {}, session=self.shopper.session, resend=True)
-        refused = self.assertRaises(Refused, self.cluster.do, cut_off)
+        refused = self.assertRaises(ApiError, self.cluster.run_until_complete, cut_off)
         self.assertEqual(refused.code, "unavailable")
         self.assertEqual(self.cluster.leader("s1"), "s1r1")
-        self.assertFalse(self.cluster.replicas["s1r0"].leads)
+        self.assertFalse(self.cluster.replicas["s1r0"].is_leader)
 
         network.heal()
         self.cluster.run_for(3)

@@ -13,12 +13,12 @@ from cartnet.base.environment import Worker
 from cartnet.verification.simulator.disk import Killed
 from cartnet.verification.simulator.faults.hooks import Hooks
 from cartnet.verification.simulator.world import World
-from cartnet.verification.workload.findings import Incorrect
+from cartnet.verification.workload.findings import GuaranteeViolation
 
 PATH = Path("db/s1r0.db")
 
 
-def inserting(number: int, *, sync: bool = True) -> Any:
+def insert_job(number: int, *, sync: bool = True) -> Any:
     """Return a job that inserts a number in one transaction, synced or not."""
 
     def job(connection: Any) -> int:
@@ -47,7 +47,7 @@ class DiskTests(SynchronousTestCase):
         self.worker = self.open()
 
     def open(self, *, read_only: bool = False) -> Worker:
-        return self.host.seams.disk.open(PATH, read_only=read_only)
+        return self.host.environment.disk.open(PATH, read_only=read_only)
 
     def run_all(self) -> None:
         self.world.clock.run_for(10)
@@ -61,8 +61,8 @@ class DiskTests(SynchronousTestCase):
 
     def test_jobs_take_time(self) -> None:
         """Jobs of one worker run in order, each after some time."""
-        first = self.worker.run(inserting(1))
-        second = self.worker.run(inserting(2))
+        first = self.worker.run(insert_job(1))
+        second = self.worker.run(insert_job(2))
         self.assertNoResult(first)
 
         self.world.clock.run_while(lambda: not first.called, seconds_max=1)
@@ -81,7 +81,7 @@ class DiskTests(SynchronousTestCase):
             connection.execute("INSERT INTO nowhere VALUES (1)")
 
         failed = self.worker.run(failing)
-        after = self.worker.run(inserting(1))
+        after = self.worker.run(insert_job(1))
         self.run_all()
 
         self.failureResultOf(failed, sqlite3.OperationalError)
@@ -89,9 +89,9 @@ class DiskTests(SynchronousTestCase):
 
     def test_crash_is_silent(self) -> None:
         """After a crash, pending jobs never complete and their data is not stored."""
-        done = self.worker.run(inserting(1))
+        done = self.worker.run(insert_job(1))
         self.run_all()
-        waiting = [self.worker.run(inserting(number)) for number in (2, 3)]
+        waiting = [self.worker.run(insert_job(number)) for number in (2, 3)]
 
         self.host.crash()
         self.run_all()
@@ -109,10 +109,10 @@ class DiskTests(SynchronousTestCase):
             self.host = self.world.host("a")
             worker = self.open()
             jobs: list[Deferred[Any]] = [
-                worker.run(inserting(1)),
-                worker.run(inserting(2, sync=False)),
-                worker.run(inserting(3)),
-                worker.run(inserting(4, sync=False)),
+                worker.run(insert_job(1)),
+                worker.run(insert_job(2, sync=False)),
+                worker.run(insert_job(3)),
+                worker.run(insert_job(4, sync=False)),
             ]
             self.run_all()
             for job in jobs:
@@ -129,11 +129,11 @@ class DiskTests(SynchronousTestCase):
             self.world = World(seed)
             self.host = self.world.host("a")
             worker = self.open()
-            worker.run(inserting(1))
+            worker.run(insert_job(1))
             self.run_all()
             self.host.disk.tearing = True
             for number in (2, 3, 4):
-                worker.run(inserting(number, sync=False))
+                worker.run(insert_job(number, sync=False))
             self.run_all()
             self.host.crash(power_lost=True)
             found.add(tuple(self.stored()))
@@ -142,11 +142,11 @@ class DiskTests(SynchronousTestCase):
 
     def test_power_cut_in_a_sync(self) -> None:
         """A power cut during a sync loses data that readers have already seen."""
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
         self.run_all()
         self.host.disk.tearing = True
         self.host.disk.stall(10)
-        job = self.worker.run(inserting(2))
+        job = self.worker.run(insert_job(2))
         self.world.clock.run_for(1)
         reading = self.open(read_only=True).run(numbers)
         self.world.clock.run_for(1)
@@ -159,7 +159,7 @@ class DiskTests(SynchronousTestCase):
 
     def test_process_crash_spares_unsynced(self) -> None:
         """The operating system keeps what a killed process had written."""
-        self.worker.run(inserting(1, sync=False))
+        self.worker.run(insert_job(1, sync=False))
         self.run_all()
 
         self.host.crash()
@@ -168,13 +168,13 @@ class DiskTests(SynchronousTestCase):
 
     def test_crash_keeps_damage(self) -> None:
         """A crash does not change a file that is already corrupt."""
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
         self.run_all()
         disk = self.host.disk
         self.host.crash()
         damaged = disk.copy()[PATH].replace(b"CREATE TABLE", b"CREATE TABBY")
         disk.restore({PATH: damaged})
-        self.open().run(inserting(2)).addErrback(
+        self.open().run(insert_job(2)).addErrback(
             lambda reason: reason.trap(sqlite3.DatabaseError)
         )
         self.run_all()
@@ -187,30 +187,30 @@ class DiskTests(SynchronousTestCase):
         """A failed check inside a job ends the run, not just that job."""
 
         def find(sql: str) -> None:
-            raise Incorrect("S1 a check", "that found something")
+            raise GuaranteeViolation("S1 a check", "that found something")
 
         self.host.disk.before[find] = None
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
 
-        self.assertRaises(Incorrect, self.run_all)
+        self.assertRaises(GuaranteeViolation, self.run_all)
 
     def test_interrupt(self) -> None:
         """An interrupt fails only the running job."""
-        in_hand = self.worker.run(inserting(1))
-        waiting = self.worker.run(inserting(2))
+        running = self.worker.run(insert_job(1))
+        waiting = self.worker.run(insert_job(2))
 
         self.worker.interrupt()
         self.run_all()
         self.worker.interrupt()
         self.run_all()
 
-        self.failureResultOf(in_hand, sqlite3.OperationalError)
+        self.failureResultOf(running, sqlite3.OperationalError)
         self.assertEqual(self.successResultOf(waiting), 2)
         self.assertEqual(self.stored(), [2])
 
     def test_close(self) -> None:
         """Closing waits for the jobs before it."""
-        last = self.worker.run(inserting(1))
+        last = self.worker.run(insert_job(1))
         closed = self.worker.close()
 
         self.world.clock.run_while(lambda: not closed.called, seconds_max=1)
@@ -232,10 +232,10 @@ class DiskTests(SynchronousTestCase):
             if sql == "COMMIT":
                 raise sqlite3.OperationalError("database or disk is full")
 
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
         self.run_all()
         self.host.disk.before[full] = None
-        failed = self.worker.run(inserting(2))
+        failed = self.worker.run(insert_job(2))
         self.run_all()
         self.host.disk.before.pop(full)
 
@@ -244,11 +244,11 @@ class DiskTests(SynchronousTestCase):
 
     def test_stall(self) -> None:
         """A stall blocks syncs, but not reads or unsynced writes."""
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
         self.run_all()
         self.host.disk.stall(5)
-        unsynced = self.worker.run(inserting(2, sync=False))
-        synced = self.worker.run(inserting(3))
+        unsynced = self.worker.run(insert_job(2, sync=False))
+        synced = self.worker.run(insert_job(3))
         reading = self.open(read_only=True).run(numbers)
         self.world.clock.run_for(4.9)
         self.successResultOf(unsynced)
@@ -258,19 +258,19 @@ class DiskTests(SynchronousTestCase):
         self.world.clock.run_for(1)
 
         self.assertEqual(self.successResultOf(synced), 3)
-        after = self.worker.run(inserting(4))
+        after = self.worker.run(insert_job(4))
         self.world.clock.run_for(0.5)
         self.successResultOf(after)
 
     def test_stall_that_is_mended(self) -> None:
         """Ending a stall early releases the syncs that it was blocking."""
-        self.worker.run(inserting(1))
+        self.worker.run(insert_job(1))
         self.run_all()
         self.host.disk.stall(5)
-        held = self.worker.run(inserting(2))
+        held = self.worker.run(insert_job(2))
         self.world.clock.run_for(1)
 
-        self.host.disk.go_on()
+        self.host.disk.end_stall()
         self.world.clock.run_for(0.001)
 
         self.assertEqual(self.successResultOf(held), 2)
@@ -293,17 +293,17 @@ class DiskTests(SynchronousTestCase):
         disk.before[full] = None
         disk.before[die] = None
         others.add(disk.after, lambda sql: None)
-        died = self.worker.run(inserting(1))
+        died = self.worker.run(insert_job(1))
         self.run_all()
         self.assertNoResult(died)
-        self.assertFalse(disk.refused)
+        self.assertFalse(disk.has_failed_statement)
 
-        failed = self.open().run(inserting(2))
+        failed = self.open().run(insert_job(2))
         others.clear()
         self.run_all()
 
         self.failureResultOf(failed, sqlite3.OperationalError)
-        self.assertTrue(disk.refused)
+        self.assertTrue(disk.has_failed_statement)
         self.assertEqual([*disk.before], [full])
         self.assertEqual(disk.after, {})
 
@@ -317,7 +317,7 @@ class DiskTests(SynchronousTestCase):
 
         disk = self.host.disk
         disk.after[after] = None
-        jobs = [self.worker.run(inserting(n, sync=False)) for n in (1, 2)]
+        jobs = [self.worker.run(insert_job(n, sync=False)) for n in (1, 2)]
         self.run_all()
 
         for job in jobs:

@@ -7,17 +7,17 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.storage import journal
-from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
+from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
 
-GROUP_OF_TWO = SMALL.replace(" 10.0.2.3:7105", "")
+GROUP_OF_TWO = SMALL_CONFIGURATION.replace(" 10.0.2.3:7105", "")
 
 
 class DisputeCase(SynchronousTestCase):
     """Sets up an inventory whose files can be altered without a checksum failing."""
 
-    configuration = SMALL
+    configuration = SMALL_CONFIGURATION
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=5, configuration=self.configuration)
@@ -41,14 +41,14 @@ class DisputeCase(SynchronousTestCase):
             lambda: all(self.stopped(name) for name in names), seconds_max=10
         )
 
-    def said(self, part: str) -> list[str]:
+    def logged_by(self, part: str) -> list[str]:
         """Return the name of the replica for each log line that contains ``part``."""
         return sorted(
             line.split()[1] for line in self.cluster.logs.lines if part in line
         )
 
     def assert_refused(self, ask: Callable[[], Any]) -> None:
-        refused = self.assertRaises(Refused, self.cluster.do, ask())
+        refused = self.assertRaises(ApiError, self.cluster.run_until_complete, ask())
         self.assertEqual(refused.code, "unavailable")
         self.assertIn("different tables", refused.message)
 
@@ -60,7 +60,7 @@ class DisputeCase(SynchronousTestCase):
         self.assert_refused(self.get)
         for name in names:
             replica = self.cluster.replicas[name]
-            with self.assertRaises(Refused) as caught:
+            with self.assertRaises(ApiError) as caught:
                 replica.read(lambda cursor: None, stale=True)
             self.assertEqual(caught.exception.code, "unavailable")
             self.assertIn("different tables", caught.exception.message)
@@ -77,17 +77,17 @@ class DisputeTests(DisputeCase):
 
         self.run_until_stopped(*self.names)
         self.cluster.run_until(
-            lambda: len(self.said("the group has stopped")) == 3, seconds_max=5
+            lambda: len(self.logged_by("the group has stopped")) == 3, seconds_max=5
         )
         self.assert_serves_nobody(*self.names)
         self.cluster.run_for(30)
 
-        self.assertEqual(self.said("the group has stopped"), [*self.names])
+        self.assertEqual(self.logged_by("the group has stopped"), [*self.names])
         (line, *_) = [each for each in self.cluster.logs.lines if "stopped:" in each]
         for name in self.names:
             self.assertRegex(line, f"{name} has [0-9a-f]{{16}}")
         self.assertIn("docs/operations.md", line)
-        self.assertEqual(self.said("begins anew"), [])
+        self.assertEqual(self.logged_by("begins anew"), [])
 
     def test_new_leader(self) -> None:
         """A new leader finds the same dispute, and it is not logged again."""
@@ -100,7 +100,7 @@ class DisputeTests(DisputeCase):
         self.cluster.run_for(10)
 
         self.assert_serves_nobody("it1", "it2")
-        self.assertEqual(len(self.said("the group has stopped")), 3)
+        self.assertEqual(len(self.logged_by("the group has stopped")), 3)
 
     def test_one_is_away(self) -> None:
         """Two that differ stop until the third returns. The wrong one is rebuilt."""
@@ -110,25 +110,29 @@ class DisputeTests(DisputeCase):
         self.assert_serves_nobody("it0", "it1")
 
         self.cluster.start("it2")
-        self.cluster.run_until(lambda: bool(self.said("begins anew")), seconds_max=5)
-        self.assertEqual(self.said("begins anew"), ["it0"])
         self.cluster.run_until(
-            lambda: self.said("the new file of it0 is admitted") == [*self.names],
+            lambda: bool(self.logged_by("begins anew")), seconds_max=5
+        )
+        self.assertEqual(self.logged_by("begins anew"), ["it0"])
+        self.cluster.run_until(
+            lambda: self.logged_by("the new file of it0 is admitted") == [*self.names],
             seconds_max=10,
         )
         self.cluster.run_until_serving()
-        self.cluster.do(self.get())
+        self.cluster.run_until_complete(self.get())
         self.assertEqual([self.stopped(name) for name in self.names], [None] * 3)
 
     def test_minority_is_no_dispute(self) -> None:
         """If two agree, the group keeps serving and rebuilds the third."""
         self.alter("it0")
         self.cluster.start(*self.names)
-        self.cluster.run_until(lambda: bool(self.said("begins anew")), seconds_max=5)
+        self.cluster.run_until(
+            lambda: bool(self.logged_by("begins anew")), seconds_max=5
+        )
         self.cluster.run_until_serving()
 
-        self.assertEqual(self.said("begins anew"), ["it0"])
-        self.assertEqual(self.said("the group has stopped"), [])
+        self.assertEqual(self.logged_by("begins anew"), ["it0"])
+        self.assertEqual(self.logged_by("the group has stopped"), [])
 
     def test_copied_tables_decide_nothing(self) -> None:
         """A leader whose tables are disputed sends no snapshot."""
@@ -143,8 +147,8 @@ class DisputeTests(DisputeCase):
         self.cluster.run_for(20)
 
         self.assert_serves_nobody("it0", "it1")
-        self.assertEqual(self.said("installed a snapshot"), [])
-        self.assertEqual(self.said("begins anew"), [])
+        self.assertEqual(self.logged_by("installed a snapshot"), [])
+        self.assertEqual(self.logged_by("begins anew"), [])
 
     def compact(self, name: str) -> None:
         """Remove the applied entries from a replica's log."""
@@ -153,7 +157,7 @@ class DisputeTests(DisputeCase):
         journal.compact(cursor, state.applied_index)
 
 
-class TwoTests(DisputeCase):
+class GroupOfTwoTests(DisputeCase):
     """A group of two."""
 
     configuration = GROUP_OF_TWO
@@ -169,4 +173,4 @@ class TwoTests(DisputeCase):
         self.cluster.start(*self.names)
         self.run_until_stopped(*self.names)
         self.assert_serves_nobody(*self.names)
-        self.assertEqual(self.said("begins anew"), [])
+        self.assertEqual(self.logged_by("begins anew"), [])

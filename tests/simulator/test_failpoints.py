@@ -11,8 +11,8 @@ from typing_extensions import override
 
 from cartnet.replication.replica import flush_schedule
 from cartnet.verification.simulator.cluster import SimulatedCluster
-from cartnet.verification.simulator.disk import Speed
-from cartnet.verification.simulator.faults.disks import Disks
+from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.faults.disks import DiskFaults
 from cartnet.verification.simulator.faults.failpoints import (
     FAILPOINTS,
     Failpoint,
@@ -20,7 +20,7 @@ from cartnet.verification.simulator.faults.failpoints import (
 )
 from cartnet.verification.simulator.faults.victims import Victims
 from cartnet.verification.simulator.options import draw
-from cartnet.verification.simulator.run import Run
+from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import Tally
 
 if TYPE_CHECKING:
@@ -50,7 +50,7 @@ NEW_FILES: Final = (
 )
 
 
-class Tour(Run):
+class FailpointRun(Simulation):
     """A run whose only faults are crashes at each failpoint in turn."""
 
     def __init__(self, points: tuple[Failpoint, ...]) -> None:
@@ -73,7 +73,7 @@ class Tour(Run):
         victims = Victims(self.cluster, self.cluster.world.random("tour"), None)
         self.failpoints = Failpoints(victims, self.tally, self.cluster.kill)
         self.unreached: list[str] = []
-        self.leads_there: dict[str, Callable[[], object]] = {
+        self.triggers: dict[str, Callable[[], object]] = {
             **dict.fromkeys(ELECTIONS, self.crash_leader),
             **dict.fromkeys(STARTS, self.crash_follower),
             **dict.fromkeys(NEW_FILES, self.wipe_follower),
@@ -83,20 +83,20 @@ class Tour(Run):
         }
 
     @override
-    def safety(self, seconds: float) -> None:
+    def run_safety_phase(self, seconds: float) -> None:
         cluster = self.cluster
         cluster.start()
         cluster.run_until_serving()
-        self.crowd.begin()
+        self.workload.start()
         for point in self.points:
             self.reach(point)
-            self.crowd.check()
+            self.workload.check()
 
     def reach(self, point: Failpoint) -> None:
         self.failpoints.arm(point, self.cluster.topology.names)
         end = self.cluster.world.clock.seconds() + REACHED_SECONDS_MAX
         while self.failpoints.armed and self.cluster.world.clock.seconds() < end:
-            self.leads_there.get(point.what, lambda: None)()
+            self.triggers.get(point.action, lambda: None)()
             self.cluster.world.clock.run_while(
                 lambda: self.failpoints.armed is not None, seconds_max=2
             )
@@ -136,17 +136,17 @@ class Tour(Run):
 
     def wipe_follower(self) -> None:
         follower = self.follower()
-        if follower is not None and self.cluster.all_count("s1"):
+        if follower is not None and self.cluster.is_fully_joined("s1"):
             self.cluster.kill(follower)
             self.cluster.world.hosts[follower].disk.wipe()
             self.cluster.start(follower)
 
     def sign_up(self) -> None:
         """Register a new username, since the customers soon use up their own."""
-        prober = self.crowd.prober
-        key = prober.key()
+        prober = self.workload.prober
+        key = prober.new_key()
         args = {"username": f"new{key}", "password": "a password"}
-        made = prober.do(args["username"], "create_account", args, key=key)
+        made = prober.call(args["username"], "create_account", args, key=key)
         Deferred.fromCoroutine(made)
 
     def transfer(self) -> None:
@@ -172,10 +172,10 @@ class FailpointTests(SynchronousTestCase):
         # Flush every tick, or a checkout would empty its cart before its lines are
         # stored.
         self.patch(flush_schedule, "UNFLUSHED_TICKS_MAX", 1)
-        tour = Tour(points)
+        tour = FailpointRun(points)
         outcome = tour.run(0)
 
-        self.assertEqual(outcome.told, "")
+        self.assertEqual(outcome.error, "")
         self.assertEqual(tour.unreached, [])
         for point in points:
             self.assertEqual(outcome.tally.reached[f"died {point.name}"], 1)
@@ -193,7 +193,7 @@ class FailpointTests(SynchronousTestCase):
         cluster = SimulatedCluster(seed=1)
         victims = Victims(cluster, cluster.world.random("faults"), None)
         failpoints = Failpoints(victims, Tally(), cluster.kill)
-        disks = Disks(victims, Speed(), Tally())
+        disks = DiskFaults(victims, DiskSpeed(), Tally())
         hosts = [cluster.world.hosts[name] for name in victims.names]
 
         def hooks() -> int:
@@ -202,12 +202,12 @@ class FailpointTests(SynchronousTestCase):
         failpoints.arm(Failpoint("before", "writing to the log"), ["s1r0"])
         disks.full()
         self.assertEqual(hooks(), 2)
-        disks.mend()
+        disks.repair()
         self.assertEqual(hooks(), 1)
         disks.full()
         failpoints.disarm()
         self.assertEqual(hooks(), 1)
-        disks.mend()
+        disks.repair()
         self.assertEqual(hooks(), 0)
 
     def test_names(self) -> None:

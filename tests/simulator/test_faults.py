@@ -8,16 +8,16 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.replica import fault_gate
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
-from tests.simulator.running import assert_reached
+from tests.simulator.assertions import assert_reached
 
 FAILOVER_SECONDS_MAX = 0.6 + 2 * 0.1 + 0.1 + 0.3
 """The election timeout, the delay of two ranks, jitter, and the election itself."""
 
-BACK_IN_OFFICE_SECONDS_MAX = 20.0
+LEADS_AGAIN_SECONDS_MAX = 20.0
 """Time to catch up, stay healthy for a while, and wait out the transfer backoff."""
 
 
@@ -30,30 +30,32 @@ class FaultTests(SynchronousTestCase):
         self.cluster.run_until_serving()
         self.client = self.cluster.client()
         args = {"username": "operator", "password": OPERATOR_PASSWORD}
-        self.session = self.cluster.do(self.surely("login", args, resend=True))
+        self.session = self.cluster.run_until_complete(
+            self.call("login", args, resend=True)
+        )
         self.run_until_leads("s1r0", "it0", "lb0")
         self.cluster.run_for(3)
 
-    async def surely(self, call: str, args: Any, **more: Any) -> Any:
+    async def call(self, call: str, args: Any, **more: Any) -> Any:
         answer = await self.client.call(call, args, **more)
         decoded = msgspec.json.decode(answer)
         return decoded.get("session", decoded)
 
     def run_until_leads(self, *names: str, seconds_max: float = 20.0) -> float:
-        def led() -> bool:
+        def all_lead() -> bool:
             return all(self.cluster.leader(_group(name)) == name for name in names)
 
-        return self.cluster.run_until(led, seconds_max=seconds_max)
+        return self.cluster.run_until(all_lead, seconds_max=seconds_max)
 
     def inject(self, fault: fault_gate.Fault, name: str) -> None:
         self.cluster.replicas[name].gate.inject(fault)
 
-    def deposed(self, name: str) -> bool:
+    def on_step_down(self, name: str) -> bool:
         return self.cluster.leader(_group(name)) not in (None, name)
 
     def put(self, item: str) -> Any:
         args = {"item": item, "name": item, "price": 1, "stock": 5}
-        return self.surely(
+        return self.call(
             "put_item", args, session=self.session, key=f"put {item}", resend=True
         )
 
@@ -71,18 +73,18 @@ class FaultTests(SynchronousTestCase):
         old = self.cluster.replicas["it0"]
         self.inject("pause", "it0")
         self.cluster.run_until(
-            lambda: self.deposed("it0"), seconds_max=FAILOVER_SECONDS_MAX
+            lambda: self.on_step_down("it0"), seconds_max=FAILOVER_SECONDS_MAX
         )
-        self.assertTrue(old.leads, "it does not know yet")
-        self.cluster.do(self.put("X"))
+        self.assertTrue(old.is_leader, "it does not know yet")
+        self.cluster.run_until_complete(self.put("X"))
         self.cluster.run_for(5)
         self.assertEqual(old.status().state, "paused")
 
         self.inject("resume", "it0")
 
-        self.cluster.run_until(lambda: not old.leads, seconds_max=0.2)
-        self.run_until_leads("it0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
-        self.cluster.do(self.put("Y"))
+        self.cluster.run_until(lambda: not old.is_leader, seconds_max=0.2)
+        self.run_until_leads("it0", seconds_max=LEADS_AGAIN_SECONDS_MAX)
+        self.cluster.run_until_complete(self.put("Y"))
         self.cluster.run_for(1)
         self.assert_equal_tables("it")
 
@@ -90,7 +92,7 @@ class FaultTests(SynchronousTestCase):
         """Pausing and resuming a follower causes no election."""
         terms = self.terms()
         self.inject("pause", "it1")
-        self.cluster.do(self.put("X"))
+        self.cluster.run_until_complete(self.put("X"))
         self.cluster.run_for(30)
         self.inject("resume", "it1")
         self.cluster.run_for(5)
@@ -101,9 +103,9 @@ class FaultTests(SynchronousTestCase):
     def test_nothing_leaves_a_paused_replica(self) -> None:
         """A request to a paused replica is answered only after it resumes."""
         self.inject("pause", "lb1")
-        asked = self.client.call_member("lb1", "heartbeat", timeout=5)
+        request = self.client.call_member("lb1", "heartbeat", timeout=5)
         answers: list[Any] = []
-        Deferred.fromCoroutine(asked).addBoth(answers.append)
+        Deferred.fromCoroutine(request).addBoth(answers.append)
         self.cluster.run_for(0.8)
         self.assertEqual(answers, [])
 
@@ -119,17 +121,19 @@ class FaultTests(SynchronousTestCase):
         self.assertEqual(old.status().state, "unreachable")
 
         self.cluster.run_until(
-            lambda: self.deposed("it0") and not old.leads,
+            lambda: self.on_step_down("it0") and not old.is_leader,
             seconds_max=FAILOVER_SECONDS_MAX,
         )
-        self.cluster.do(self.put("X"))
-        with self.assertRaises(Refused):
-            self.cluster.do(self.client_of("it").call_member("it0", "get_inventory"))
+        self.cluster.run_until_complete(self.put("X"))
+        with self.assertRaises(ApiError):
+            self.cluster.run_until_complete(
+                self.client_of("it").call_member("it0", "get_inventory")
+            )
         self.cluster.run_for(5)
 
         self.inject("heal", "it0")
 
-        self.run_until_leads("it0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
+        self.run_until_leads("it0", seconds_max=LEADS_AGAIN_SECONDS_MAX)
         self.cluster.run_for(1)
         self.assert_equal_tables("it")
 
@@ -170,18 +174,18 @@ class FaultTests(SynchronousTestCase):
             self.inject("heal", name)
 
         self.run_until_leads("it0")
-        self.cluster.do(self.put("X"))
+        self.cluster.run_until_complete(self.put("X"))
 
     def test_isolated_balancer_catches_up(self) -> None:
         """A balancer's cached catalogue catches up after an isolation."""
         self.inject("isolate", "lb0")
-        self.cluster.do(self.put("X"))
+        self.cluster.run_until_complete(self.put("X"))
         self.cluster.run_for(1)
         self.inject("heal", "lb0")
-        self.cluster.do(self.put("Y"))
+        self.cluster.run_until_complete(self.put("Y"))
         self.cluster.run_for(2)
 
-        answer = self.cluster.do(
+        answer = self.cluster.run_until_complete(
             self.client.call_member("lb0", "get_inventory", timeout=3)
         )
         self.assertIn(b'"X"', bytes(answer))
@@ -191,15 +195,15 @@ class FaultTests(SynchronousTestCase):
         self.cluster.replicas["s1r0"].transfer("s1r2")
 
         self.run_until_leads("s1r2", seconds_max=0.5)
-        self.run_until_leads("s1r0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
+        self.run_until_leads("s1r0", seconds_max=LEADS_AGAIN_SECONDS_MAX)
 
     def test_transfer_that_cannot_begin(self) -> None:
         """A transfer fails on a follower, and to a disconnected member."""
-        with self.assertRaisesRegex(Refused, "s1r0 .* leads"):
+        with self.assertRaisesRegex(ApiError, "s1r0 .* leads"):
             self.cluster.replicas["s1r1"].transfer("s1r2")
         self.cluster.kill("s1r2")
         self.cluster.run_for(1)
-        with self.assertRaisesRegex(Refused, "no connection to s1r2"):
+        with self.assertRaisesRegex(ApiError, "no connection to s1r2"):
             self.cluster.replicas["s1r0"].transfer("s1r2")
 
     def test_faults_end_by_themselves(self) -> None:
@@ -230,7 +234,7 @@ class FaultTests(SynchronousTestCase):
 
         self.assertEqual(ended, [None])
         self.cluster.start("it0")
-        self.run_until_leads("it0", seconds_max=BACK_IN_OFFICE_SECONDS_MAX)
+        self.run_until_leads("it0", seconds_max=LEADS_AGAIN_SECONDS_MAX)
 
     def test_stop_of_a_paused_replica(self) -> None:
         """A graceful stop works on a paused replica."""
@@ -245,7 +249,7 @@ class FaultTests(SynchronousTestCase):
         self.assertEqual(stopped, [None])
 
 
-class PesteredTests(SynchronousTestCase):
+class RandomFaultTests(SynchronousTestCase):
     """Shopping while replicas are paused, isolated and transfer leadership."""
 
     def test_seeds(self) -> None:

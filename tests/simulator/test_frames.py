@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.simulator.running import assert_reached
+from tests.simulator.assertions import assert_reached
 
 MARKS = (
     "a line arrived corrupt",

@@ -8,25 +8,27 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.storage.owner import StartError
-from cartnet.replication.storage.recovery import take_over
-from cartnet.verification.simulator.checks.verdict import Checks
+from cartnet.replication.storage.recovery import force_single_voter
+from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.options import draw
 from cartnet.verification.workload.findings import Tally
-from tests.simulator.running import assert_reached
+from tests.simulator.assertions import assert_reached
 
 A, B, C, D, E = (f"it{place}" for place in range(5))
 
 
-class Group(SynchronousTestCase):
+class InventoryTestCase(SynchronousTestCase):
     """Runs only the inventory. Configuration files change only if a test edits them."""
 
-    def begin(self, size: int, *, checked: bool = True, log_kept: int = 1_000) -> None:
+    def start_group(
+        self, size: int, *, checked: bool = True, log_kept: int = 1_000
+    ) -> None:
         options = replace(
             draw(1),
             sizes={"lb": 1, "s1": 1, "it": size},
@@ -39,7 +41,7 @@ class Group(SynchronousTestCase):
         self.hosts = self.cluster.world.hosts
         self.network = self.cluster.world.network
         if checked:
-            Checks(self.cluster, Tally())
+            ClusterChecks(self.cluster, Tally())
         self.cluster.start(*self.cluster.topology.inventory.names)
         self.until(lambda: self.cluster.leader("it") == A)
         self.cluster.run_for(1)
@@ -61,10 +63,12 @@ class Group(SynchronousTestCase):
         return str(self.cluster.leader("it"))
 
     def call(self, call: str, **args: str) -> Any:
-        return self.cluster.do(self.cluster.ask(self.leader(), call, **args))
+        return self.cluster.run_until_complete(
+            self.cluster.call_as_operator(self.leader(), call, **args)
+        )
 
     def add(self) -> None:
-        member = self.cluster.provide("it")
+        member = self.cluster.add_host("it")
         self.cluster.start(member.name)
         self.call("add_replica", name=member.name, address=member.address)
 
@@ -75,14 +79,14 @@ class Group(SynchronousTestCase):
             return (
                 raft is not None
                 and raft.admitted
-                and raft.applied_index >= raft.rosters.latest.index
+                and raft.applied_index >= raft.configurations.latest.index
                 and set(raft.voters) == set(names)
             )
 
         running = self.cluster.replicas
         self.until(lambda: all(agrees(running[n].raft) for n in names if n in running))
 
-    def empty(self, *names: str) -> None:
+    def wipe(self, *names: str) -> None:
         self.cluster.kill(*names)
         for name in names:
             self.hosts[name].disk.wipe()
@@ -91,49 +95,55 @@ class Group(SynchronousTestCase):
         return self.cluster.replicas[name].identity().founders
 
 
-class ChangeTests(Group):
-    def refusal(self, call: str, **args: str) -> str:
-        return self.assertRaises(Refused, self.call, call, **args).code
+class ChangeTests(InventoryTestCase):
+    def error_code(self, call: str, **args: str) -> str:
+        return self.assertRaises(ApiError, self.call, call, **args).code
 
     def test_three_five_three(self) -> None:
         """New replicas become voters via snapshots, and a removed leader knows it."""
-        self.begin(3, log_kept=2)
+        self.start_group(3, log_kept=2)
         self.add()
         self.add()
         self.until_voters(A, B, C, D, E)
 
         self.call("remove_replica", name=A)
         self.assertLess(
-            self.cluster.run_until(lambda: self.raft(B).leads, seconds_max=5), 0.2
+            self.cluster.run_until(lambda: self.raft(B).is_leader, seconds_max=5), 0.2
         )
-        seats = self.call("remove_replica", name=B)
+        members = self.call("remove_replica", name=B)
 
-        self.assertEqual(([*seats.members], seats.places), ([C, D, E], 5))
-        self.assertEqual(self.call("remove_replica", name=B), seats)
+        self.assertEqual(([*members.members], members.places), ([C, D, E], 5))
+        self.assertEqual(self.call("remove_replica", name=B), members)
         status = self.cluster.replicas[A].status()
         self.assertEqual((status.role, status.removed), ("learner", True))
 
     def test_refusals(self) -> None:
-        self.begin(3)
+        self.start_group(3)
         taken = self.cluster.topology.member(B).address
         self.assertEqual(
-            self.refusal("add_replica", name=D, address="d"), "bad_request"
+            self.error_code("add_replica", name=D, address="d"), "bad_request"
         )
-        self.assertEqual(self.refusal("add_replica", name=E, address="d:1"), "conflict")
-        self.assertEqual(self.refusal("add_replica", name=D, address=taken), "conflict")
-        self.assertEqual(self.refusal("remove_replica", name=D), "not_found")
+        self.assertEqual(
+            self.error_code("add_replica", name=E, address="d:1"), "conflict"
+        )
+        self.assertEqual(
+            self.error_code("add_replica", name=D, address=taken), "conflict"
+        )
+        self.assertEqual(self.error_code("remove_replica", name=D), "not_found")
         self.cluster.kill(C)
         self.until(lambda: C not in self.raft(A).connected)
-        self.assertEqual(self.refusal("remove_replica", name=B), "conflict")
+        self.assertEqual(self.error_code("remove_replica", name=B), "conflict")
         self.call("remove_replica", name=C)
-        self.assertEqual(self.refusal("add_replica", name=C, address="c:1"), "conflict")
+        self.assertEqual(
+            self.error_code("add_replica", name=C, address="c:1"), "conflict"
+        )
         self.call("remove_replica", name=B)
-        self.assertEqual(self.refusal("remove_replica", name=A), "conflict")
+        self.assertEqual(self.error_code("remove_replica", name=A), "conflict")
 
-    def test_only_the_removed_has_its_removal(self) -> None:
+    def test_uncommitted_self_removal(self) -> None:
         """A leader whose removal is only in its own log is re-elected."""
-        self.begin(2)
-        self.cluster.ask(A, "remove_replica", name=A)
+        self.start_group(2)
+        self.cluster.call_as_operator(A, "remove_replica", name=A)
         self.cluster.kill(B)
         self.until(lambda: self.raft(A).synced_index == self.raft(A).log.last_index)
         self.cluster.kill(A)
@@ -144,7 +154,7 @@ class ChangeTests(Group):
 
     def test_power_cut_at_the_promotion(self) -> None:
         """After a power cut, a promoted voter knows of its admission and can vote."""
-        self.begin(1)
+        self.start_group(1)
         self.add()
         self.hosts[B].disk.tearing = True
         self.until(lambda: B in self.raft(A).voters)
@@ -156,9 +166,9 @@ class ChangeTests(Group):
         self.until_voters(A, B)
         self.assertEqual(self.leader(), A)
 
-    def test_a_sleeper_elects_a_stranger(self) -> None:
+    def test_vote_for_unknown_member(self) -> None:
         """A replica that was down votes for a member that it has never heard of."""
-        self.begin(3)
+        self.start_group(3)
         self.cluster.kill(C)
         self.add()
         self.until_voters(A, B, C, D)
@@ -171,21 +181,21 @@ class ChangeTests(Group):
 
     def test_the_only_founder_loses_its_file(self) -> None:
         """The only founder rejoins with an empty file, and forms no second group."""
-        self.begin(1)
+        self.start_group(1)
         self.add()
         self.add()
         self.until_voters(A, B, C)
-        self.empty(A)
+        self.wipe(A)
         self.cluster.start(A)
 
         self.until_voters(A, B, C)
         self.assertEqual(self.founders(A).keys(), {A, B, C})
 
-    def test_nobody_founds_with_a_marked_one(self) -> None:
-        self.begin(2)
+    def test_join_mark_prevents_bootstrap(self) -> None:
+        self.start_group(2)
         self.add()
         self.until_voters(A, B, C)
-        self.empty(A, B, C)
+        self.wipe(A, B, C)
         self.hosts[A].disk.marks.clear()
         self.cluster.start(A, B)
         self.cluster.run_for(5)
@@ -194,8 +204,8 @@ class ChangeTests(Group):
 
     def test_newcomers_alone(self) -> None:
         """A replica whose configuration has a vacant position never bootstraps."""
-        self.begin(1)
-        self.cluster.provide("it")
+        self.start_group(1)
+        self.cluster.add_host("it")
         self.cluster.retire(A)
         self.cluster.start(B)
         self.cluster.run_for(3)
@@ -203,27 +213,29 @@ class ChangeTests(Group):
         self.assertEqual(self.founders(B), {})
 
     def test_the_configuration_changes_no_majority(self) -> None:
-        self.begin(2)
+        self.start_group(2)
         self.cluster.retire(B)
         self.cluster.kill(A)
         self.cluster.start(A)
         self.cluster.run_for(3)
 
-        self.assertEqual((self.raft(A).voters, self.raft(A).leads), ((A, B), False))
+        self.assertEqual((self.raft(A).voters, self.raft(A).is_leader), ((A, B), False))
 
     def test_a_line_without_its_dash(self) -> None:
         """A line that lacks its ``-`` is rejected, but an outdated or reordered one is
         not.
         """
-        self.begin(3)
-        membership = self.cluster.replicas[B].membership
-        a, b, c = membership.group.line.split()
+        self.start_group(3)
+        config = self.cluster.replicas[B].config
+        a, b, c = config.group.replicas_setting.split()
         self.call("remove_replica", name=A)
         self.until_voters(B, C)
 
         def check(*line: str) -> None:
             group = group_of_addresses("it", "inventory", line)
-            replace(membership, group=group).check_place(self.raft(B).rosters.latest)
+            replace(config, group=group).check_position(
+                self.raft(B).configurations.latest
+            )
 
         for line in ((a, b), (a, b, c), ("-", c, b)):
             check(*line)
@@ -243,17 +255,19 @@ class ChangeTests(Group):
         )
 
 
-class RecoveryTests(Group):
+class RecoveryTests(InventoryTestCase):
     """Recovery discards history, so most of these tests run without the checkers."""
 
     def recover(self, name: str, now_ms: int = 1_000) -> None:
-        take_over(self.cluster.plain_cursor(name), machine_for("inventory"), now_ms)
+        force_single_voter(
+            self.cluster.plain_cursor(name), machine_for("inventory"), now_ms
+        )
         self.cluster.start(name)
 
     def epochs(self, *names: str) -> set[int]:
         return {self.cluster.replicas[name].identity().epoch for name in names}
 
-    def assert_whole(self, *names: str, epoch: int = 1_000) -> None:
+    def assert_converged(self, *names: str, epoch: int = 1_000) -> None:
         self.until(lambda: self.epochs(*names) == {epoch})
         self.until_voters(*names)
         self.cluster.run_for(1)
@@ -262,16 +276,16 @@ class RecoveryTests(Group):
 
     def test_the_old_majority_returns(self) -> None:
         """The old majority is fenced, and discards what it committed meanwhile."""
-        self.begin(3, checked=False)
+        self.start_group(3, checked=False)
         self.cluster.kill(C)
         self.call("remove_replica", name=C)
         self.recover(C)
 
-        self.assert_whole(A, B, C)
+        self.assert_converged(A, B, C)
 
     def test_all_founders_are_fenced(self) -> None:
         """Fenced founders with empty files do not bootstrap a new group."""
-        self.begin(2, checked=False)
+        self.start_group(2, checked=False)
         self.add()
         self.until_voters(A, B, C)
         self.cluster.kill(C)
@@ -282,33 +296,33 @@ class RecoveryTests(Group):
         self.assertIsNone(self.cluster.leader("it"))
         self.cluster.start(C)
 
-        self.assert_whole(A, B, C)
+        self.assert_converged(A, B, C)
 
     def test_an_empty_file_between_both(self) -> None:
         """An empty replica joins the new epoch, and fences the old replicas."""
-        self.begin(5, checked=False)
+        self.start_group(5, checked=False)
         self.cluster.kill(E)
-        self.empty(D)
+        self.wipe(D)
         self.network.partition([E], [A, B, C])
         self.recover(E)
         self.cluster.start(D)
         self.until(lambda: self.epochs(A, B, C) == {1_000})
         self.network.heal()
 
-        self.assert_whole(A, B, C, D, E)
+        self.assert_converged(A, B, C, D, E)
 
-    def test_the_later_of_two_wins(self) -> None:
-        self.begin(3, checked=False)
+    def test_later_recovery_wins(self) -> None:
+        self.start_group(3, checked=False)
         self.cluster.kill(A, B, C)
         self.recover(A)
         self.assertEqual(self.leader(), A)
         self.recover(B, now_ms=2_000)
 
-        self.assert_whole(A, B, epoch=2_000)
+        self.assert_converged(A, B, epoch=2_000)
         self.assertEqual(self.call("remove_replica", name=C).learners, ())
 
-    def test_not_from_a_removed_one(self) -> None:
-        self.begin(2)
+    def test_removed_replica_cannot_recover(self) -> None:
+        self.start_group(2)
         self.call("remove_replica", name=A)
         self.cluster.kill(A)
 

@@ -46,7 +46,7 @@ def test_profile_passes_without_mutant(name: str) -> None:
     """A script reaches its situation, and no check fails without a mutant."""
     outcome = PROFILES[name].run(1, source())
 
-    assert outcome.status == 0, outcome.told
+    assert outcome.status == 0, outcome.error
 
 
 def test_script_that_misses_its_situation_fails() -> None:
@@ -55,7 +55,7 @@ def test_script_that_misses_its_situation_fails() -> None:
 
     outcome = scripted(script).run(1)
 
-    assert outcome.told.endswith(f"{NotReached.__name__}: a replica runs\n")
+    assert outcome.error.endswith(f"{NotReached.__name__}: a replica runs\n")
 
 
 def test_a_failure_replays() -> None:
@@ -64,7 +64,7 @@ def test_a_failure_replays() -> None:
     one, other = (run("M9", seed, source()) for _ in range(2))
 
     assert one.status == 129
-    assert (one.told, one.digest) == (other.told, other.digest)
+    assert (one.error, one.digest) == (other.error, other.digest)
 
 
 def test_nothing_stays_broken() -> None:
@@ -73,4 +73,4 @@ def test_nothing_stays_broken() -> None:
     outcome = PROFILES[PLANS["M1"].profile].run(result.seeds)
 
     assert result.caught
-    assert outcome.status == 0, outcome.told
+    assert outcome.status == 0, outcome.error

@@ -14,7 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.verification.simulator.network import Link
+from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.world import World
 
 pytestmark = pytest.mark.standard
@@ -55,20 +55,20 @@ class RecorderFactory(Factory):
 
 
 @implementer(IPushProducer)
-class Source:
+class RecordingProducer:
     """A producer that only records the calls that it gets."""
 
     def __init__(self) -> None:
-        self.told: list[str] = []
+        self.calls: list[str] = []
 
     def pauseProducing(self) -> None:  # noqa: N802 - Twisted's name
-        self.told.append("pause")
+        self.calls.append("pause")
 
     def resumeProducing(self) -> None:  # noqa: N802 - Twisted's name
-        self.told.append("resume")
+        self.calls.append("resume")
 
     def stopProducing(self) -> None:  # noqa: N802 - Twisted's name
-        self.told.append("stop")
+        self.calls.append("stop")
 
 
 class NetworkTestCase(SynchronousTestCase):
@@ -78,11 +78,13 @@ class NetworkTestCase(SynchronousTestCase):
         self.a = self.world.host("a", "10.0.0.1:1000")
         self.b = self.world.host("b", "10.0.0.2:2000")
         self.factory = RecorderFactory()
-        endpoint = self.b.seams.network.server("10.0.0.2:2000")
+        endpoint = self.b.environment.network.server("10.0.0.2:2000")
         self.port = self.successResultOf(endpoint.listen(self.factory))
 
     def dial(self) -> Deferred[Any]:
-        return self.a.seams.network.client("10.0.0.2:2000").connect(RecorderFactory())
+        return self.a.environment.network.client("10.0.0.2:2000").connect(
+            RecorderFactory()
+        )
 
     def connect(self) -> tuple[Recorder, Recorder]:
         """Connect a to b, and return both ends."""
@@ -127,7 +129,7 @@ class ConnectionTests(NetworkTestCase):
 
     def test_port_in_use(self) -> None:
         """A second listener on one address is an error."""
-        second = self.b.seams.network.server("10.0.0.2:2000").listen(self.factory)
+        second = self.b.environment.network.server("10.0.0.2:2000").listen(self.factory)
 
         self.failureResultOf(second, error.CannotListenError)
 
@@ -142,7 +144,7 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(far.received, b"farewell")
         self.assertEqual(near.lost, error.ConnectionDone)
         self.assertEqual(far.lost, error.ConnectionDone)
-        self.assertEqual(self.network.ends(), [])
+        self.assertEqual(self.network.transports(), [])
 
     def test_abort(self) -> None:
         """An aborted connection is reset at the other end."""
@@ -155,7 +157,7 @@ class ConnectionTests(NetworkTestCase):
         self.assertEqual(near.lost, error.ConnectionAborted)
         self.assertEqual(far.lost, error.ConnectionLost)
 
-    def test_asleep_past_its_patience(self) -> None:
+    def test_dialer_paused_past_timeout(self) -> None:
         """A dialer that is paused past its timeout still gets the connection, or
         cancels.
         """
@@ -229,7 +231,7 @@ class CutTests(NetworkTestCase):
         """In mode ``lost``, data sent during the partition never arrives."""
         near, far = self.connect()
 
-        self.network.partition(["a"], ["b"], how="lost")
+        self.network.partition(["a"], ["b"], mode="lost")
         near.transport.write(b"gone")
         self.world.clock.run_for(60)
         self.network.heal()
@@ -319,7 +321,7 @@ class CutTests(NetworkTestCase):
     def test_half_open(self) -> None:
         """An unnoticed crash is detected by the next write."""
         near, _ = self.connect()
-        self.network.partition(["a"], ["b"], how="lost")
+        self.network.partition(["a"], ["b"], mode="lost")
         self.b.crash()
         self.world.clock.run_for(60)
         self.network.heal()
@@ -346,7 +348,7 @@ class CutTests(NetworkTestCase):
     def test_loss_of_some(self) -> None:
         """Loss can be limited to writes with a given prefix."""
         self.network.link("a", "b").loss = 1.0
-        self.network.link("a", "b").lost = b"lost"
+        self.network.link("a", "b").loss_prefix = b"lost"
         near, far = self.connect()
 
         for data in (b"hello", b"lost", b"there"):
@@ -362,30 +364,30 @@ class BackpressureTests(NetworkTestCase):
     def test_producer(self) -> None:
         """A producer is paused while too much is unread, and resumed after."""
         near, far = self.connect()
-        source = Source()
+        source = RecordingProducer()
         near.transport.registerProducer(source, True)
         far.transport.pauseProducing()
 
         for _ in range(200):
             near.transport.write(b"x" * 1024)
         self.world.clock.run_for(1)
-        self.assertEqual(source.told, ["pause"])
+        self.assertEqual(source.calls, ["pause"])
         far.transport.resumeProducing()
         self.world.clock.run_for(1)
 
-        self.assertEqual(source.told, ["pause", "resume"])
+        self.assertEqual(source.calls, ["pause", "resume"])
         self.assertEqual(len(far.received), 200 * 1024)
 
     def test_producer_is_stopped(self) -> None:
         """The end of a connection stops its producer."""
         near, far = self.connect()
-        source = Source()
+        source = RecordingProducer()
         near.transport.registerProducer(source, True)
 
         far.transport.abortConnection()
         self.world.clock.run_for(1)
 
-        self.assertEqual(source.told, ["stop"])
+        self.assertEqual(source.calls, ["stop"])
 
     def test_close_waits(self) -> None:
         """A close waits until the other end has read all data."""
@@ -409,13 +411,13 @@ class DelayTests(SynchronousTestCase):
 
     def test_delay(self) -> None:
         """A connection takes at least one round trip."""
-        world = World(1, lambda: Link(delay_min=0.4, delay_mean=0.0))
+        world = World(1, lambda: NetworkLink(delay_min=0.4, delay_mean=0.0))
         factory = RecorderFactory()
-        world.host("b").seams.network.server("10.0.0.2:2000").listen(factory)
+        world.host("b").environment.network.server("10.0.0.2:2000").listen(factory)
 
         dialled = (
             world.host("a")
-            .seams.network.client("10.0.0.2:2000")
+            .environment.network.client("10.0.0.2:2000")
             .connect(RecorderFactory())
         )
         world.clock.run_until(0.79)
@@ -429,18 +431,20 @@ class DelayTests(SynchronousTestCase):
         """Traffic on other links does not change a link's delays, losses or splits."""
 
         def arrivals(*clients: str) -> list[tuple[float, bytes]]:
-            world = World(1, lambda: Link(split=0.5, loss=0.2, lost=b"line"))
+            world = World(
+                1, lambda: NetworkLink(split=0.5, loss=0.2, loss_prefix=b"line")
+            )
             seen: list[tuple[float, bytes]] = []
 
             def hear(source: str, target: str, data: bytes) -> None:
                 if source == "a":
                     seen.append((world.clock.seconds(), data))
 
-            world.heard.append(hear)
-            server = world.host("b").seams.network.server("10.0.0.2:2000")
+            world.delivery_observers.append(hear)
+            server = world.host("b").environment.network.server("10.0.0.2:2000")
             server.listen(RecorderFactory())
             endpoints = [
-                world.host(name).seams.network.client("10.0.0.2:2000")
+                world.host(name).environment.network.client("10.0.0.2:2000")
                 for name in clients
             ]
             dialled = [endpoint.connect(RecorderFactory()) for endpoint in endpoints]

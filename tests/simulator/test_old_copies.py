@@ -5,8 +5,8 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.cluster import SimulatedCluster
-from cartnet.verification.simulator.faults.links import MESSAGE
-from tests.simulator.running import assert_reached
+from cartnet.verification.simulator.faults.links import RAFT_MESSAGE_PREFIX
+from tests.simulator.assertions import assert_reached
 from tests.simulator.shopper import Shopper
 
 NAMES = ("s1r0", "s1r1", "s1r2")
@@ -27,20 +27,20 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.start("s1r2")
         self.cluster.run_for(2)
 
-    def said(self, name: str, part: str) -> list[str]:
+    def log_lines(self, name: str, part: str) -> list[str]:
         return [
             line
             for line in self.cluster.logs.lines
             if f" {name} term=" in line and part in line
         ]
 
-    def assert_taken_back(self) -> None:
+    def assert_rebuilt(self) -> None:
         """Assert that s1r2 detects the old copy, is rebuilt, and is admitted again."""
         self.cluster.run_until(
-            lambda: bool(self.said("s1r2", "the new file of s1r2 is admitted")),
+            lambda: bool(self.log_lines("s1r2", "the new file of s1r2 is admitted")),
             seconds_max=10,
         )
-        (line,) = self.said("s1r2", "begins anew")
+        (line,) = self.log_lines("s1r2", "begins anew")
         self.assertIn("old copy", line)
 
     def test_all_have_restarted(self) -> None:
@@ -49,24 +49,26 @@ class OldCopyTests(SynchronousTestCase):
         self.disk.restore(self.copy)
         self.cluster.start(*NAMES)
 
-        self.assert_taken_back()
+        self.assert_rebuilt()
 
-    def test_one_has_met_it(self) -> None:
+    def test_one_peer_detects_it(self) -> None:
         """One peer suffices to detect the copy, so its vote elects no stale leader."""
         self.cluster.kill("s1r1")
-        shopper = Shopper("ada", self.cluster.client(), self.host.seams)
+        shopper = Shopper("ada", self.cluster.client(), self.host.environment)
         account = {"username": "ada", "password": "password1"}
-        self.cluster.do(shopper.surely("create_account", account))
+        self.cluster.run_until_complete(
+            shopper.call_with_retry("create_account", account)
+        )
         self.cluster.kill("s1r0", "s1r2")
         self.disk.restore(self.copy)
         self.cluster.start("s1r1", "s1r2")
         self.cluster.run_for(10)
 
         self.assertIsNone(self.cluster.leader("s1"))
-        self.assertEqual(len(self.said("s1r2", "begins anew")), 1)
+        self.assertEqual(len(self.log_lines("s1r2", "begins anew")), 1)
         self.cluster.start("s1r0")
-        self.assert_taken_back()
-        self.cluster.do(shopper.log_in())
+        self.assert_rebuilt()
+        self.cluster.run_until_complete(shopper.log_in())
 
     def test_copy_of_a_file_that_was_replaced(self) -> None:
         """A copy of a file that has since been replaced is never admitted again."""
@@ -88,30 +90,30 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.start("s1r0")
         self.cluster.run_for(10)
 
-        (line,) = self.said("s1r2", "begins anew")
+        (line,) = self.log_lines("s1r2", "begins anew")
         self.assertIn("another file has taken its place", line)
-        self.assertEqual(self.said("s1r1", "has stopped"), [])
+        self.assertEqual(self.log_lines("s1r1", "has stopped"), [])
         self.assertIsNotNone(self.cluster.leader("s1"))
 
-    def test_who_believes_in_it(self) -> None:
+    def test_replaced_file_does_not_count(self) -> None:
         """Peers do not count a replaced file, whatever its replica believes."""
         self.cluster.kill("s1r2")
         self.disk.wipe()
         self.cluster.start("s1r2")
         self.run_until_admitted()
-        self.assertTrue(self.cluster.all_count("s1"))
+        self.assertTrue(self.cluster.is_fully_joined("s1"))
         self.cluster.kill("s1r2")
         self.disk.restore(self.copy)
         for other in ("s1r0", "s1r1"):
             link = self.cluster.world.network.link(other, "s1r2")
-            link.loss, link.lost = 1.0, MESSAGE
+            link.loss, link.loss_prefix = 1.0, RAFT_MESSAGE_PREFIX
         self.cluster.start("s1r2")
         self.cluster.run_for(2)
 
         raft = self.cluster.replicas["s1r2"].raft
         assert raft is not None
         self.assertTrue(raft.admitted)
-        self.assertFalse(self.cluster.all_count("s1"))
+        self.assertFalse(self.cluster.is_fully_joined("s1"))
 
     def run_until_admitted(self) -> None:
         def admitted() -> bool:
@@ -138,7 +140,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.run_for(2)
 
         for name in NAMES:
-            self.assertEqual(self.said(name, "begins anew"), [])
+            self.assertEqual(self.log_lines(name, "begins anew"), [])
 
     def test_restarts(self) -> None:
         """Repeated restarts and power cuts are not mistaken for an old copy."""
@@ -148,11 +150,11 @@ class OldCopyTests(SynchronousTestCase):
             self.cluster.run_for(number / 10)
 
         self.cluster.run_for(2)
-        self.assertEqual(self.said("s1r2", "begins anew"), [])
+        self.assertEqual(self.log_lines("s1r2", "begins anew"), [])
         role = self.cluster.replicas["s1r2"].status().role
         self.assertEqual(role, "follower")
 
-    def test_among_other_troubles(self) -> None:
+    def test_with_other_faults(self) -> None:
         """Old copies lose no data when combined with other random faults."""
         assert_reached(
             "old copy",

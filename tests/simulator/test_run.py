@@ -17,26 +17,26 @@ import cartnet
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.checks import convergence
 from cartnet.verification.simulator.options import FAULTS, draw
-from cartnet.verification.simulator.run import RARE, Run
-from cartnet.verification.workload.findings import Incorrect, Stuck
+from cartnet.verification.simulator.run import RARE_LOG_MESSAGES, Simulation
+from cartnet.verification.workload.findings import GuaranteeViolation, LivenessTimeout
 from tests.released import RELEASES, source
-from tests.simulator.processes import said
+from tests.simulator.assertions import assert_clean, assert_reached
+from tests.simulator.processes import output_of
 from tests.simulator.profiles import DEFAULTS, ScriptedRun
-from tests.simulator.running import assert_clean, assert_reached
 
 UPGRADED = (2, 5, 10)
 """Seeds that draw an upgrade if an older release is given."""
 
 
 def seeds() -> list[tuple[int, float]]:
-    asked = os.environ.get("CARTNET_SIMULATE")
-    if asked is None:
+    requested = os.environ.get("CARTNET_SIMULATE")
+    if requested is None:
         return [(seed, 0.1) for seed in range(1, 4)]
-    first, _, last = asked.partition("..")
+    first, _, last = requested.partition("..")
     return [(seed, 1.0) for seed in range(int(first), int(last or first) + 1)]
 
 
-class Failing(Run):
+class FailingRun(Simulation):
     """A run that raises a given error at once."""
 
     def __init__(self, error: Exception) -> None:
@@ -44,22 +44,22 @@ class Failing(Run):
         self.error = error
 
     @override
-    def safety(self, seconds: float) -> None:
+    def run_safety_phase(self, seconds: float) -> None:
         raise self.error
 
 
-class Sticking(Run):
+class StuckRun(Simulation):
     """A run that invents an acknowledged write, and then gets stuck."""
 
     @override
-    def safety(self, seconds: float) -> None:
-        super().safety(1.0)
-        history = self.crowd.history
+    def run_safety_phase(self, seconds: float) -> None:
+        super().run_safety_phase(1.0)
+        history = self.workload.history
         args = {"item": "A", "quantity": 1}
         lost = history.begin("user0", "add_to_cart", args, "a key")
-        lost.answer = {"version": 1, "items": [args]}
+        lost.response = {"version": 1, "items": [args]}
         history.end(lost, "ok")
-        raise Stuck("no leader")
+        raise LivenessTimeout("no leader")
 
 
 class RunTests(SynchronousTestCase):
@@ -105,13 +105,13 @@ class RunTests(SynchronousTestCase):
 
         def check_out_last(line: str) -> None:
             if "customers find out" in line:
-                order = run.call("checkout").answer
-                orders.append((order["status"], convergence.held(run.cluster)))
+                order = run.call("checkout").response
+                orders.append((order["status"], convergence.stock_holds(run.cluster)))
 
         options = replace(DEFAULTS, users=1, terms=Terms(payment_seconds=10))
         run = ScriptedRun(1, options, fill_cart, check_out_last)
 
-        self.assertEqual(run.run(0).told, "")
+        self.assertEqual(run.run(0).error, "")
         self.assertEqual(orders, [("unpaid", None)], "unpaid, and not in the tables")
 
     def test_rare_paths(self) -> None:
@@ -120,7 +120,7 @@ class RunTests(SynchronousTestCase):
         modules = [p for p in package.rglob("*.py") if "simulator" not in p.parts]
         code = "".join(path.read_text("utf-8") for path in modules)
 
-        self.assertEqual([mark for mark in RARE if mark not in code], [])
+        self.assertEqual([mark for mark in RARE_LOG_MESSAGES if mark not in code], [])
 
     def test_one_seed_is_one_history(self) -> None:
         """A seed gives the same output in every process, whatever the hash seed."""
@@ -128,7 +128,8 @@ class RunTests(SynchronousTestCase):
         for seed, *options in ((3,), (UPGRADED[0], *upgraded)):
             arguments = ("simulate", "--seed", seed, "--minutes", 0.1, *options)
             one, other = (
-                said("cartnet", *arguments, hash_seed=hash_seed) for hash_seed in (1, 2)
+                output_of("cartnet", *arguments, hash_seed=hash_seed)
+                for hash_seed in (1, 2)
             )
 
             self.assertEqual(one, other)
@@ -137,7 +138,9 @@ class RunTests(SynchronousTestCase):
 
     def test_order_of_closed_connections(self) -> None:
         """A healed balancer closes connections in the same order in every process."""
-        digests = {said("tests.simulator.isolation", hash_seed=n) for n in range(4)}
+        digests = {
+            output_of("tests.simulator.isolation", hash_seed=n) for n in range(4)
+        }
 
         self.assertEqual(len(digests), 1)
         self.assertRegex(digests.pop(), "^[0-9a-f]{64}$")
@@ -146,19 +149,19 @@ class RunTests(SynchronousTestCase):
         """A crash, a stuck run and a violation have different exit statuses."""
         for error, status in (
             (ZeroDivisionError("by us"), 127),
-            (Stuck("no leader"), 128),
-            (Incorrect("S1 durable", "it is gone"), 129),
+            (LivenessTimeout("no leader"), 128),
+            (GuaranteeViolation("S1 durable", "it is gone"), 129),
         ):
-            outcome = Failing(error).run(1.0)
+            outcome = FailingRun(error).run(1.0)
             self.assertEqual(outcome.status, status)
-            self.assertIn(str(error), outcome.told)
+            self.assertIn(str(error), outcome.error)
 
     def test_stuck_and_broken(self) -> None:
         """If a stuck run has also violated a guarantee, the violation is reported."""
-        outcome = Sticking(1, draw(1)).run(1.0)
+        outcome = StuckRun(1, draw(1)).run(1.0)
 
         self.assertEqual(outcome.status, 129)
-        self.assertIn("what was acknowledged is in the log", outcome.told)
+        self.assertIn("what was acknowledged is in the log", outcome.error)
 
     def test_options(self) -> None:
         """The drawn options vary, and together cover every fault and group size."""

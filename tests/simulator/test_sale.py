@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms
-from tests.simulator.running import assert_reached
+from tests.simulator.assertions import assert_reached
 
 
 class SaleTests(SynchronousTestCase):

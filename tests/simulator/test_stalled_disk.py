@@ -9,17 +9,19 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import HAND_OVER_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import SESSION_SECONDS_MAX, SHUTDOWN_TRANSFER_SECONDS_MAX
 from cartnet.replication.raft.timing import DISK_STALL_SECONDS
 from cartnet.replication.storage import digest
-from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.carts import rules as carts
-from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
-from tests.simulator.running import assert_reached
+from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
+from tests.simulator.assertions import assert_reached
 from tests.simulator.shopper import Shopper
 
-FIVE = SMALL.replace("10.0.1.3:5005", "10.0.1.3:5005 10.0.1.4:5005 10.0.1.5:5005")
+FIVE = SMALL_CONFIGURATION.replace(
+    "10.0.1.3:5005", "10.0.1.3:5005 10.0.1.4:5005 10.0.1.5:5005"
+)
 
 STALL_SECONDS = 10.0
 NOTICED_SECONDS_MAX = 0.5
@@ -33,11 +35,13 @@ class StalledDiskTests(SynchronousTestCase):
         self.cluster = SimulatedCluster(seed=4)
         self.cluster.start()
         self.cluster.run_until_serving()
-        seams = self.cluster.world.host("client").seams
-        self.shopper = Shopper("ada", self.cluster.client(), seams)
+        environment = self.cluster.world.host("client").environment
+        self.shopper = Shopper("ada", self.cluster.client(), environment)
         account = {"username": "ada", "password": "password1"}
-        self.cluster.do(self.shopper.surely("create_account", account))
-        self.cluster.do(self.shopper.log_in())
+        self.cluster.run_until_complete(
+            self.shopper.call_with_retry("create_account", account)
+        )
+        self.cluster.run_until_complete(self.shopper.log_in())
         self.shard = self.cluster.client("s1", name="client of s1")
         self.cluster.run_for(5)
         self.assertEqual(self.cluster.leader("s1"), "s1r0")
@@ -59,21 +63,23 @@ class StalledDiskTests(SynchronousTestCase):
         )
         return msgspec.json.decode(answer)
 
-    def begin(self, key: str) -> list[Any]:
+    def start_add(self, key: str) -> list[Any]:
         """Start :meth:`add`, and return a list that will receive its result."""
         outcome: list[Any] = []
         Deferred.fromCoroutine(self.add(key)).addBoth(outcome.append)
         return outcome
 
     def quantity(self) -> int:
-        cart = self.cluster.do(self.shopper.surely("get_cart", {}))
+        cart = self.cluster.run_until_complete(
+            self.shopper.call_with_retry("get_cart", {})
+        )
         return sum(line["quantity"] for line in cart["items"])
 
     def test_hand_over(self) -> None:
         """After a stall of two seconds the leader hands over, in one election."""
         terms = self.terms()
         self.stall("s1r0")
-        self.begin("first")
+        self.start_add("first")
         self.cluster.run_for(DISK_STALL_SECONDS - 0.1)
         self.assertEqual(self.cluster.leader("s1"), "s1r0")
         self.assertEqual(self.terms(), terms)
@@ -84,19 +90,19 @@ class StalledDiskTests(SynchronousTestCase):
         )
 
         self.assertEqual(self.terms()[1:], [term + 1 for term in terms[1:]])
-        self.cluster.do(
-            self.shopper.surely("add_to_cart", {"item": "A", "quantity": 1})
+        self.cluster.run_until_complete(
+            self.shopper.call_with_retry("add_to_cart", {"item": "A", "quantity": 1})
         )
         self.assertEqual(self.quantity(), 2)
 
     def test_followers_are_enough(self) -> None:
         """Writes to cached objects commit on the followers, and survive a power cut."""
-        self.cluster.do(self.add("before"))
+        self.cluster.run_until_complete(self.add("before"))
         self.stall("s1r0")
         began = self.cluster.world.clock.seconds()
 
         for n in range(5):
-            self.cluster.do(self.add(f"during {n}"))
+            self.cluster.run_until_complete(self.add(f"during {n}"))
 
         self.assertLess(self.cluster.world.clock.seconds() - began, 0.2)
         self.cluster.kill("s1r0", power_lost=True)
@@ -104,10 +110,13 @@ class StalledDiskTests(SynchronousTestCase):
 
     def test_watched_cart(self) -> None:
         """A watched cart is read from memory, without waiting for a flush."""
-        self.cluster.do(self.add("before"))
+        self.cluster.run_until_complete(self.add("before"))
         self.stall("s1r0")
-        self.cluster.do(self.add("during"))
-        replica, session = self.cluster.replicas["s1r0"], hashed(self.shopper.session)
+        self.cluster.run_until_complete(self.add("during"))
+        replica, session = (
+            self.cluster.replicas["s1r0"],
+            hash_token(self.shopper.session),
+        )
 
         def states(now: int) -> Any:
             query = partial(carts.states, sessions=[session], now=now)
@@ -142,29 +151,29 @@ class StalledDiskTests(SynchronousTestCase):
         for name in names:
             world.hosts[name].disk.before[partial(notice, name)] = None
         for n in range(128):
-            self.cluster.do(self.add(f"key {n}"))
+            self.cluster.run_until_complete(self.add(f"key {n}"))
         self.cluster.run_until(lambda: len(recorded) == 3, seconds_max=1)
 
         first, second, third = (recorded[name] for name in names)
         self.assertTrue(first + 0.2 < second + 0.1 < third < first + 0.4, recorded)
 
-    def test_calls_in_hand(self) -> None:
+    def test_pending_calls(self) -> None:
         """Calls pending in a stall time out, take effect once, and nothing is lost."""
-        self.cluster.do(self.add("before"))
+        self.cluster.run_until_complete(self.add("before"))
         self.cluster.run_for(1)
         self.stall("s1r0")
-        self.begin("before")  # Reading this key from disk blocks the later calls.
-        in_hand = [self.begin(f"in hand {n}") for n in range(5)]
+        self.start_add("before")  # Reading this key from disk blocks the later calls.
+        pending = [self.start_add(f"in hand {n}") for n in range(5)]
 
-        self.cluster.run_until(lambda: all(in_hand), seconds_max=4)
-        for (failure,) in in_hand:
-            self.assertEqual(failure.trap(Refused), Refused)
+        self.cluster.run_until(lambda: all(pending), seconds_max=4)
+        for (failure,) in pending:
+            self.assertEqual(failure.trap(ApiError), ApiError)
             self.assertEqual(failure.value.code, "timeout")
         self.assertEqual(self.cluster.leader("s1"), "s1r1")
         self.assertEqual(self.quantity(), 6)
         for n in range(5):
-            self.cluster.do(self.add(f"in hand {n}"))
-        self.cluster.do(self.add("after"))
+            self.cluster.run_until_complete(self.add(f"in hand {n}"))
+        self.cluster.run_until_complete(self.add("after"))
         self.assertEqual(self.quantity(), 7)
 
         # After the stall it catches up and leads again.
@@ -178,7 +187,7 @@ class StalledDiskTests(SynchronousTestCase):
         terms = self.terms()
         self.stall("s1r2")
         for n in range(20):
-            self.cluster.do(self.add(str(n)))
+            self.cluster.run_until_complete(self.add(str(n)))
             self.cluster.run_for(1)
 
         self.assertEqual(self.terms(), terms)
@@ -188,16 +197,16 @@ class StalledDiskTests(SynchronousTestCase):
         """If all disks stall, there is no election and no early reply."""
         terms = self.terms()
         self.stall("s1r0", "s1r1", "s1r2")
-        in_hand = self.begin("first")
+        pending = self.start_add("first")
         self.cluster.run_for(STALL_SECONDS)
 
-        self.assertEqual(in_hand[0].value.code, "timeout")
+        self.assertEqual(pending[0].value.code, "timeout")
         self.assertEqual(self.terms(), terms)
-        self.cluster.do(self.add("first"))
+        self.cluster.run_until_complete(self.add("first"))
         self.assertEqual(self.quantity(), 1)
 
 
-class LeavingTests(SynchronousTestCase):
+class GracefulStopTests(SynchronousTestCase):
     """A leader that is stopped transfers leadership first."""
 
     def test_next_of_five(self) -> None:
@@ -210,17 +219,19 @@ class LeavingTests(SynchronousTestCase):
         cluster.world.hosts["s1r1"].disk.stall(STALL_SECONDS)
         client = cluster.client()
         account = {"username": "ada", "password": "password1"}
-        cluster.do(client.call("create_account", account, key="first", resend=True))
+        cluster.run_until_complete(
+            client.call("create_account", account, key="first", resend=True)
+        )
 
         stopping = cluster.replicas["s1r0"].stop()
-        seconds = HAND_OVER_SECONDS_MAX / 2
-        able = ("s1r2", "s1r3", "s1r4")
-        cluster.run_until(lambda: cluster.leader("s1") in able, seconds_max=seconds)
+        seconds = SHUTDOWN_TRANSFER_SECONDS_MAX / 2
+        eligible = ("s1r2", "s1r3", "s1r4")
+        cluster.run_until(lambda: cluster.leader("s1") in eligible, seconds_max=seconds)
 
         cluster.run_until(lambda: bool(stopping.called), seconds_max=1)
 
 
-class StallingTests(SynchronousTestCase):
+class RandomStallTests(SynchronousTestCase):
     """Shopping while disks stall at random."""
 
     def test_seeds(self) -> None:

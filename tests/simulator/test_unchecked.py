@@ -5,16 +5,16 @@ from __future__ import annotations
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import FIRST_RECOUNT_APART_SECONDS, FIRST_RECOUNT_SECONDS
+from cartnet.base.limits import FIRST_SCRUB_DELAY_SECONDS, FIRST_SCRUB_STAGGER_SECONDS
 from cartnet.replication.replica import scrubber
-from cartnet.replication.replica.config import Membership
+from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.storage.owner import StartError
 from cartnet.verification.simulator.cluster import SimulatedCluster
-from tests.simulator.running import assert_reached
+from tests.simulator.assertions import assert_reached
 
 NAMES = ("it0", "it1", "it2")
 
-CHECKED_SECONDS = FIRST_RECOUNT_SECONDS + 2 * FIRST_RECOUNT_APART_SECONDS + 1
+CHECKED_SECONDS = FIRST_SCRUB_DELAY_SECONDS + 2 * FIRST_SCRUB_STAGGER_SECONDS + 1
 """The time by which all three replicas have finished their first scrub."""
 
 
@@ -34,9 +34,9 @@ class UncheckedTests(SynchronousTestCase):
         self.cluster.start(*names)
 
     def check_late(self) -> None:
-        self.patch(scrubber, "FIRST_RECOUNT_SECONDS", 20.0)
+        self.patch(scrubber, "FIRST_SCRUB_DELAY_SECONDS", 20.0)
 
-    def said(self, part: str) -> list[str]:
+    def logged_by(self, part: str) -> list[str]:
         return [line.split()[1] for line in self.cluster.logs.lines if part in line]
 
     def elected(self, *, after: str = "", seconds: float = 1) -> str | None:
@@ -48,20 +48,20 @@ class UncheckedTests(SynchronousTestCase):
     def assert_rebuilt(self, name: str, seconds: float) -> None:
         cluster = self.cluster
         cluster.run_until(
-            lambda: self.said("begins anew") == [name], seconds_max=seconds
+            lambda: self.logged_by("begins anew") == [name], seconds_max=seconds
         )
         cluster.run_for(5)
-        self.assertTrue(cluster.all_count("it"))
+        self.assertTrue(cluster.is_fully_joined("it"))
         self.assertEqual(cluster.tables(name), cluster.tables("it1"))
 
     def test_all_unchecked(self) -> None:
         """Unchecked replicas elect a leader within a second, then scrub in turn."""
         self.restart(*NAMES)
 
-        self.assertEqual((self.elected(), self.said("and sound")), ("it0", []))
+        self.assertEqual((self.elected(), self.logged_by("and sound")), ("it0", []))
         term = self.cluster.replicas["it0"].term
         self.cluster.run_for(CHECKED_SECONDS)
-        self.assertEqual(self.said("and sound"), list(NAMES))
+        self.assertEqual(self.logged_by("and sound"), list(NAMES))
         self.assertEqual(self.cluster.replicas["it0"].term, term)
 
     def test_refused_start(self) -> None:
@@ -70,20 +70,20 @@ class UncheckedTests(SynchronousTestCase):
         def refuse(*_: object) -> None:
             raise StartError("the line lacks a -")
 
-        self.patch(Membership, "check_place", refuse)
+        self.patch(ReplicaConfig, "check_position", refuse)
         self.cluster.kill("it0")
         started = self.cluster._make("it0").start()
         self.cluster.run_until(lambda: started.called, seconds_max=1)
 
         self.failureResultOf(started, StartError)
 
-    def test_no_office_before_the_check(self) -> None:
+    def test_no_leadership_before_the_scrub(self) -> None:
         self.check_late()
         self.restart("it0")
 
         self.assertEqual(self.elected(), "it1")
         self.assertEqual(self.elected(after="it1", seconds=25), "it0")
-        self.assertEqual(self.said("and sound"), ["it0"])
+        self.assertEqual(self.logged_by("and sound"), ["it0"])
 
     def test_a_checked_one_wins(self) -> None:
         self.restart("it1")
@@ -92,7 +92,7 @@ class UncheckedTests(SynchronousTestCase):
 
         self.assertEqual(self.elected(), "it2")
 
-    def test_who_stops_chooses_a_checked_one(self) -> None:
+    def test_stop_transfers_to_checked(self) -> None:
         self.restart("it1")
         self.cluster.run_for(2)
         self.cluster.replicas["it0"].stop()
@@ -118,7 +118,7 @@ class UncheckedTests(SynchronousTestCase):
     def test_damaged_leader(self) -> None:
         self.restart(*NAMES, sql="UPDATE items SET stock = 7")
 
-        self.assert_rebuilt("it0", FIRST_RECOUNT_SECONDS + 1)
+        self.assert_rebuilt("it0", FIRST_SCRUB_DELAY_SECONDS + 1)
 
     def test_damage_that_breaks_a_write(self) -> None:
         """A replica that damage stops before its first scrub is still rebuilt."""
@@ -127,16 +127,16 @@ class UncheckedTests(SynchronousTestCase):
 
         self.assert_rebuilt("it0", 2)
 
-    def test_a_mistake_of_ours(self) -> None:
+    def test_programming_error(self) -> None:
         """A programming error does not quarantine a good file."""
         self.restart("it2")
         self.cluster.run_for(1)
         replica = self.cluster.replicas["it2"]
 
-        replica.failed_by(Failure(ZeroDivisionError()))
+        replica.on_failure(Failure(ZeroDivisionError()))
 
         self.assertRaises(ZeroDivisionError, self.cluster.run_for, 1)
-        self.assertFalse(replica.file_is_lost)
+        self.assertFalse(replica.must_quarantine)
 
     def test_whole_run(self) -> None:
         faults = ("crash leader", "crash all", "power cut", "wiped disk")

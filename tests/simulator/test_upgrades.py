@@ -21,8 +21,8 @@ class UpgradeTests(SynchronousTestCase):
     """Three groups of three, which all start with the older release."""
 
     def setUp(self) -> None:
-        self.cluster = SimulatedCluster(seed=1, former=load(source()))
-        self.cluster.behind.update(self.cluster.topology.names)
+        self.cluster = SimulatedCluster(seed=1, old_release=load(source()))
+        self.cluster.old_hosts.update(self.cluster.topology.names)
         self.cluster.start()
         self.cluster.run_until_serving()
 
@@ -31,9 +31,9 @@ class UpgradeTests(SynchronousTestCase):
         if name in self.cluster.replicas:
             self.cluster.kill(name)
         if back:
-            self.cluster.behind.add(name)
+            self.cluster.old_hosts.add(name)
         else:
-            self.cluster.behind.discard(name)
+            self.cluster.old_hosts.discard(name)
         if wiped:
             self.cluster.world.hosts[name].disk.wipe()
         self.cluster.start(name)
@@ -51,21 +51,27 @@ class UpgradeTests(SynchronousTestCase):
         """Return the format version that each member of the shard has applied."""
         return [self.cluster.replicas[name].version for name in SHARD]
 
-    def said(self, text: str) -> bool:
+    def was_logged(self, text: str) -> bool:
         return any(text in line for line in self.cluster.logs.lines)
 
     def test_one_by_one(self) -> None:
         """Shopping continues, and new features appear after the last member."""
-        seams = self.cluster.world.host("client").seams
-        shopper = Shopper("ada", self.cluster.client(), seams)
+        environment = self.cluster.world.host("client").environment
+        shopper = Shopper("ada", self.cluster.client(), environment)
         account = {"username": "ada", "password": "password1"}
-        self.cluster.do(shopper.surely("create_account", account))
-        self.cluster.do(shopper.log_in())
+        self.cluster.run_until_complete(
+            shopper.call_with_retry("create_account", account)
+        )
+        self.cluster.run_until_complete(shopper.log_in())
 
         def shop() -> tuple[Any, Any]:
             item = {"item": "A", "quantity": 1}
-            cart = self.cluster.do(shopper.surely("add_to_cart", item))
-            return cart, self.cluster.do(shopper.surely("checkout", {}))
+            cart = self.cluster.run_until_complete(
+                shopper.call_with_retry("add_to_cart", item)
+            )
+            return cart, self.cluster.run_until_complete(
+                shopper.call_with_retry("checkout", {})
+            )
 
         orders = []
         for name in reversed(self.cluster.topology.names):
@@ -79,7 +85,9 @@ class UpgradeTests(SynchronousTestCase):
             {e.version for e in self.cluster.replicas.values()}, {versions.NEWEST}
         )
         self.assertEqual(shop()[0]["checkout_takes"], ["version", "contact"])
-        listed = self.cluster.do(shopper.surely("list_orders", {}))["orders"]
+        listed = self.cluster.run_until_complete(
+            shopper.call_with_retry("list_orders", {})
+        )["orders"]
         # The new version adds fields to orders, so compare only the old ones.
         for order, told in zip(reversed(orders), listed[1:], strict=True):
             self.assertEqual(order, {name: told[name] for name in order})
@@ -87,15 +95,15 @@ class UpgradeTests(SynchronousTestCase):
     def test_back(self) -> None:
         """A downgrade needs an empty file, and works until the group is upgraded."""
         self.change("s1r1")
-        self.until(lambda: self.cluster.all_count("s1"))
+        self.until(lambda: self.cluster.is_fully_joined("s1"))
 
         self.change("s1r1", back=True)
         self.until(lambda: "s1r1" not in self.cluster.replicas)
         self.change("s1r0")
         self.change("s1r1", back=True, wiped=True)
 
-        self.until(lambda: self.cluster.all_count("s1"))
-        self.assertTrue(self.said("the new file of s1r1 is admitted"))
+        self.until(lambda: self.cluster.is_fully_joined("s1"))
+        self.assertTrue(self.was_logged("the new file of s1r1 is admitted"))
         self.assertEqual(self.cluster.replicas["s1r0"].version, versions.FIRST)
 
     def test_too_late(self) -> None:
@@ -106,30 +114,32 @@ class UpgradeTests(SynchronousTestCase):
 
         self.change("s1r1", back=True, wiped=True)
         self.cluster.run_for(3)
-        self.assertFalse(self.cluster.all_count("s1"))
-        self.assertTrue(self.said("start s1r1 with cartnet"))
-        self.assertFalse(self.said("other members"))
+        self.assertFalse(self.cluster.is_fully_joined("s1"))
+        self.assertTrue(self.was_logged("start s1r1 with cartnet"))
+        self.assertFalse(self.was_logged("other members"))
 
         self.change("s1r1")
-        self.until(lambda: self.cluster.all_count("s1"))
+        self.until(lambda: self.cluster.is_fully_joined("s1"))
         self.assertEqual(self.versions(), [versions.NEWEST] * 3)
 
     def test_every_way(self) -> None:
         """Every rollout scenario ends with all replicas admitted and upgraded."""
         tally = Tally()
         rollout = Rollout(self.cluster, tally, lambda told: None)
-        for way, name in zip(rollout.ways, self.cluster.topology.names, strict=False):
-            rollout.ways[way](name)
+        for way, name in zip(
+            rollout.methods, self.cluster.topology.names, strict=False
+        ):
+            rollout.methods[way](name)
             self.cluster.run_for(5)
-            rollout.go_on()
-            self.assertNotIn(name, self.cluster.behind, way)
+            rollout.run_due_actions()
+            self.assertNotIn(name, self.cluster.old_hosts, way)
         self.cluster.run_for(1)
-        rollout.go_back("lb1")
-        self.assertEqual(self.cluster.behind, {"lb1", "it1", "it2"})
+        rollout.downgrade("lb1")
+        self.assertEqual(self.cluster.old_hosts, {"lb1", "it1", "it2"})
 
         rollout.end()
         self.cluster.start(*({*self.cluster.topology.names} - {*self.cluster.replicas}))
-        self.until(lambda: all(map(self.cluster.all_count, ("lb", "s1", "it"))))
+        self.until(lambda: all(map(self.cluster.is_fully_joined, ("lb", "s1", "it"))))
         self.until(
             lambda: (
                 {e.version for e in self.cluster.replicas.values()} == {versions.NEWEST}
@@ -139,7 +149,7 @@ class UpgradeTests(SynchronousTestCase):
             [*tally.checks], ["S4 a release refuses a file that a later one has opened"]
         )
 
-    def test_an_entry_under_way(self) -> None:
+    def test_uncommitted_upgrade_entry(self) -> None:
         """The old release is rejected as soon as the upgrade entry is in the log."""
         self.change("s1r0")
         self.change("s1r1")
@@ -154,13 +164,13 @@ class UpgradeTests(SynchronousTestCase):
         self.cluster.kill("s1r2")
         self.cluster.run_for(5)
 
-        goes.go_on()
+        goes.end_stall()
         self.change("s1r2", back=True, wiped=True)
         self.cluster.run_for(1)
         self.assertEqual(leader.version, versions.FIRST)
-        self.assertTrue(self.said("start s1r2 with cartnet"))
+        self.assertTrue(self.was_logged("start s1r2 with cartnet"))
 
-        hangs.go_on()
+        hangs.end_stall()
         self.until(lambda: leader.version == versions.NEWEST)
 
     def test_late_follower(self) -> None:
@@ -178,7 +188,7 @@ class UpgradeTests(SynchronousTestCase):
         self.change("s1r2", back=True, wiped=True)
         self.cluster.run_for(0.5)
         self.assertEqual(self.cluster.replicas["s1r1"].version, versions.FIRST)
-        disk.go_on()
+        disk.end_stall()
         self.until(lambda: self.cluster.replicas["s1r1"].version == versions.NEWEST)
         leader.transfer("s1r1")
         self.until(lambda: self.cluster.leader("s1") == "s1r1")

@@ -6,7 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.simulator.world import EPOCH, World
 from tests.simulator import echoes
-from tests.simulator.processes import said
+from tests.simulator.processes import output_of
 
 
 class HistoryTests(SynchronousTestCase):
@@ -20,7 +20,7 @@ class HistoryTests(SynchronousTestCase):
     def test_other_process(self) -> None:
         """A history does not depend on the process, hash seed or global reactor."""
         digests = {
-            said("tests.simulator.echoes", 1, hash_seed=hash_seed)
+            output_of("tests.simulator.echoes", 1, hash_seed=hash_seed)
             for hash_seed in (0, 77)
         }
 
@@ -29,13 +29,15 @@ class HistoryTests(SynchronousTestCase):
     def test_streams_are_apart(self) -> None:
         """An extra draw from one random stream does not affect the others."""
         one, other = World(5), World(5)
-        one.host("a").seams.random.random()
+        one.host("a").environment.random.random()
 
         self.assertEqual(
-            one.host("b").seams.random.random(), other.host("b").seams.random.random()
+            one.host("b").environment.random.random(),
+            other.host("b").environment.random.random(),
         )
         self.assertEqual(
-            one.host("a").seams.token_bytes(16), other.host("a").seams.token_bytes(16)
+            one.host("a").environment.token_bytes(16),
+            other.host("a").environment.token_bytes(16),
         )
 
 
@@ -51,12 +53,12 @@ class HostTests(SynchronousTestCase):
         self.world.clock.run_until(10)
         self.host.wall_offset = -3600.0
 
-        self.assertEqual(self.host.seams.wall(), EPOCH + 10 - 3600)
+        self.assertEqual(self.host.environment.wall(), EPOCH + 10 - 3600)
 
     def test_in_thread(self) -> None:
         """``in_thread`` delivers its result or failure after a simulated delay."""
-        result = self.host.seams.in_thread(pow, 2, 10)
-        failure = self.host.seams.in_thread(int, "x")
+        result = self.host.environment.in_thread(pow, 2, 10)
+        failure = self.host.environment.in_thread(int, "x")
         self.assertNoResult(result)
 
         self.world.clock.run_for(1)
@@ -66,21 +68,21 @@ class HostTests(SynchronousTestCase):
 
     def test_new_process(self) -> None:
         """After a crash, old callbacks never fire, and new tokens differ."""
-        old = self.host.seams
+        old = self.host.environment
         result = old.in_thread(pow, 2, 10)
 
         self.host.crash()
         self.world.clock.run_for(1)
 
         self.assertNoResult(result)
-        self.assertNotEqual(old.token_bytes(16), self.host.seams.token_bytes(16))
+        self.assertNotEqual(old.token_bytes(16), self.host.environment.token_bytes(16))
 
     def test_pause(self) -> None:
         """Timers that fall due during a pause fire in order afterwards, unless
         cancelled.
         """
         happened: list[str] = []
-        clock = self.host.seams.clock
+        clock = self.host.environment.clock
         late = clock.callLater(2, happened.append, "late")
         clock.callLater(1, late.cancel)
         clock.callLater(3, happened.append, "later")
@@ -98,7 +100,7 @@ class HostTests(SynchronousTestCase):
     def test_crash_of_a_paused_process(self) -> None:
         """Timers of a process that is killed while paused never fire."""
         happened: list[str] = []
-        self.host.seams.clock.callLater(1, happened.append, "never")
+        self.host.environment.clock.callLater(1, happened.append, "never")
         self.host.pause()
         self.world.clock.run_for(2)
         self.host.crash()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import AHEAD_LOOK_SECONDS, KEY_SECONDS_MAX
+from cartnet.base.limits import CLOCK_SKEW_CHECK_SECONDS, KEY_SECONDS_MAX
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.world import EPOCH
 from tests.simulator.shopper import Shopper
@@ -31,17 +31,21 @@ class WrongClockTests(SynchronousTestCase):
         self.cluster.start()
         self.cluster.run_until_serving()
         client = self.cluster.client("lb")
-        shopper = Shopper("ann", client, self.cluster.seams("client"))
+        shopper = Shopper("ann", client, self.cluster.environment("client"))
         account = {"username": "ann", "password": "password1"}
-        self.cluster.do(shopper.surely("create_account", account))
-        self.cluster.do(shopper.log_in())
+        self.cluster.run_until_complete(
+            shopper.call_with_retry("create_account", account)
+        )
+        self.cluster.run_until_complete(shopper.log_in())
         return shopper
 
     def order(self, shopper: Shopper) -> int:
         """Place an order, and return its ``placed_at``."""
         item = {"item": "A", "quantity": 1}
-        self.cluster.do(shopper.surely("add_to_cart", item))
-        placed: int = self.cluster.do(shopper.surely("checkout", {}))["placed_at"]
+        self.cluster.run_until_complete(shopper.call_with_retry("add_to_cart", item))
+        placed: int = self.cluster.run_until_complete(
+            shopper.call_with_retry("checkout", {})
+        )["placed_at"]
         return placed
 
     def log_time(self, group: str) -> int:
@@ -67,7 +71,7 @@ class WrongClockTests(SynchronousTestCase):
         self.order(shopper)
         for name in names:
             self.cluster.world.hosts[name].wall_offset = 0.0
-        self.cluster.run_for(2 * AHEAD_LOOK_SECONDS)
+        self.cluster.run_for(2 * CLOCK_SKEW_CHECK_SECONDS)
 
         self.assert_near(self.order(shopper), self.now, 2)
         self.cluster.run_for(1)

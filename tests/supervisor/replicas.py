@@ -16,16 +16,16 @@ from twisted.python.failure import Failure
 from zope.interface import implementer
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.config.configuration import Configuration
-from cartnet.config.placement import Plan
-from cartnet.replication.cluster.membership_view import Book
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.status import Lag, Status
 from cartnet.supervisor.cluster import Cluster
-from cartnet.supervisor.in_process import InProcess
-from cartnet.supervisor.membership_admin import Seating
+from cartnet.supervisor.in_process import InProcessSupervisor
+from cartnet.supervisor.membership_admin import MembershipAdmin
 
 
 def topology() -> Topology:
@@ -44,46 +44,46 @@ def topology() -> Topology:
     )
 
 
-class SmallReplica:
+class FakeReplica:
     """A fake replica that records its lifecycle in the world's list of events."""
 
     def __init__(self, world: World, name: str) -> None:
         self.world = world
         self.name = name
         self.failed: Deferred[Any] = Deferred()
-        self.begins_anew = self.tries_again = False
+        self.restart_at_once = self.restart_later = False
         self.waits: str | None = None
         self.ended: Deferred[None] | None = None
-        self.gate = Gate(name, world.clock, Logger())
+        self.gate = FaultGate(name, world.clock, Logger())
 
-    def _did(self, what: str) -> None:
-        self.world.events.append(f"{self.name} {what}")
+    def _record(self, event: str) -> None:
+        self.world.events.append(f"{self.name} {event}")
 
     def claim(self) -> None:
-        self._did("claimed")
+        self._record("claimed")
         if self.name in self.world.held:
             raise RuntimeError(f"the file of {self.name} is in use")
 
     def start(self) -> Deferred[None]:
-        self._did("started")
+        self._record("started")
         return self.world.starting.get(self.name, succeed(None))
 
     def transfer(self, target: str) -> None:
         if self.name not in self.world.leaders:
-            raise Refused("not_leader", f"{self.name} does not lead")
-        self._did(f"hands over to {target}")
+            raise ApiError("not_leader", f"{self.name} does not lead")
+        self._record(f"hands over to {target}")
         if target not in self.world.stubborn:
             self.world.leaders[target] = self.world.leaders.pop(self.name) + 1
 
     def crash(self) -> Deferred[None]:
-        self._did("crashed")
+        self._record("crashed")
         return self.world.ended(self.name)
 
     def drain(self) -> Deferred[None]:
         return self.world.draining.get(self.name) or succeed(None)
 
     def stop(self, *, hand_over: bool = True) -> Deferred[None]:
-        self._did("stopped" if hand_over else "stopped with its group")
+        self._record("stopped" if hand_over else "stopped with its group")
         return self.world.ended(self.name)
 
     def status(self) -> Status:
@@ -143,12 +143,12 @@ class World:
         self.starting: dict[str, Deferred[None]] = {}
         self.draining: dict[str, Deferred[None]] = {}
         self.leaders = {"lb0": 3, "s1r0": 3, "it0": 3}
-        self.replicas: dict[str, SmallReplica] = {}
+        self.replicas: dict[str, FakeReplica] = {}
 
-    def make(self, name: str) -> SmallReplica:
+    def make(self, name: str) -> FakeReplica:
         if name in self.unmakeable:
             raise RuntimeError(f"{name} has no log")
-        replica = self.replicas[name] = SmallReplica(self, name)
+        replica = self.replicas[name] = FakeReplica(self, name)
         return replica
 
     def read_log(self, name: str, lines: int) -> Deferred[list[str]]:
@@ -166,7 +166,7 @@ class Process:
     ) -> None:
         self.emptied: list[str | None] = []
         self.hangs = False
-        self.supervisor = InProcess(
+        self.supervisor = InProcessSupervisor(
             clock,
             world.topology,
             names,
@@ -190,7 +190,7 @@ class Ports:
 
     def __init__(self, *processes: Process) -> None:
         self.processes = processes
-        self.asked: list[tuple[str, str]] = []
+        self.commands: list[tuple[str, str]] = []
         self.stock = {"A": 96, "B": 100}
         self.refusal: Exception | None = None
         self.password: str | None = "new password"
@@ -212,15 +212,15 @@ class Ports:
         assert call == "supervise"
         process = self.listens(name)
         if process is None:
-            raise Refused("unavailable", f"{name} cannot be reached")
+            raise ApiError("unavailable", f"{name} cannot be reached")
         if process.hangs:
             await Deferred()
-        self.asked.append((name, args["command"]))
+        self.commands.append((name, args["command"]))
         rest = {key: args[key] for key in args.keys() & {"target", "lines"}}
-        answer = await process.supervisor.call(
+        response = await process.supervisor.call(
             args["command"], args["replica"], via=name, **rest
         )
-        return msgspec.Raw(msgspec.json.encode(answer))
+        return msgspec.Raw(msgspec.json.encode(response))
 
     async def call(
         self, call: str, args: dict[str, Any], /, *, resend: bool
@@ -254,14 +254,14 @@ class Ports:
     # --- The Network interface -------------------------------------------------------
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        return Door(self, address)
+        return FakeEndpoint(self, address)
 
     def server(self, address: str) -> IStreamServerEndpoint:
         raise NotImplementedError(address)
 
 
 @implementer(IStreamClientEndpoint)
-class Door:
+class FakeEndpoint:
     """A client endpoint that connects only if a fake replica is listening."""
 
     def __init__(self, ports: Ports, address: str) -> None:
@@ -290,12 +290,15 @@ def cluster_of(
     chaos: bool = True,
 ) -> Cluster:
     """Return the Cluster as seen from ``process``."""
-    book, groups = Book(topology()), dict.fromkeys(("lb", "s1", "it"), ports)
+    membership, groups = (
+        MembershipView(topology()),
+        dict.fromkeys(("lb", "s1", "it"), ports),
+    )
     return Cluster(
         clock,
         ports,
-        book,
-        Seating(Plan(Configuration(topology()), ()), book, groups),
+        membership,
+        MembershipAdmin(ProcessPlan(Configuration(topology()), ()), membership, groups),
         process.supervisor,
         groups,
         run or (lambda name: f"twistd cartnet --replica {name}"),

@@ -14,9 +14,9 @@ from twisted.logger import Logger, capturedLogs
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.supervisor import child
-from cartnet.supervisor.child_processes import ChildProcesses
+from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.lifeline import STARTED_FD, SUPERVISED
 from tests.supervisor.replicas import topology
 
@@ -43,7 +43,7 @@ class ChildProcessesTests(TestCase):
     @override
     def setUp(self) -> None:
         self.programs = {"s1r0": WAIT, "s1r1": WAIT}
-        self.children = ChildProcesses(
+        self.children = ChildProcessSupervisor(
             reactor,
             reactor,
             topology(),
@@ -59,14 +59,14 @@ class ChildProcessesTests(TestCase):
         assert status is None or status.state == "dead"
         return status is not None
 
-    async def refusal(self, work: Deferred[None]) -> tuple[str, str]:
+    async def error_of(self, work: Deferred[None]) -> tuple[str, str]:
         try:
             await work
-        except Refused as refused:
+        except ApiError as refused:
             return refused.code, refused.message
         raise AssertionError("it was not refused")
 
-    async def test_life(self) -> None:
+    async def test_start_kill_and_restart(self) -> None:
         """A child can be started, killed, and started again as a new process."""
         await self.children.start_all()
         first = self.children.pid("s1r0")
@@ -84,7 +84,7 @@ class ChildProcessesTests(TestCase):
     async def test_refusals(self) -> None:
         """An operation fails for an unknown replica, or one in the wrong state."""
         await self.children.start("s1r0")
-        refused = self.refusal
+        refused = self.error_of
 
         self.assertEqual(
             await refused(self.children.start("s1r0")), ("conflict", "s1r0 is alive")
@@ -101,7 +101,7 @@ class ChildProcessesTests(TestCase):
         self.assertEqual(
             await self.children.log_lines("s1r0", 5), ["the end of s1r0's log"]
         )
-        with self.assertRaises(Refused):
+        with self.assertRaises(ApiError):
             await self.children.log_lines("../s1r0", 5)
 
     async def test_kill_while_starting(self) -> None:
@@ -111,7 +111,7 @@ class ChildProcessesTests(TestCase):
 
         await self.children.kill("s1r0")
 
-        code, message = await self.refusal(starting)
+        code, message = await self.error_of(starting)
         self.assertEqual(code, "unavailable")
         self.assertIn("s1r0 did not start", message)
 
@@ -119,7 +119,7 @@ class ChildProcessesTests(TestCase):
         """The start error of a failing child quotes its last line of output."""
         self.programs["s1r1"] = FAIL
 
-        with self.assertRaises(Refused) as raised:
+        with self.assertRaises(ApiError) as raised:
             await self.children.start_all()
 
         self.assertEqual(
@@ -149,13 +149,13 @@ class ChildProcessesTests(TestCase):
     async def test_unexpected_end(self) -> None:
         """A child that is killed from outside is reported as dead and logged."""
         await self.children.start("s1r0")
-        place = self.children._places["s1r0"]
+        slot = self.children._slots["s1r0"]
         pid = self.children.pid("s1r0")
         assert pid is not None
 
         with capturedLogs() as events:
             os.kill(pid, signal.SIGKILL)
-            await self.ended(place.ended)
+            await self.ended(slot.ended)
 
         self.assertTrue(self.is_dead("s1r0"))
         formats = [event.get("log_format") for event in events]
@@ -174,7 +174,7 @@ class ChildProcessesTests(TestCase):
 
         self.assertTrue(self.is_dead("s1r0") and self.is_dead("s1r1"))
         self.assertEqual(
-            await self.refusal(self.children.start("s1r0")),
+            await self.error_of(self.children.start("s1r0")),
             ("unavailable", "this process is stopping"),
         )
 
@@ -191,7 +191,7 @@ class ChildProcessesTests(TestCase):
         self.assertTrue(self.is_dead("s1r0"))
 
 
-class Ended(ProcessProtocol):
+class ChildWatcher(ProcessProtocol):
     """A process protocol whose Deferreds fire when the child starts and exits."""
 
     def __init__(self) -> None:
@@ -215,7 +215,7 @@ class LifelineTests(TestCase):
 
     async def test_end_of_the_pipe(self) -> None:
         """The child receives SIGTERM when the supervisor's end of the pipe closes."""
-        watched = Ended()
+        watched = ChildWatcher()
         transport = reactor.spawnProcess(
             watched,
             sys.executable,

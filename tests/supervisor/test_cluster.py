@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import STATUS_SECONDS_MAX, SUPERVISE_REPLY_SECONDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
@@ -28,14 +28,14 @@ class ClusterTests(SynchronousTestCase):
         self.ports = Ports(self.here, self.there, self.alone)
         self.cluster = cluster_of(self.clock, self.here, self.ports)
 
-    def doing(self, work: Coroutine[Any, Any, Any]) -> Deferred[Any]:
+    def begin(self, work: Coroutine[Any, Any, Any]) -> Deferred[Any]:
         return Deferred.fromCoroutine(work)
 
     def done(self, work: Coroutine[Any, Any, Any] | Deferred[Any]) -> Any:
         return self.successResultOf(work)
 
     def refused(self, work: Coroutine[Any, Any, Any]) -> tuple[str, str]:
-        error = self.failureResultOf(work, Refused).value
+        error = self.failureResultOf(work, ApiError).value
         return error.code, error.message
 
     def states(self) -> dict[str, str]:
@@ -62,17 +62,19 @@ class ClusterTests(SynchronousTestCase):
         """The status of a local replica needs no network call."""
         self.done(self.cluster.statuses())
 
-        self.assertEqual({name for name, _ in self.ports.asked} & {"lb0", "lb1"}, set())
+        self.assertEqual(
+            {name for name, _ in self.ports.commands} & {"lb0", "lb1"}, set()
+        )
 
     def test_unreachable(self) -> None:
         """A replica that listens but does not respond is unreachable, not dead."""
         self.there.hangs = True
-        asking = self.doing(self.cluster.statuses())
-        self.assertNoResult(asking)
+        request = self.begin(self.cluster.statuses())
+        self.assertNoResult(request)
 
         self.clock.advance(STATUS_SECONDS_MAX)
 
-        states = [status.state for status in self.successResultOf(asking)]
+        states = [status.state for status in self.successResultOf(request)]
         self.assertEqual(states, ["alive"] * 2 + ["unreachable"] * 3 + ["alive"])
 
     def test_leader_of_the_higher_term(self) -> None:
@@ -113,7 +115,7 @@ class ClusterTests(SynchronousTestCase):
 
     def test_kill_through_its_own_port(self) -> None:
         """The only replica of a process is killed through its own port."""
-        killing = self.doing(self.cluster.kill("it0"))
+        killing = self.begin(self.cluster.kill("it0"))
         for _ in range(3):
             self.clock.advance(SUPERVISE_REPLY_SECONDS)
 
@@ -125,7 +127,7 @@ class ClusterTests(SynchronousTestCase):
 
     def test_restart_through_its_own_port(self) -> None:
         """The only replica of a process is restarted through its own port."""
-        restarting = self.doing(self.cluster.restart("it0"))
+        restarting = self.begin(self.cluster.restart("it0"))
         for _ in range(3):
             self.clock.advance(SUPERVISE_REPLY_SECONDS)
 
@@ -143,22 +145,22 @@ class ClusterTests(SynchronousTestCase):
         for work in (self.cluster.start("it0"), self.cluster.restart("it0")):
             self.assertEqual(self.refused(work), ("unavailable", message))
 
-    def test_start_of_a_living_one_alone(self) -> None:
+    def test_start_of_live_lone_replica(self) -> None:
         """Starting a live replica fails even if it is alone in its process."""
         self.assertEqual(
             self.refused(self.cluster.start("it0")), ("conflict", "it0 is alive")
         )
 
-    def test_start_of_one_that_waits_for_its_disk(self) -> None:
+    def test_start_after_disk_error(self) -> None:
         """A lone replica that waits after a disk error can be started at once."""
         for act in (self.cluster.start, self.cluster.restart):
             replica = self.world.replicas["it0"]
-            replica.tries_again = True
+            replica.restart_later = True
             replica.failed.callback("database or disk is full")
             self.assertEqual(self.states()["it0"], "dead")
             self.world.events.clear()
 
-            starting = self.doing(act("it0"))
+            starting = self.begin(act("it0"))
             for _ in range(3):
                 self.clock.advance(SUPERVISE_REPLY_SECONDS)
 
@@ -188,10 +190,10 @@ class ClusterTests(SynchronousTestCase):
     def test_hanging_process(self) -> None:
         """A request to a hung process fails with an error instead of hanging."""
         self.alone.hangs = True
-        killing = self.doing(self.cluster.kill("it0"))
+        killing = self.begin(self.cluster.kill("it0"))
         self.clock.advance(STATUS_SECONDS_MAX)
 
-        error = self.failureResultOf(killing, Refused).value
+        error = self.failureResultOf(killing, ApiError).value
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")
 
     def test_unknown_names(self) -> None:
@@ -200,7 +202,7 @@ class ClusterTests(SynchronousTestCase):
             self.assertEqual(
                 self.refused(act("s7r7")), ("not_found", "no replica is called s7r7")
             )
-        self.assertEqual(self.ports.asked, [])
+        self.assertEqual(self.ports.commands, [])
 
     def test_stop(self) -> None:
         """Stopping closes the connections to every group."""

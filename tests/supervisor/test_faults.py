@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
 from cartnet.replication.replica.fault_gate import FAULTS, Fault
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
@@ -33,7 +33,7 @@ class FaultTests(SynchronousTestCase):
         return self.successResultOf(work)
 
     def refused(self, work: Coroutine[Any, Any, Any]) -> tuple[str, str]:
-        error = self.failureResultOf(work, Refused).value
+        error = self.failureResultOf(work, ApiError).value
         return error.code, error.message
 
     def state(self, name: str) -> str:
@@ -73,7 +73,7 @@ class FaultTests(SynchronousTestCase):
         self.alone.hangs = True
         pausing = Deferred.fromCoroutine(self.cluster.inject("pause", "it0"))
         self.clock.advance(STATUS_SECONDS_MAX)
-        error = self.failureResultOf(pausing, Refused).value
+        error = self.failureResultOf(pausing, ApiError).value
         self.assertEqual(error.message, "it0 at 127.0.0.1:7105 does not answer")
 
     def test_switched_off(self) -> None:
@@ -93,7 +93,7 @@ class FaultTests(SynchronousTestCase):
         self.do(there.start())
         self.assertEqual(
             self.failureResultOf(
-                Deferred.fromCoroutine(there.supervisor.call("pause", "s1r0")), Refused
+                Deferred.fromCoroutine(there.supervisor.call("pause", "s1r0")), ApiError
             ).value.code,
             "forbidden",
         )
@@ -129,11 +129,11 @@ class FaultTests(SynchronousTestCase):
             self.do(self.cluster.transfer(group, name))
             self.assertEqual(self.do(self.cluster.leader(group)), name)
 
-    def test_transfers_that_cannot_be(self) -> None:
+    def test_invalid_transfers(self) -> None:
         """Each kind of invalid transfer gives its own error."""
         self.inject("pause", "s1r1")
         self.do(self.cluster.kill("s1r2"))
-        for (group, name), answer in {
+        for (group, name), expected in {
             ("s9", "s1r1"): (
                 "not_found",
                 "no group is called s9; there are lb, s1, it",
@@ -147,7 +147,7 @@ class FaultTests(SynchronousTestCase):
             ("s1", "s1r1"): ("conflict", "s1r1 is paused"),
             ("s1", "s1r2"): ("conflict", "s1r2 is dead"),
         }.items():
-            self.assertEqual(self.refused(self.cluster.transfer(group, name)), answer)
+            self.assertEqual(self.refused(self.cluster.transfer(group, name)), expected)
         self.inject("resume", "s1r1")
         del self.world.leaders["s1r0"]
         self.assertEqual(
@@ -155,13 +155,13 @@ class FaultTests(SynchronousTestCase):
             ("unavailable", "s1 has no leader at the moment"),
         )
 
-    def test_transfer_that_does_not_happen(self) -> None:
+    def test_transfer_times_out(self) -> None:
         """A transfer times out if the target does not take over."""
         self.world.stubborn.add("lb1")
         moving = Deferred.fromCoroutine(self.cluster.transfer("lb", "lb1"))
         for _ in range(40):
             self.clock.advance(TRANSFER_SECONDS_MAX / 30)
 
-        error = self.failureResultOf(moving, Refused).value
+        error = self.failureResultOf(moving, ApiError).value
         self.assertEqual(error.code, "timeout")
         self.assertEqual(error.message, "lb1 did not take over in time; lb0 leads")

@@ -10,7 +10,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     REOPEN_SECONDS_MAX,
@@ -40,7 +40,7 @@ class InProcessTests(SynchronousTestCase):
     def refused(
         self, work: Coroutine[Any, Any, Any] | Deferred[Any]
     ) -> tuple[str, str]:
-        error = self.failureResultOf(work, Refused).value
+        error = self.failureResultOf(work, ApiError).value
         return error.code, error.message
 
     def state(self, name: str) -> str:
@@ -56,7 +56,7 @@ class InProcessTests(SynchronousTestCase):
             ["s1r0 claimed", "s1r1 claimed", "s1r0 started", "s1r1 started"],
         )
 
-    def test_failed_claim_lets_go(self) -> None:
+    def test_failed_claim_releases_others(self) -> None:
         """If one claim fails, the replicas that were already claimed are released."""
         self.world.held.add("s1r1")
 
@@ -65,7 +65,7 @@ class InProcessTests(SynchronousTestCase):
 
         self.assertEqual(self.world.events[-2:], ["s1r0 crashed", "s1r1 crashed"])
 
-    def test_failed_making_lets_go(self) -> None:
+    def test_failed_creation_releases_others(self) -> None:
         """If creating one replica fails, those already claimed are released."""
         self.world.unmakeable.add("s1r1")
 
@@ -83,7 +83,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.world.events, ["s1r0 crashed"])
         self.assertEqual((self.state("s1r0"), self.state("s1r1")), ("dead", "alive"))
 
-    def test_kill_of_a_dead_one(self) -> None:
+    def test_kill_of_dead_replica(self) -> None:
         """Killing fails for a dead replica and for one in another process."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
@@ -94,7 +94,7 @@ class InProcessTests(SynchronousTestCase):
         )
         self.assertEqual(self.refused(self.supervisor.kill("it0"))[0], "not_found")
 
-    def test_start_of_a_living_one(self) -> None:
+    def test_start_of_live_replica(self) -> None:
         """Starting fails for a live replica and for one in another process."""
         self.run_all()
 
@@ -203,23 +203,23 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "dead")
         self.done(self.supervisor.start("s1r0"))
 
-    def fail_for_its_disk(self, name: str, why: str) -> None:
+    def fail_with_disk_error(self, name: str, why: str) -> None:
         replica = self.world.replicas[name]
-        replica.tries_again = True
+        replica.restart_later = True
         replica.failed.callback(why)
 
-    def test_disk_that_may_mend(self) -> None:
+    def test_backoff_after_disk_error(self) -> None:
         """After a disk error a replica restarts with backoff, and reports why it waits."""
         self.run_all()
         pause = REOPEN_SECONDS_MIN
         while pause <= REOPEN_SECONDS_MAX:
-            self.fail_for_its_disk("s1r0", "database is locked")
+            self.fail_with_disk_error("s1r0", "database is locked")
 
             for _ in range(2):
                 status = self.supervisor.status("s1r0")
                 assert status is not None
-                told = (status.state, status.waits)
-                self.assertEqual(told, ("dead", "database is locked"))
+                reported = (status.state, status.waits)
+                self.assertEqual(reported, ("dead", "database is locked"))
                 self.assertEqual(self.world.events, ["s1r0 crashed", "s1r0 claimed"])
                 self.clock.advance(0.49 * pause)
             self.clock.advance(0.1 * pause)
@@ -230,31 +230,31 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.process.emptied, [])
 
         self.clock.advance(2 * REOPEN_SECONDS_MAX)
-        self.fail_for_its_disk("s1r0", "database is locked")
+        self.fail_with_disk_error("s1r0", "database is locked")
         self.clock.advance(REOPEN_SECONDS_MIN)
         self.assertEqual(self.state("s1r0"), "alive")
 
-    def test_disk_that_is_not_waited_for(self) -> None:
+    def test_backoff_is_cancelled(self) -> None:
         """A start, kill or stop cancels the delayed restart after a disk error."""
         self.run_all()
-        self.fail_for_its_disk("s1r0", "database or disk is full")
-        with self.assertRaisesRegex(Refused, "s1r0 is dead"):
+        self.fail_with_disk_error("s1r0", "database or disk is full")
+        with self.assertRaisesRegex(ApiError, "s1r0 is dead"):
             self.supervisor.inject("pause", "s1r0")
 
         self.done(self.supervisor.start("s1r0"))
         self.assertEqual(self.state("s1r0"), "alive")
 
-        self.fail_for_its_disk("s1r0", "database or disk is full")
+        self.fail_with_disk_error("s1r0", "database or disk is full")
         self.done(self.supervisor.kill("s1r0"))
         self.world.events.clear()
         self.clock.advance(2 * REOPEN_SECONDS_MAX)
         self.assertEqual(self.world.events, [])
-        self.fail_for_its_disk("s1r1", "database or disk is full")
+        self.fail_with_disk_error("s1r1", "database or disk is full")
         self.done(self.supervisor.stop())
         self.clock.advance(2 * REOPEN_SECONDS_MAX)
         self.assertNotIn("s1r1 started", self.world.events)
 
-    def test_a_late_failure_of_the_dead(self) -> None:
+    def test_late_failure_is_ignored(self) -> None:
         """A late failure of an old incarnation does not affect the current one."""
         self.run_all()
         old = self.world.replicas["s1r0"]
@@ -325,7 +325,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertIn("s1r0 crashed", self.world.events)
         self.assertEqual(len(self.flushLoggedErrors()), 1)
 
-    def test_stop_with_requests_in_hand(self) -> None:
+    def test_stop_with_requests_in_flight(self) -> None:
         """Time spent waiting for in-flight requests counts towards the stop's deadline."""
         self.run_all()
         self.world.draining["s1r0"] = Deferred()

@@ -19,15 +19,21 @@ from pathlib import Path
 from typing import Any, Final
 
 from cartnet.base import versions
-from tests.system.customers import PASSWORD, Customer
-from tests.system.lines import Admin, Line, Lost, Refused, tokens_in
-from tests.system.shoppers import Crowd
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.line_clients import (
+    AdminClient,
+    ErrorResponse,
+    LineClient,
+    NoResponse,
+    tokens_in,
+)
+from tests.system.shoppers import ShopperGroup
 
 FOUR_GROUPS: Mapping[str, int] = {"lb": 3, "s1": 3, "s2": 3, "it": 3}
 """The default cluster's groups, with their replica counts."""
 
-SAID = re.compile(
+EXPECTED_OUTPUT = re.compile(
     r"cartnet \d\S*, cluster test:"
     r" (\d+ replicas?|its console, no replica) here\n"
     r"(shop     nc \S+ \d+\n)?"
@@ -42,11 +48,11 @@ SAID = re.compile(
 OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lacks) .+\n"
 """A warning that may appear anywhere, when a process first learns a group's members."""
 
-STALE = r"Removing stale pidfile .*\n"
+STALE_PIDFILE = r"Removing stale pidfile .*\n"
 """The message that twistd prints and logs when it starts after a crash."""
 
-TROUBLE = re.compile(
-    rf"(?m)^(?:.*(?:Traceback|Unhandled).*|\S+ critical (?!cartnet {STALE}).*)$"
+FORBIDDEN_LOG_LINE = re.compile(
+    rf"(?m)^(?:.*(?:Traceback|Unhandled).*|\S+ critical (?!cartnet {STALE_PIDFILE}).*)$"
 )
 """Matches lines that no log may contain, even after bad input or a crash."""
 
@@ -58,17 +64,17 @@ LAST_LINES = 5
 PORTS: Final = range(20_000, 32_000)
 """These lie below the kernel's ephemeral port range."""
 
-PORTS_A_PROCESS: Final = 3_000
+PORTS_PER_PROCESS: Final = 3_000
 """The size of each test process's port range. It is enough never to reuse a port."""
 
-_given: set[int] = set()
+_allocated_ports: set[int] = set()
 """The ports that :func:`free_ports` has returned, which may not be bound yet."""
 
 
 @cache
 def _own_ports() -> tuple[socket.socket, range]:
     """Reserve a port range for this process by binding the port just below it."""
-    for first in PORTS[::PORTS_A_PROCESS]:
+    for first in PORTS[::PORTS_PER_PROCESS]:
         guard = socket.socket()
         try:
             guard.bind(("127.0.0.1", first))
@@ -76,8 +82,8 @@ def _own_ports() -> tuple[socket.socket, range]:
             guard.close()
         else:
             atexit.register(guard.close)
-            return guard, range(first + 1, first + PORTS_A_PROCESS)
-    processes = len(PORTS) // PORTS_A_PROCESS
+            return guard, range(first + 1, first + PORTS_PER_PROCESS)
+    processes = len(PORTS) // PORTS_PER_PROCESS
     raise AssertionError(f"{processes} processes run tests already: end one of them")
 
 
@@ -86,7 +92,7 @@ def free_ports(count: int) -> list[int]:
     found: list[int] = []
     _, ports = _own_ports()
     for port in random.sample(ports, min(10 * count, len(ports))):
-        if port in _given:
+        if port in _allocated_ports:
             continue
         with socket.socket() as probe, contextlib.suppress(OSError):
             probe.bind(("127.0.0.1", port))
@@ -94,11 +100,11 @@ def free_ports(count: int) -> list[int]:
         if len(found) == count:
             break
     assert len(found) == count, f"{len(found)} ports are free, {count} are needed"
-    _given.update(found)
+    _allocated_ports.update(found)
     return sorted(found)
 
 
-class Cluster:
+class ProcessCluster:
     """A configuration in its own folder, and the processes that run it.
 
     :ivar addresses: each replica's address, by name, ascending within each group.
@@ -126,9 +132,9 @@ class Cluster:
     ) -> None:
         self.folder = folder
         self.groups = groups
-        left = list(ports) or free_ports(sum(groups.values()) + 2)
-        self.admin_port = left.pop()
-        self.console_port = left.pop()
+        unused_ports = list(ports) or free_ports(sum(groups.values()) + 2)
+        self.admin_port = unused_ports.pop()
+        self.console_port = unused_ports.pop()
         self.addresses: dict[str, str] = {}
         self.tls = ""
         self._secret = secret
@@ -137,7 +143,7 @@ class Cluster:
             stem = group if group in ("lb", "it") else f"{group}r"
             for n in range(count):
                 at = hosts[len(self.addresses)] if hosts else host
-                self.addresses[f"{stem}{n}"] = f"{at}:{left.pop(0)}"
+                self.addresses[f"{stem}{n}"] = f"{at}:{unused_ports.pop(0)}"
         if console:
             listen = f"tcp:{self.console_port}:interface=127.0.0.1"
             extra += f"[console]\nlisten = {listen}\n"
@@ -162,8 +168,10 @@ class Cluster:
         for group in self.groups:
             section = {"lb": "balancer", "it": "inventory"}.get(group, f"shard:{group}")
             taken = {int(one[-1]): self.addresses[one] for one in self.members(group)}
-            mine = " ".join(taken.get(at, "-") for at in range(places or len(taken)))
-            sections.append(f"[{section}]\nreplicas = {mine}\n")
+            replicas = " ".join(
+                taken.get(at, "-") for at in range(places or len(taken))
+            )
+            sections.append(f"[{section}]\nreplicas = {replicas}\n")
         listen = f"tcp:{self.admin_port}:interface=127.0.0.1"
         sections.append(f"[admin]\nlisten = {listen}\n{extra}")
         (self.folder / "cartnet.ini").write_text("".join(sections))
@@ -239,13 +247,13 @@ class Cluster:
         exit.
         """
         self.terminate(*names)
-        self.wait_for_end(*names)
+        self.wait_for_exit(*names)
 
     def terminate(self, *names: str) -> None:
         for name in names or self.processes:
             self.processes[name].send_signal(signal.SIGTERM)
 
-    def wait_for_end(self, *names: str) -> None:
+    def wait_for_exit(self, *names: str) -> None:
         for name in names or list(self.processes):
             # After shutting down, twistd re-raises the signal that it received.
             status = self.processes[name].wait(CONDITION_SECONDS_MAX)
@@ -255,7 +263,7 @@ class Cluster:
             assert self.out(name).endswith(f"\n{last}"), self.out(name)
             del self.processes[name]
 
-    def end(self) -> None:
+    def kill_all(self) -> None:
         """Kill every remaining process, including a supervisor's children."""
         self.kill(*self.processes)
         for name in self.addresses:
@@ -280,7 +288,7 @@ class Cluster:
                 return int(held[1]) if held else None
         return None
 
-    def refused(self, *options: str) -> str:
+    def failed_start(self, *options: str) -> str:
         """Start a process that must fail, and return its one-line error message."""
         process = self.start("refused", *options)
         status = process.wait(CONDITION_SECONDS_MAX)
@@ -330,17 +338,17 @@ class Cluster:
         """Fail with the last lines of all logs if a process has exited unexpectedly."""
         for name, process in self.processes.items():
             if process.poll() is not None:
-                said = [f"{name} has ended with {process.returncode}"]
+                output = [f"{name} has ended with {process.returncode}"]
                 for path in self._logs():
                     lines = path.read_text(errors="replace").splitlines()
-                    said += [f"{path.name}: {line}" for line in lines[-LAST_LINES:]]
-                raise AssertionError("\n".join(said))
+                    output += [f"{path.name}: {line}" for line in lines[-LAST_LINES:]]
+                raise AssertionError("\n".join(output))
 
     def heartbeat(self, replica: str) -> dict[str, Any] | None:
         """Return a replica's heartbeat response, or None if it does not respond."""
         with (
-            contextlib.suppress(Lost, Refused),
-            Line(self.addresses[replica]) as line,
+            contextlib.suppress(NoResponse, ErrorResponse),
+            LineClient(self.addresses[replica]) as line,
         ):
             return line.call("heartbeat")
         return None
@@ -382,38 +390,46 @@ class Cluster:
         version.
         """
 
-        def speaks(name: str) -> bool:
-            with contextlib.suppress(Lost), Line(self.addresses[name]) as line:
+        def is_upgraded(name: str) -> bool:
+            with (
+                contextlib.suppress(NoResponse),
+                LineClient(self.addresses[name]) as line,
+            ):
                 return bool(line.call("status").get("version") == versions.NEWEST)
             return False
 
         wanted = names or tuple(self.addresses)
-        eventually(lambda: all(map(speaks, wanted)), "the newest version")
+        eventually(lambda: all(map(is_upgraded, wanted)), "the newest version")
 
-    def wait_until_says(self, name: str, text: str) -> None:
+    def wait_for_output(self, name: str, text: str) -> None:
         """Wait until a process has printed ``text``."""
         eventually(lambda: text in self.out(name), f"{name} says {text!r}")
 
     def wait_until_listed(self, name: str, state: str) -> None:
         """Wait until the admin line lists a replica in a state."""
         line = re.compile(rf"(?m)^{name} +\S+ +{state} ")
-        eventually(lambda: line.search(self.do("list")), f"{name} is {state}")
+        eventually(
+            lambda: line.search(self.admin_command("list")), f"{name} is {state}"
+        )
 
     def _is_caught_up(self, group: str) -> bool:
         indexes = []
         for name in self.members(group):
-            with contextlib.suppress(Lost, Refused), Line(self.addresses[name]) as line:
+            with (
+                contextlib.suppress(NoResponse, ErrorResponse),
+                LineClient(self.addresses[name]) as line,
+            ):
                 status = line.call("status")
                 indexes += [status["last"], status["applied"]]
         return len(indexes) == 2 * self.groups[group] and len(set(indexes)) == 1
 
-    def admin(self) -> Admin:
-        return Admin(self.admin_port)
+    def admin(self) -> AdminClient:
+        return AdminClient(self.admin_port)
 
-    def do(self, command: str) -> str:
+    def admin_command(self, command: str) -> str:
         """Run one admin command and return its reply."""
         with self.admin() as admin:
-            return admin.do(command)
+            return admin.run(command)
 
     def operator_password(self) -> str:
         path = self.folder / "db" / "operator-password"
@@ -423,18 +439,18 @@ class Cluster:
 
         return eventually(found, "a password")
 
-    def operator(self) -> Customer:
+    def operator(self) -> RetryingClient:
         """Return a client that is logged in as the operator."""
-        operator = Customer("operator", self.balancers, self.operator_password())
+        operator = RetryingClient("operator", self.balancers, self.operator_password())
         operator.log_in()
         return operator
 
     @contextlib.contextmanager
-    def crowd(self, count: int) -> Iterator[Crowd]:
+    def crowd(self, count: int) -> Iterator[ShopperGroup]:
         """Run ``count`` shoppers in the background, and stop them even if the test
         fails.
         """
-        crowd = Crowd(self.balancers, self.operator_password())
+        crowd = ShopperGroup(self.balancers, self.operator_password())
         crowd.open(count)
         try:
             yield crowd
@@ -447,14 +463,16 @@ class Cluster:
         """Check the output, logs and files for errors and leaked secrets."""
         for name in dict.fromkeys(self._started):
             starts = self._started.count(name)
-            said = re.sub("|".join(self.warnings), "", self.out(name))
-            assert re.fullmatch(f"(?:{SAID.pattern}){{0,{starts}}}", said), said
+            output = re.sub("|".join(self.warnings), "", self.out(name))
+            assert re.fullmatch(
+                f"(?:{EXPECTED_OUTPUT.pattern}){{0,{starts}}}", output
+            ), output
             err = (self.folder / f"{name}.err").read_text()
-            assert re.fullmatch(f"(?:{STALE})*", err), err
+            assert re.fullmatch(f"(?:{STALE_PIDFILE})*", err), err
         logs = self.logs()
-        troubles = TROUBLE.findall(logs)
-        if troubles:
-            first = logs.index(troubles[0])
+        forbidden_lines = FORBIDDEN_LOG_LINE.findall(logs)
+        if forbidden_lines:
+            first = logs.index(forbidden_lines[0])
             raise AssertionError(logs[first : first + 4000])
         passwords = {PASSWORD, self._first_password()}
         for path in self.folder.glob("db/*.db*"):
@@ -470,18 +488,18 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running(
+def temporary_cluster(
     folder: Path, groups: Mapping[str, int] = FOUR_GROUPS, **options: Any
-) -> Iterator[Cluster]:
+) -> Iterator[ProcessCluster]:
     """Provide a cluster whose processes are always killed at the end.
 
     If the test passed, also run :meth:`Cluster.check`.
     """
     folder = folder.absolute()
     folder.mkdir(parents=True)
-    cluster = Cluster(folder, groups, **options)
+    cluster = ProcessCluster(folder, groups, **options)
     try:
         yield cluster
     finally:
-        cluster.end()
+        cluster.kill_all()
     cluster.check()

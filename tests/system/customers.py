@@ -7,7 +7,12 @@ import time
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from tests.system.lines import ANSWER_SECONDS_MAX, Line, Lost, Refused
+from tests.system.line_clients import (
+    RESPONSE_SECONDS_MAX,
+    ErrorResponse,
+    LineClient,
+    NoResponse,
+)
 
 PASSWORD = "correct horse battery"
 RETRY_SECONDS = 0.02
@@ -20,7 +25,7 @@ TRANSIENT = frozenset(
 """The error codes after which a client retries with the same idempotency key."""
 
 
-class Customer:
+class RetryingClient:
     """One user, who fails over between balancers and retries with idempotency keys.
 
     :ivar attempts: the number of times that the last call was sent.
@@ -33,22 +38,22 @@ class Customer:
         user: str,
         balancers: Sequence[str],
         password: str = PASSWORD,
-        patience: float = ANSWER_SECONDS_MAX,
-        connect: Callable[[str, float], Line] = Line,
+        timeout: float = RESPONSE_SECONDS_MAX,
+        connect: Callable[[str, float], LineClient] = LineClient,
     ) -> None:
         self.user = user
         self.session = ""
         self.attempts = 0
         self._password = password
         self._balancers = balancers
-        self._patience = patience
+        self._timeout = timeout
         self._connect = connect
-        self._line: Line | None = None
+        self._line: LineClient | None = None
         # Several clients may share one user, and their keys must not collide.
         self._number = next(CUSTOMERS)
         self._numbers = itertools.count()
 
-    def __enter__(self) -> Customer:
+    def __enter__(self) -> RetryingClient:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -59,7 +64,7 @@ class Customer:
             self._line.close()
             self._line = None
 
-    def enter(self) -> None:
+    def sign_up(self) -> None:
         """Create the account and log in."""
         account = {"username": self.user, "password": self._password}
         self.call("create_account", account)
@@ -73,9 +78,9 @@ class Customer:
         """Log out."""
         try:
             self.call("logout")
-        except Refused as refused:
+        except ErrorResponse as error:
             # On a retry, ``unauthenticated`` means that an earlier attempt succeeded.
-            if refused.code != "unauthenticated" or self.attempts == 1:
+            if error.code != "unauthenticated" or self.attempts == 1:
                 raise
         self.session = ""
 
@@ -95,10 +100,10 @@ class Customer:
             self.attempts += 1
             try:
                 return self._attempt(balancer, call, args or {}, fields)
-            except Refused as refused:
-                if refused.code not in TRANSIENT or time.monotonic() > deadline:
+            except ErrorResponse as error:
+                if error.code not in TRANSIENT or time.monotonic() > deadline:
                     raise
-            except Lost:
+            except NoResponse:
                 self.close()
                 if time.monotonic() > deadline:
                     raise
@@ -114,7 +119,7 @@ class Customer:
         :raises Lost: no response arrived.
         """
         if self._line is None:
-            self._line = self._connect(balancer, self._patience)
+            self._line = self._connect(balancer, self._timeout)
         return self._line.call(call, args, **fields)
 
     def orders(self) -> list[dict[str, Any]]:

@@ -19,22 +19,22 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.config.configuration import load
-from cartnet.server.roles import group_clients, secured
-from cartnet.server.system_environment import outside
+from cartnet.server.roles import group_clients, with_tls
+from cartnet.server.system_environment import system_environment
 from cartnet.tools.certificates import make
-from tests.system.clusters import Cluster
+from tests.system.clusters import ProcessCluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.storm.namespaces import (
     HOSTS,
     PASSWORD,
     SECRET,
-    Namespaces,
-    command_alone,
-    is_alone,
+    NamespaceNetwork,
+    is_isolated,
+    isolated_command,
 )
 from tests.system.test_tls import REQUIRED
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 NAMES = ("first", "second", "third", "fourth")
 ITEM = "Marmalade of quinces"
@@ -50,15 +50,15 @@ react(ask, sys.argv[1:])
 async def ask(reactor: Any, file: str, shows: str) -> None:
     """Make a call that only cluster members may make, identifying as s1r2."""
     configuration = load(Path(file))
-    seams: Any = secured(configuration, outside(reactor), "s1r2")
+    environment: Any = with_tls(configuration, system_environment(reactor), "s1r2")
     if shows == "nothing":
-        seams.edge._own.clear()
+        environment.server_tls._own.clear()
     try:
-        await group_clients(configuration, seams, "s1r2")["it"].call(
+        await group_clients(configuration, environment, "s1r2")["it"].call(
             "conservation", resend=True
         )
         print("answered")
-    except Refused:
+    except ApiError:
         print("refused")
 
 
@@ -67,10 +67,10 @@ class Hosts:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        self.network = Namespaces(
+        self.network = NamespaceNetwork(
             {name: f"{HOSTS[n]}:0" for n, name in enumerate(NAMES)}, folder
         )
-        self.cluster = Cluster(
+        self.cluster = ProcessCluster(
             folder, {"lb": 3, "s1": 3, "it": 3}, hosts=HOSTS[:3] * 3, secret=SECRET
         )
 
@@ -80,14 +80,14 @@ class Hosts:
         cluster.configure(extra=f"[operator]\npassword = {PASSWORD}\n")
         for name in NAMES[:3]:
             (self.folder / f"{name}.out").unlink(missing_ok=True)
-            cluster.start(name, wrapper=self.network.way(name))
+            cluster.start(name, wrapper=self.network.wrapper(name))
         for name in NAMES[:3]:
-            cluster.wait_until_says(name, "serving")
+            cluster.wait_for_output(name, "serving")
 
-    def on_fourth(self, *arguments: str, typed: str = "") -> str:
+    def on_fourth(self, *arguments: str, stdin_text: str = "") -> str:
         done = subprocess.run(
-            [*self.network.way("fourth"), sys.executable, *arguments],
-            input=typed,
+            [*self.network.wrapper("fourth"), sys.executable, *arguments],
+            input=stdin_text,
             cwd=self.folder,
             env={"PYTHONPATH": str(Path(__file__).resolve().parents[2])},
             capture_output=True,
@@ -102,11 +102,11 @@ class Hosts:
         line = {"id": 1, "call": call, "args": args} | (
             {"session": session} if session else {}
         )
-        answer = json.loads(
-            self.on_fourth("-m", "cartnet", "talk", typed=json.dumps(line))
+        response = json.loads(
+            self.on_fourth("-m", "cartnet", "talk", stdin_text=json.dumps(line))
         )
-        assert "ok" in answer, answer
-        return answer["ok"]
+        assert "ok" in response, response
+        return response["ok"]
 
     def shop(self, user: str) -> None:
         """Import a catalogue and place an order from the fourth host, using the CLI."""
@@ -121,7 +121,7 @@ class Hosts:
         assert self.call("checkout", session)["total"] == 900
 
     @contextmanager
-    def captured(self, what: str) -> Iterator[list[str]]:
+    def captured(self, case: str) -> Iterator[list[str]]:
         """Capture the first host's traffic, and list the secrets found in it."""
         path, readable = self.folder / "capture", list[str]()
         command = ["tcpdump", "-n", "-i", "first", "--immediate-mode", "-w", "-"]
@@ -131,8 +131,8 @@ class Hosts:
         ):
             try:
                 assert dump.stderr is not None
-                said = dump.stderr.readline()
-                assert b"listening on" in said, said
+                first_line = dump.stderr.readline()
+                assert b"listening on" in first_line, first_line
                 yield readable
             finally:
                 dump.terminate()
@@ -141,7 +141,7 @@ class Hosts:
         assert len(content) > 50_000, "the hosts' traffic is in it"
         readable += [word for word in WORDS if word.encode() in content]
         print(
-            f"{what}: an order is placed; readable in {len(content)} bytes: {readable}"
+            f"{case}: an order is placed; readable in {len(content)} bytes: {readable}"
         )
 
     def intrude(self) -> None:
@@ -157,17 +157,19 @@ class Hosts:
         (self.folder / "old" / "s1r2.pem").unlink()
         make(self.folder / "old", "test", ["s1r2"], days=0)
         right = (self.folder / "cartnet.ini").read_text()
-        for what, old, new, why in (
+        for case, old, new, reason in (
             ("without TLS", "tls = required", "tls = off", "takes TLS alone"),
             ("expired", "certs/", "old/", "certificate expired"),
             ("with another's name", "{replica}", "s1r1", "certificate is for s1r1"),
             ("of another cluster", "name = test", "name = other", 'cluster "'),
         ):
             (self.folder / "wrong.ini").write_text(right.replace(old, new))
-            assert self.on_fourth("-c", ASK, "wrong.ini", "all") == "refused\n", what
-            print(f"{what}: refused; as a member: {self.join(self.folder / what, why)}")
+            assert self.on_fourth("-c", ASK, "wrong.ini", "all") == "refused\n", case
+            print(
+                f"{case}: refused; as a member: {self.join(self.folder / case, reason)}"
+            )
 
-    def join(self, own: Path, why: str) -> str:
+    def join(self, own: Path, reason: str) -> str:
         """Start a replica on the fourth host and return the logged reason for rejecting
         it.
         """
@@ -175,14 +177,15 @@ class Hosts:
             "fourth",
             *("--config", "wrong.ini", "--replica", "s1r2", "--host", HOSTS[2]),
             *("--data", str(own), "--logs", str(own), "--admin", "none"),
-            wrapper=self.network.way("fourth"),
+            wrapper=self.network.wrapper("fourth"),
         )
         log = own / "s1r2.log"
         found = eventually(
             lambda: (
-                log.exists() and re.search(f"is not met: (.*{why}.*)", log.read_text())
+                log.exists()
+                and re.search(f"is not met: (.*{reason}.*)", log.read_text())
             ),
-            why,
+            reason,
         )
         self.cluster.kill("fourth")
         assert not re.search("term=[1-9]", log.read_text()), "it has heard of no leader"
@@ -190,8 +193,8 @@ class Hosts:
 
 
 def main() -> int:
-    if not is_alone():
-        command = command_alone([sys.executable, "-m", "tests.system.four_hosts"])
+    if not is_isolated():
+        command = isolated_command([sys.executable, "-m", "tests.system.four_hosts"])
         if command is None:
             sys.exit("this machine lets no network namespaces be made")
         return subprocess.call(command)
@@ -212,7 +215,7 @@ def main() -> int:
             assert not readable
             hosts.cluster.stop()
         finally:
-            hosts.cluster.end()
+            hosts.cluster.kill_all()
             hosts.network.stop()
     return 0
 

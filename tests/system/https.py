@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.replication.rpc.tls.authorities import Issued, root, trust
-from tests.system.clusters import Cluster, free_ports
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.clusters import ProcessCluster, free_ports
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 SINGLE = {"lb": 1, "s1": 1, "it": 1}
 NGINX = shutil.which("nginx", path=f"{os.environ['PATH']}{os.pathsep}/usr/sbin")
@@ -61,7 +61,7 @@ def curl(folder: Path, url: str, *options: str) -> Response:
 
 
 @contextlib.contextmanager
-def shipped_nginx(cluster: Cluster) -> Iterator[tuple[str, str]]:
+def shipped_nginx(cluster: ProcessCluster) -> Iterator[tuple[str, str]]:
     """Run ``deploy/nginx.conf`` on free ports; yield its HTTP and HTTPS addresses."""
     clear, secure = free_ports(2)
     text = SHIPPED.read_text()

@@ -33,19 +33,19 @@ class Machine:
         self.address = address
         self._thread = ThreadPoolExecutor(1)
 
-    def do(self, what: Callable[..., Any], *args: Any, **named: Any) -> Any:
+    def call(self, function: Callable[..., Any], *args: Any, **kwargs: Any) -> Any:
         """Call a function on this machine's thread."""
-        return self._thread.submit(what, *args, **named).result()
+        return self._thread.submit(function, *args, **kwargs).result()
 
     def ip(self, command: str) -> None:
         words = ["ip", *command.split()]
-        self.do(subprocess.run, words, check=True, capture_output=True)
+        self.call(subprocess.run, words, check=True, capture_output=True)
 
-    def end(self) -> None:
+    def close_session(self) -> None:
         self._thread.shutdown()
 
 
-class Cable:
+class SharedNetwork:
     """The network between the machines, with a packet capture.
 
     :ivar real: whether each machine has its own network namespace.
@@ -67,12 +67,12 @@ class Cable:
         :raises subprocess.CalledProcessError: the kernel lacks bridge or veth support.
         """
         if self.real:
-            self._own.do(_leave_network)
+            self._own.call(_leave_network)
             self._own.ip("link add cable type bridge")
             self._own.ip("link set cable up")
             for number, machine in enumerate(self.machines):
-                machine.do(_leave_network)
-                thread = machine.do(threading.get_native_id)
+                machine.call(_leave_network)
+                thread = machine.call(threading.get_native_id)
                 other = f"type veth peer name eth0 netns {thread}"
                 self._own.ip(f"link add end{number} {other}")
                 self._own.ip(f"link set end{number} master cable up")
@@ -80,7 +80,7 @@ class Cable:
                 machine.ip("link set eth0 up")
                 machine.ip("link set lo up")
         with contextlib.suppress(PermissionError):
-            reader = self._own.do(
+            reader = self._own.call(
                 *(socket.socket, socket.AF_PACKET, socket.SOCK_RAW),
                 socket.htons(EVERY_PACKET),
             )
@@ -97,7 +97,7 @@ class Cable:
                     if {ends[:4], ends[4:]} & self._ends:
                         self._packets.append(packet)
 
-    def heard(self) -> bytes | None:
+    def captured(self) -> bytes | None:
         """Return the captured packets, or None if this process may not capture."""
         return None if self._reading is None else b"\n".join(self._packets)
 
@@ -106,15 +106,15 @@ class Cable:
         if self._reading is not None:
             self._reading.join()
         for each in (self._own, *self.machines):
-            each.end()
+            each.close_session()
 
 
 @contextlib.contextmanager
-def connected(count: int) -> Iterator[Cable]:
+def connected(count: int) -> Iterator[SharedNetwork]:
     """Provide machines at 10.0.0.N, or at 127.10.0.N if namespaces are unavailable."""
     for network, real in (("10.0.0", True), ("127.10.0", False)):
         machines = [Machine(f"{network}.{n + 1}") for n in range(count)]
-        cable = Cable(machines, real=real)
+        cable = SharedNetwork(machines, real=real)
         try:
             try:
                 cable.connect()

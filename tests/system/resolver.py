@@ -17,7 +17,7 @@ from typing import Any
 
 from twisted.internet.abstract import isIPAddress, isIPv6Address
 
-_ask_the_system = socket.getaddrinfo
+_system_getaddrinfo = socket.getaddrinfo
 
 
 def main() -> None:
@@ -26,7 +26,7 @@ def main() -> None:
     def getaddrinfo(host: Any, *arguments: Any, **more: Any) -> Any:
         name = host.decode() if isinstance(host, bytes) else host
         if name is None or isIPAddress(name) or isIPv6Address(name):
-            return _ask_the_system(name, *arguments, **more)
+            return _system_getaddrinfo(name, *arguments, **more)
         known = json.loads(Path(names).read_text())
         if name not in known:
             threading.Event().wait()
@@ -35,7 +35,7 @@ def main() -> None:
         return [
             found
             for address in known[name]
-            for found in _ask_the_system(address, *arguments, **more)
+            for found in _system_getaddrinfo(address, *arguments, **more)
         ]
 
     setattr(socket, "getaddrinfo", getaddrinfo)  # noqa: B010

@@ -9,24 +9,24 @@ import threading
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from tests.system.customers import PASSWORD, Customer
-from tests.system.lines import Refused
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.line_clients import ErrorResponse
 
-PATIENCE_SECONDS = 15.0
+TIMEOUT_SECONDS = 15.0
 """An isolated balancer drops requests silently, so try another after this long."""
 
 PAUSE_SECONDS = 0.01
 """The pause between a shopper's steps, which leaves CPU time for the cluster."""
 
 
-class Client(threading.Thread, abc.ABC):
+class ClientThread(threading.Thread, abc.ABC):
     """A thread that repeats :meth:`step` until it is stopped."""
 
-    def __init__(self, customer: Customer) -> None:
+    def __init__(self, customer: RetryingClient) -> None:
         super().__init__(name=customer.user)
         self.customer = customer
-        self.enough = threading.Event()
+        self.stop_requested = threading.Event()
         self._failure: BaseException | None = None
 
     def run(self) -> None:
@@ -34,7 +34,7 @@ class Client(threading.Thread, abc.ABC):
             with self.customer:
                 self.begin()
                 for number in itertools.count(1):
-                    if self.enough.is_set():
+                    if self.stop_requested.is_set():
                         break
                     self.step(number)
         except BaseException as failure:
@@ -53,7 +53,7 @@ class Client(threading.Thread, abc.ABC):
 
     def finish(self) -> None:
         """Stop after the current step and wait for the thread."""
-        self.enough.set()
+        self.stop_requested.set()
         self.join()
 
     def check(self) -> None:
@@ -62,7 +62,7 @@ class Client(threading.Thread, abc.ABC):
             raise self._failure
 
 
-class Shopper(Client):
+class Shopper(ClientThread):
     """Adds one unit at a time, and periodically checks out or logs in again.
 
     Every acknowledged unit must end up exactly once in an order or in the cart.
@@ -75,7 +75,7 @@ class Shopper(Client):
     CHECKOUT_STEPS = 6
     SESSION_STEPS = 55
 
-    def __init__(self, customer: Customer, item: str) -> None:
+    def __init__(self, customer: RetryingClient, item: str) -> None:
         super().__init__(customer)
         self.units = 0
         self.orders: dict[str, dict[str, Any]] = {}
@@ -83,7 +83,7 @@ class Shopper(Client):
         self._item = item
 
     def begin(self) -> None:
-        self.customer.enter()
+        self.customer.sign_up()
 
     def step(self, number: int) -> None:
         if number % self.CHECKOUT_STEPS == 0 and self.units:
@@ -97,7 +97,7 @@ class Shopper(Client):
         else:
             self.customer.call("add_to_cart", {"item": self._item, "quantity": 1})
             self.units += 1
-        self.enough.wait(PAUSE_SECONDS)
+        self.stop_requested.wait(PAUSE_SECONDS)
 
     def progress(self) -> tuple[int, ...]:
         return self.units, len(self.orders)
@@ -112,7 +112,7 @@ class Shopper(Client):
             cart = customer.call("get_cart")
             orders = customer.orders()
             for session in self.ended:
-                assert is_over(customer, session), (customer.user, "logged out")
+                assert is_logged_out(customer, session), (customer.user, "logged out")
         in_cart = sum(each["quantity"] for each in cart["items"])
         ordered: int = sum(each["quantity"] for o in orders for each in o["lines"])
         assert in_cart + ordered == self.units, (in_cart, ordered, self.units)
@@ -126,16 +126,16 @@ class Shopper(Client):
         return ordered
 
 
-def is_over(customer: Customer, session: str) -> bool:
+def is_logged_out(customer: RetryingClient, session: str) -> bool:
     """Return whether the server rejects a session."""
     try:
         customer.call("whoami", session=session)
-    except Refused as refused:
-        return refused.code == "unauthenticated"
+    except ErrorResponse as error:
+        return error.code == "unauthenticated"
     return False
 
 
-class Crowd:
+class ShopperGroup:
     """A group of shoppers who all buy one item, which no other client buys."""
 
     ITEM = "crowded"
@@ -147,39 +147,41 @@ class Crowd:
         self.shoppers: list[Shopper] = []
 
     @property
-    def clients(self) -> Sequence[Client]:
+    def clients(self) -> Sequence[ClientThread]:
         """All background clients."""
         return self.shoppers
 
-    def customer(self, user: str, password: str = PASSWORD) -> Customer:
+    def customer(self, user: str, password: str = PASSWORD) -> RetryingClient:
         """Return a client for ``user`` that is not logged in yet."""
-        return Customer(user, self._balancers, password, PATIENCE_SECONDS)
+        return RetryingClient(user, self._balancers, password, TIMEOUT_SECONDS)
 
     def open(self, count: int) -> None:
         """Create the item and start ``count`` shoppers."""
         with self.operator() as operator:
             item = {"item": self.ITEM, "name": "Crowded", "price": 5}
             operator.call("put_item", {**item, "stock": self.STOCK})
-        self.shoppers = self.invite(count)
+        self.shoppers = self.create_shoppers(count)
         for client in self.clients:
             client.start()
 
-    def invite(self, count: int) -> list[Shopper]:
+    def create_shoppers(self, count: int) -> list[Shopper]:
         """Create the shoppers without starting them."""
         return [Shopper(self.customer(f"shopper{n}"), self.ITEM) for n in range(count)]
 
-    def shop_on(self) -> None:
+    def wait_for_progress(self) -> None:
         """Wait until every progress counter of every client has increased."""
         before = self._progress()
 
-        def all_went_on() -> bool:
+        def all_progressed() -> bool:
             return all(
                 now > then
-                for many_now, many_then in zip(self._progress(), before, strict=True)
-                for now, then in zip(many_now, many_then, strict=True)
+                for counts_now, counts_before in zip(
+                    self._progress(), before, strict=True
+                )
+                for now, then in zip(counts_now, counts_before, strict=True)
             )
 
-        eventually(all_went_on, "everybody gets on")
+        eventually(all_progressed, "everybody gets on")
 
     def _progress(self) -> list[tuple[int, ...]]:
         for client in self.clients:
@@ -189,7 +191,7 @@ class Crowd:
     def close(self) -> None:
         """Stop all clients."""
         for client in self.clients:
-            client.enough.set()
+            client.stop_requested.set()
         for client in self.clients:
             client.finish()
 
@@ -201,15 +203,15 @@ class Crowd:
             items = operator.call("get_inventory")["items"]
         stock = {item["id"]: item["stock"] for item in items}
         assert ordered > 0
-        brought = self.STOCK + self.restocked()
-        assert stock[self.ITEM] + ordered == brought, (stock, ordered, brought)
+        supplied = self.STOCK + self.restocked()
+        assert stock[self.ITEM] + ordered == supplied, (stock, ordered, supplied)
 
     def restocked(self) -> int:
         """Return the net number of units added to the item's stock since the start."""
         return 0
 
     @contextlib.contextmanager
-    def operator(self) -> Iterator[Customer]:
+    def operator(self) -> Iterator[RetryingClient]:
         """Provide a client that is logged in as the operator."""
         with self.customer("operator", self._operator_password) as operator:
             operator.log_in()

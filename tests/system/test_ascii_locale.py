@@ -5,8 +5,8 @@ from __future__ import annotations
 import json
 from pathlib import Path
 
-from tests.system.clusters import Cluster
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster
+from tests.system.conditions import eventually
 
 ASCII = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
 
@@ -20,7 +20,7 @@ name = Café Müller  # our name
 
 def test_server_and_tools(tmp_path: Path) -> None:
     """Names and paths outside ASCII crash no command, and warnings are shown."""
-    cluster = Cluster(tmp_path, {"lb": 1, "s1": 1, "it": 1})
+    cluster = ProcessCluster(tmp_path, {"lb": 1, "s1": 1, "it": 1})
     cluster.environment = ASCII
     path = tmp_path / "cartnet.ini"
     folders = "name = test\ndata = données\nlogs = журнал\n"
@@ -40,7 +40,7 @@ def test_server_and_tools(tmp_path: Path) -> None:
     assert "warning: cartnet.ini: [shop] name: the #" in shown.stderr
     try:
         cluster.start_all()
-        cluster.wait_until_says("all", "serving after")
+        cluster.wait_for_output("all", "serving after")
         assert "warning  cartnet.ini: [shop] name: the #" in cluster.out("all")
         run("import-catalog", "thé.csv")
         assert "Thé 🍵" in run("export-catalog")
@@ -49,7 +49,7 @@ def test_server_and_tools(tmp_path: Path) -> None:
         cluster.terminate()
         eventually(lambda: cluster.processes["all"].poll(), "the server stops")
     finally:
-        cluster.end()
+        cluster.kill_all()
     assert cluster.out("all").endswith("stopped; data is in données/\n")
     assert "[shop] name: the #" in "".join(
         log.read_text("utf-8") for log in (tmp_path / "журнал").iterdir()

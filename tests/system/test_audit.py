@@ -7,26 +7,31 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import running
-from tests.system.lines import Line
-from tests.system.waiting import eventually
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.line_clients import LineClient
 
 NAME = 'Tee "}, \\n <b>é'
 
 
 class AuditTests(SynchronousTestCase):
-    def test_every_port(self) -> None:
+    def test_actions_on_every_port_are_logged_once(self) -> None:
         """Each action is logged once, whichever port received it, with text escaped."""
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
+        ) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()
             path = cluster.folder / "logs" / "audit.log"
-            with cluster.operator() as operator, Line(cluster.addresses["it0"]) as line:
+            with (
+                cluster.operator() as operator,
+                LineClient(cluster.addresses["it0"]) as line,
+            ):
                 operator.call("change_item", {"item": "A", "name": NAME})
                 eventually(lambda: "change_item" in path.read_text(), "its line")
                 line.call("logout", session=operator.session)
             eventually(lambda: "logout" in path.read_text(), "its line")
-            cluster.do("kill s1r0")
+            cluster.admin_command("kill s1r0")
             cluster.stop()
 
         acts = [json.loads(each) for each in path.read_text("ascii").splitlines()]

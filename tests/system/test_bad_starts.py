@@ -13,81 +13,81 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, running
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 ONE_EACH = {"lb": 1, "s1": 1, "it": 1}
 
 
 @contextlib.contextmanager
-def held(port: int) -> Iterator[None]:
+def occupied_port(port: int) -> Iterator[None]:
     """Occupy a port with a listener that never responds."""
-    with socket.socket() as stranger:
-        stranger.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        stranger.bind(("127.0.0.1", port))
-        stranger.listen()
+    with socket.socket() as listener:
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        listener.bind(("127.0.0.1", port))
+        listener.listen()
         yield
 
 
 class BadStartTests(SynchronousTestCase):
     """A failed start names its cause and leaves running processes alone."""
 
-    def assert_refused(
-        self, cluster: Cluster, *options: str, words: tuple[str, ...]
+    def assert_start_fails(
+        self, cluster: ProcessCluster, *options: str, words: tuple[str, ...]
     ) -> None:
-        line = cluster.refused(*options)
+        line = cluster.failed_start(*options)
         for word in words:
             self.assertIn(word, line)
 
-    def test_second_start(self) -> None:
+    def test_second_start_in_same_folder_fails(self) -> None:
         """A second start in the same folder fails and leaves the first running."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             pid = str(cluster.processes["all"].pid)
-            self.assert_refused(cluster, "--role", "all", words=("in use", pid))
-            self.assert_refused(
+            self.assert_start_fails(cluster, "--role", "all", words=("in use", pid))
+            self.assert_start_fails(
                 cluster,
                 *("--replica", "s1r0", "--admin", "none"),
                 words=("s1r0.db", "in use", pid),
             )
-            self.assertEqual(cluster.do("leader s1"), "s1r0\n")
+            self.assertEqual(cluster.admin_command("leader s1"), "s1r0\n")
             cluster.stop()
 
-    def test_not_waited_for(self) -> None:
+    def test_exited_process_is_reported_at_once(self) -> None:
         """The test helper reports an exited process instead of waiting for it."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir(parents=True)
-        cluster = Cluster(folder, ONE_EACH)
-        self.addCleanup(cluster.end)
+        cluster = ProcessCluster(folder, ONE_EACH)
+        self.addCleanup(cluster.kill_all)
 
         with self.assertRaises(AssertionError) as caught:
             cluster.start_all("--replica", "s9r9")
 
-        told = str(caught.exception)
-        self.assertIn("all has ended with 1\n", told)
-        self.assertIn("all.err: cartnet: ", told)
+        message = str(caught.exception)
+        self.assertIn("all has ended with 1\n", message)
+        self.assertIn("all.err: cartnet: ", message)
 
-    def test_taken_ports(self) -> None:
+    def test_occupied_port_is_named(self) -> None:
         """The error names the replica port or admin port that another program holds."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             address = cluster.addresses["s1r0"]
-            with held(int(address.rpartition(":")[2])):
-                self.assert_refused(
+            with occupied_port(int(address.rpartition(":")[2])):
+                self.assert_start_fails(
                     cluster, "--role", "all", words=("s1r0", address, "in use")
                 )
             admin_port = str(cluster.admin_port)
-            with held(cluster.admin_port):
+            with occupied_port(cluster.admin_port):
                 for options in (("--role", "all"), ("--replica", "lb0")):
-                    self.assert_refused(
+                    self.assert_start_fails(
                         cluster, *options, words=("admin port", admin_port, "--admin")
                     )
             # The failed starts left nothing behind that blocks a valid one.
             cluster.start_all()
             cluster.stop()
 
-    def test_unfit_endpoints(self) -> None:
+    def test_invalid_endpoint_is_named(self) -> None:
         """A missing key file or unknown option in an endpoint is named in the error."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             tls = "ssl:0:interface=127.0.0.1:privateKey=no.pem:certKey=no.pem"
             unknown = "tcp:0:interface=127.0.0.1:colour=blue"
             for port in ("console", "admin"):
@@ -95,23 +95,23 @@ class BadStartTests(SynchronousTestCase):
                     (tls, ("no.pem: No such file", "privateKey=key.pem")),
                     (unknown, ("'colour'", "as in tcp:")),
                 ):
-                    self.assert_refused(
+                    self.assert_start_fails(
                         cluster,
                         *("--role", "all", f"--{port}", endpoint),
                         words=(f"the {port} port {endpoint} cannot be had", *words),
                     )
             self.assertNotIn("Traceback", cluster.logs())
 
-    def test_in_the_background(self) -> None:
+    def test_daemon_reports_failed_start(self) -> None:
         """A daemon reports its failed start to the caller and to the log."""
         folder = Path(self.mktemp()).absolute()
         folder.mkdir(parents=True)
-        cluster = Cluster(folder, ONE_EACH)
+        cluster = ProcessCluster(folder, ONE_EACH)
         twistd = Path(sysconfig.get_path("scripts")) / "twistd"
-        unfit = "tcp:0:interface=127.0.0.1:colour=blue"
+        invalid = "tcp:0:interface=127.0.0.1:colour=blue"
 
         run = subprocess.run(
-            [sys.executable, twistd, "cartnet", "--console", unfit],
+            [sys.executable, twistd, "cartnet", "--console", invalid],
             cwd=folder,
             stdin=subprocess.DEVNULL,
             capture_output=True,
@@ -128,74 +128,76 @@ class BadStartTests(SynchronousTestCase):
 
     def test_log_that_cannot_be_written(self) -> None:
         """The error names the process's or replica's log file that cannot be opened."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             for name in ("cartnet.log", "it0.log"):
                 path = cluster.folder / "logs" / name
                 path.mkdir(parents=True)
-                self.assert_refused(
+                self.assert_start_fails(
                     cluster, "--role", "all", words=(f"logs/{name}: Is a directory",)
                 )
                 path.rmdir()
 
-    def test_admin_port_of_the_own_cluster(self) -> None:
+    def test_admin_port_held_by_same_cluster_is_skipped(self) -> None:
         """A second process skips the admin port that the first holds, unless --admin is
         set.
         """
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start("first", "--replica", "lb0", "--replica", "s1r0")
-            cluster.wait_until_says("first", "serving")
+            cluster.wait_for_output("first", "serving")
             cluster.start("second", "--replica", "it0")
-            cluster.wait_until_says("second", "serving")
+            cluster.wait_for_output("second", "serving")
 
             self.assertIn("admin    telnet 127.0.0.1", cluster.out("first"))
             self.assertIn("admin    none here: another process", cluster.out("second"))
-            listed = cluster.do("list")
+            listed = cluster.admin_command("list")
             self.assertEqual(listed.count("  alive  leader  "), 3, listed)
             cluster.kill("second")
             endpoint = f"tcp:{cluster.admin_port}:interface=127.0.0.1"
-            self.assert_refused(
+            self.assert_start_fails(
                 cluster,
                 *("--replica", "it0", "--admin", endpoint),
                 words=("admin port", str(cluster.admin_port)),
             )
             cluster.stop()
 
-    def test_wrong_databases(self) -> None:
+    def test_wrong_database_file_is_rejected(self) -> None:
         """Another replica's database, or a non-database file, is rejected and left
         intact.
         """
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 2, "it": 1}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 2, "it": 1}
+        ) as cluster:
             cluster.start_all()
             cluster.stop()
-            mine, other = (cluster.folder / "db" / f"s1r{n}.db" for n in range(2))
-            kept = mine.read_bytes()
+            own_file, other = (cluster.folder / "db" / f"s1r{n}.db" for n in range(2))
+            original = own_file.read_bytes()
 
-            shutil.copy(other, mine)
-            self.assert_refused(
+            shutil.copy(other, own_file)
+            self.assert_start_fails(
                 cluster, "--role", "all", words=("s1r0.db", "s1r1", "move it away")
             )
-            self.assertEqual(mine.read_bytes(), other.read_bytes())
-            mine.write_bytes(b"a letter to my aunt, not a database\n" * 100)
-            self.assert_refused(
+            self.assertEqual(own_file.read_bytes(), other.read_bytes())
+            own_file.write_bytes(b"a letter to my aunt, not a database\n" * 100)
+            self.assert_start_fails(
                 cluster, "--role", "all", words=("s1r0.db", "move it away")
             )
-            self.assertEqual(mine.read_bytes()[:8], b"a letter")
-            mine.write_bytes(kept)
+            self.assertEqual(own_file.read_bytes()[:8], b"a letter")
+            own_file.write_bytes(original)
             cluster.start_all()
             cluster.stop()
 
-    def test_other_cluster(self) -> None:
+    def test_other_clusters_databases_are_rejected(self) -> None:
         """Databases of another cluster are rejected with both cluster names."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             cluster.stop()
             path = cluster.folder / "cartnet.ini"
             path.write_text(path.read_text().replace("name = test", "name = other"))
-            self.assert_refused(cluster, "--role", "all", words=("test", "other"))
+            self.assert_start_fails(cluster, "--role", "all", words=("test", "other"))
 
     def test_bad_configuration(self) -> None:
         """A configuration error names the file, section and key."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             for extra, words in (
                 ("colour = blue\n", ("cartnet.ini", "admin", "colour")),
                 ("[timing]\nheartbeat = soon\n", ("timing", "heartbeat", "soon")),
@@ -203,5 +205,5 @@ class BadStartTests(SynchronousTestCase):
                 ("no key\n", ("cartnet.ini", "line ", "key = value")),
             ):
                 cluster.configure(extra=extra)
-                self.assert_refused(cluster, words=words)
+                self.assert_start_fails(cluster, words=words)
             self.assertFalse((cluster.folder / "db").exists())

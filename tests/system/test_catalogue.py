@@ -11,9 +11,9 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, STAGED_ITEMS_MAX
-from tests.system.clusters import Cluster, running
-from tests.system.lines import Line
-from tests.tools.balancers import Balancer
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.line_clients import LineClient
+from tests.tools.balancers import FakeBalancer
 
 ITEMS = 7 * STAGED_ITEMS_MAX
 REQUESTS = 10
@@ -26,29 +26,31 @@ NAMES = ("สบู่มะลิอ่อน", "Синяя кружка 400", 
 class FullCatalogueTests(SynchronousTestCase):
     """A catalogue of the maximum size, with names in three scripts and pictures."""
 
-    def test_there_and_back(self) -> None:
+    def test_import_and_export_round_trip(self) -> None:
         """A full catalogue survives import and export; an oversized one is rejected
         whole.
         """
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}
+        ) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()
             cluster.operator_password()
             self.write(cluster, "full.csv", 1)
             self.write(cluster, "long.csv", 10)
             (cluster.folder / "one.csv").write_text("id,price\nI7,7.77\n")
-            for file, said in (
+            for file, summary in (
                 ("full.csv", f"{CATALOGUE_ITEMS_MAX} new, 3 removed"),
                 ("one.csv", "1 changed"),
                 ("full.csv", f"1 changed, {CATALOGUE_ITEMS_MAX - 1} as before"),
             ):
                 imported = cluster.tool("import-catalog", file)
                 self.assertEqual((imported.returncode, imported.stderr), (0, ""))
-                self.assertIn(f"\n{said}\n", imported.stdout)
-            refused = cluster.tool("import-catalog", "long.csv")
-            self.assertEqual((refused.returncode, refused.stdout), (1, ""))
+                self.assertIn(f"\n{summary}\n", imported.stdout)
+            rejected = cluster.tool("import-catalog", "long.csv")
+            self.assertEqual((rejected.returncode, rejected.stdout), (1, ""))
             self.assertRegex(
-                refused.stderr, "too long together.*; nothing was imported"
+                rejected.stderr, "too long together.*; nothing was imported"
             )
 
             exported = cluster.tool("export-catalog", "out.csv")
@@ -57,7 +59,7 @@ class FullCatalogueTests(SynchronousTestCase):
             self.assertIn(f"\n{CATALOGUE_ITEMS_MAX} as before\n", back.stdout)
             cluster.stop()
 
-    def write(self, cluster: Cluster, name: str, times: int) -> None:
+    def write(self, cluster: ProcessCluster, name: str, times: int) -> None:
         rows = [
             f"I{at},{(NAMES[at % 3] * times)[:95]} {at},{at}.50,5,{at:032x}.jpg\n"
             for at in range(CATALOGUE_ITEMS_MAX)
@@ -69,9 +71,11 @@ class FullCatalogueTests(SynchronousTestCase):
 class KilledImportTests(SynchronousTestCase):
     """``kill -9`` of ``cartnet import-catalog``."""
 
-    def test_any_moment(self) -> None:
+    def test_import_is_atomic_at_every_request(self) -> None:
         """A killed import leaves either the old or the new catalogue."""
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}
+        ) as cluster:
             cluster.start_all()
             cluster.wait_until_upgraded()
             cluster.operator_password()
@@ -90,7 +94,7 @@ class KilledImportTests(SynchronousTestCase):
             self.assertEqual(self.prices(cluster), old)
             cluster.stop()
 
-    def write(self, cluster: Cluster, name: str, price: int) -> dict[str, int]:
+    def write(self, cluster: ProcessCluster, name: str, price: int) -> dict[str, int]:
         """Write a catalogue that shares half of its items with the other test file."""
         first = price * ITEMS // 2
         items = {f"I{at}": 100 * price for at in range(first, first + ITEMS)}
@@ -98,33 +102,33 @@ class KilledImportTests(SynchronousTestCase):
         (cluster.folder / name).write_text("id,name,price,stock\n" + "".join(rows))
         return items
 
-    def prices(self, cluster: Cluster) -> dict[str, int]:
-        with Line(cluster.balancers[0]) as line:
+    def prices(self, cluster: ProcessCluster) -> dict[str, int]:
+        with LineClient(cluster.balancers[0]) as line:
             items = line.call("get_inventory")["items"]
         return {item["id"]: item["price"] for item in items}
 
-    def last_request(self, cluster: Cluster, killed_at: int) -> str:
+    def last_request(self, cluster: ProcessCluster, killed_at: int) -> str:
         """Run an import, kill it during request number ``killed_at``, and name that
         call.
         """
         count = 0
 
-        def says(request: dict[str, Any]) -> dict[str, Any] | None:
+        def relay_request(request: dict[str, Any]) -> dict[str, Any] | None:
             nonlocal count, line
             count += 1
             if request["call"] == "login":
-                line = Line(cluster.balancers[0])
+                line = LineClient(cluster.balancers[0])
             line.request(request["call"], request["args"])
             if count == killed_at:
                 process.kill()
-            answer = line.receive()
-            self.assertIn("ok", answer)
-            del answer["id"]
-            return None if count == killed_at else answer
+            response = line.receive()
+            self.assertIn("ok", response)
+            del response["id"]
+            return None if count == killed_at else response
 
-        line: Line
+        line: LineClient
         ini = (cluster.folder / "cartnet.ini").read_text()
-        with Balancer(says) as relay:
+        with FakeBalancer(relay_request) as relay:
             ini = ini.replace(cluster.balancers[0], relay.address)
             relayed = cluster.folder / "relayed.ini"
             relayed.write_text(ini)

@@ -9,24 +9,24 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, running
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
 
 CATALOGUE = "id,name,price,stock\nmug,Mug,450,7\nteapot,Teapot,2300,2\n"
 
 
-class ConsoleAloneTests(SynchronousTestCase):
+class StandaloneConsoleTests(SynchronousTestCase):
     """``--role console``, with the replicas in another process."""
 
-    def test_tools(self) -> None:
+    def test_commands_work_through_console(self) -> None:
         """``ctl`` and ``import-catalog`` work through a console and report errors in a
         line.
         """
-        with running(Path(self.mktemp()), console=True) as cluster:
+        with temporary_cluster(Path(self.mktemp()), console=True) as cluster:
             cluster.start("cluster", "--role", "all", "--console", "none")
             cluster.start("console", "--role", "console")
             cluster.wait_until_serving()
-            cluster.wait_until_says("console", "serving after")
+            cluster.wait_for_output("console", "serving after")
             cluster.operator_password()
 
             listed = self.tool(cluster, "list")
@@ -49,14 +49,14 @@ class ConsoleAloneTests(SynchronousTestCase):
             reset = self.tool(cluster, "reset-inventory")
             self.assertEqual(reset, "A  100\nB  100\nC  100\n")
 
-            for words, said in (
+            for words, message in (
                 (("kill", "s9r9"), "error: no replica is called s9r9\n"),
                 (("start", "s1r0"), "error: s1r0 is alive\n"),
                 (("exit",), "error: exit is for the admin port alone\n"),
             ):
                 run = self.run_tool(cluster, "ctl", *words)
                 self.assertEqual(
-                    (run.stdout, run.stderr, run.returncode), ("", said, 1)
+                    (run.stdout, run.stderr, run.returncode), ("", message, 1)
                 )
             (cluster.folder / "wrong").write_text("not the password")
             wrong = self.run_tool(
@@ -64,24 +64,24 @@ class ConsoleAloneTests(SynchronousTestCase):
             )
             self.assertRegex(wrong.stderr, r"\Acartnet: http://\S+: .*password.*\n\Z")
             cluster.stop()
-            nobody = self.run_tool(cluster, "ctl", "list", status=1)
+            unreachable = self.run_tool(cluster, "ctl", "list", status=1)
             self.assertRegex(
-                nobody.stderr,
+                unreachable.stderr,
                 r"\Acartnet: no answer from the console at http://\S+: .*refused.*;"
                 r" is it running\?\n\Z",
             )
 
-    def test_foreign_data(self) -> None:
+    def test_console_needs_no_data_folder(self) -> None:
         """A console starts even if the data folder is inaccessible."""
-        with running(Path(self.mktemp()), console=True) as cluster:
+        with temporary_cluster(Path(self.mktemp()), console=True) as cluster:
             cluster.start("cluster", "--role", "all", "--console", "none")
             cluster.start("console", "--role", "console", "--data", "x" * 300)
-            cluster.wait_until_says("console", "serving after")
+            cluster.wait_for_output("console", "serving after")
             cluster.stop()
 
     def test_outlives_the_cluster(self) -> None:
         """A console reports not ready while the cluster is down, and then recovers."""
-        with running(Path(self.mktemp()), console=True) as cluster:
+        with temporary_cluster(Path(self.mktemp()), console=True) as cluster:
             cluster.start("console", "--role", "console")
             cluster.start("cluster", "--role", "all", "--console", "none")
             eventually(lambda: self.ready(cluster), "the console is ready")
@@ -91,21 +91,21 @@ class ConsoleAloneTests(SynchronousTestCase):
             eventually(lambda: self.ready(cluster), "the console is ready again")
             cluster.stop()
 
-    def ready(self, cluster: Cluster) -> bool:
+    def ready(self, cluster: ProcessCluster) -> bool:
         url = f"http://127.0.0.1:{cluster.console_port}/readyz"
         try:
-            with urllib.request.urlopen(url, timeout=10) as answer:
-                return bool(json.load(answer) == {"status": "ready"})
+            with urllib.request.urlopen(url, timeout=10) as response:
+                return bool(json.load(response) == {"status": "ready"})
         except OSError:
             return False
 
-    def tool(self, cluster: Cluster, *words: str) -> str:
+    def tool(self, cluster: ProcessCluster, *words: str) -> str:
         run = self.run_tool(cluster, "ctl", *words, status=0)
         self.assertEqual(run.stderr, "")
         return str(run.stdout)
 
     def run_tool(
-        self, cluster: Cluster, tool: str, *words: str, status: int | None = None
+        self, cluster: ProcessCluster, tool: str, *words: str, status: int | None = None
     ) -> Any:
         url = f"http://127.0.0.1:{cluster.console_port}"
         run = cluster.tool(tool, "--url", url, *words)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from tests.released import LATEST, source
-from tests.system.clusters import running
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 ENGINES = ["replicas", "postgresql"]
 
@@ -18,7 +18,7 @@ def cluster(request, tmp_path):
     if request.param == "postgresql":
         groups = {"lb": 1}
         engine = request.getfixturevalue("server").database(tmp_path.name)
-    with running(tmp_path / "cluster", groups, engine=engine) as cluster:
+    with temporary_cluster(tmp_path / "cluster", groups, engine=engine) as cluster:
         cluster.warnings.append(r"warning  the currency has changed.*\n")
         yield cluster
 
@@ -35,8 +35,8 @@ def start(cluster, currency, *, old=False):
 
 
 def buy(cluster, name):
-    with Customer(name, cluster.balancers) as customer:
-        customer.enter()
+    with RetryingClient(name, cluster.balancers) as customer:
+        customer.sign_up()
         customer.call("add_to_cart", {"item": "B", "quantity": 1})
         return customer.call("checkout")["id"]
 
@@ -63,7 +63,7 @@ def test_orders_keep_their_currency(cluster):
 
     start(cluster, "JPY")
 
-    cluster.wait_until_says("all", "what cost CHF 12.50 now costs JPY 1250")
+    cluster.wait_for_output("all", "what cost CHF 12.50 now costs JPY 1250")
     assert currency_of(cluster, before_upgrade) == ("CHF", 2)
     assert currency_of(cluster, after_upgrade) == ("CHF", 2)
     assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)

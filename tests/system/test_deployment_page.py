@@ -19,7 +19,8 @@ from pathlib import Path
 import pytest
 
 from tests.replication.rpc.tls.authorities import root
-from tests.system.customers import PASSWORD, Customer
+from tests.system.conditions import eventually
+from tests.system.customers import PASSWORD, RetryingClient
 from tests.system.deployment.servers import (
     CHECKOUT,
     TOP,
@@ -30,7 +31,6 @@ from tests.system.deployment.servers import (
 )
 from tests.system.https import NGINX
 from tests.system.machines import connected
-from tests.system.waiting import eventually
 
 pytestmark = pytest.mark.skipif(
     not can_make_servers(), reason="making namespaces takes root on Linux"
@@ -170,10 +170,10 @@ class Workstation:
 
 def buy(server: Server, user: str) -> None:
     """Register and place an order at the balancer on a server."""
-    with Customer(user, [f"{server.machine.address}:8005"]) as customer:
-        server.machine.do(customer.enter)
-        server.machine.do(customer.call, "add_to_cart", {"item": "A", "quantity": 1})
-        assert server.machine.do(customer.call, "checkout")["total"] == 100
+    with RetryingClient(user, [f"{server.machine.address}:8005"]) as customer:
+        server.machine.call(customer.sign_up)
+        server.machine.call(customer.call, "add_to_cart", {"item": "A", "quantity": 1})
+        assert server.machine.call(customer.call, "checkout")["total"] == 100
 
 
 def test_three_hosts(tmp_path: Path) -> None:
@@ -184,13 +184,13 @@ def test_three_hosts(tmp_path: Path) -> None:
     (upgrade,) = blocks("Upgrades")
     (restore,) = blocks("Backups")
     with installed(tmp_path, 3) as servers:
-        own = Workstation(tmp_path / "workstation", servers)
-        shutil.copy(TOP / "deploy" / "cartnet.ini", own.folder)
+        workstation = Workstation(tmp_path / "workstation", servers)
+        shutil.copy(TOP / "deploy" / "cartnet.ini", workstation.folder)
         secrets = (
             "[cluster]\nsecret = of the three hosts\n[admin]\npassword = for ctl\n"
         )
-        set_keys(own.folder / "cartnet.ini", secrets)
-        own.run_for_each_host(distribute)
+        set_keys(workstation.folder / "cartnet.ini", secrets)
+        workstation.run_for_each_host(distribute)
         for server in servers:
             server.run(start)
         for server in servers:
@@ -206,17 +206,17 @@ def test_three_hosts(tmp_path: Path) -> None:
                 lambda: server.run(list_replicas).count(" alive ") == 9, "all are alive"
             )
 
-        own.run(renew)
-        own.run_for_each_host(distribute)
+        workstation.run(renew)
+        workstation.run_for_each_host(distribute)
         restart(servers[2])
-        own.run(prepare)
+        workstation.run(prepare)
         assert len(rounds) == 3
         for number, commands in enumerate(rounds):
-            own.run(commands, 0)
+            workstation.run(commands, 0)
             restart(servers[0])
             buy(servers[0], f"round{number}")
-            own.run(commands, 1)
-            own.run(commands, 2)
+            workstation.run(commands, 1)
+            workstation.run(commands, 2)
             # Restart again, so that no handshake with the old files overlaps the next
             # round.
             restart(servers[0])
@@ -224,11 +224,11 @@ def test_three_hosts(tmp_path: Path) -> None:
             assert "TLS:" not in server.path("/var/log/cartnet/cartnet.log").read_text()
 
         backups = [server.path("/var/lib/cartnet/backups") for server in servers]
-        made = eventually(
+        backup_files = eventually(
             lambda: [file for each in backups for file in each.glob("*.backup")],
             "a backup",
         )
-        shutil.copy(made[0], servers[0].path("/srv/shop.backup"))
+        shutil.copy(backup_files[0], servers[0].path("/srv/shop.backup"))
         for server in servers:
             server.run("systemctl stop cartnet")
         servers[0].run(restore)

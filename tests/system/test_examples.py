@@ -12,21 +12,21 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, free_ports, running
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 KILLS = 8
 
 
-def token(operator: Customer, *rights: str) -> str:
+def token(operator: RetryingClient, *rights: str) -> str:
     """Create an API token."""
-    made = operator.call("create_token", {"name": "example", "rights": [*rights]})
-    return str(made["token"])
+    created = operator.call("create_token", {"name": "example", "rights": [*rights]})
+    return str(created["token"])
 
 
-def events(operator: Customer) -> list[tuple[Any, ...]]:
+def events(operator: RetryingClient) -> list[tuple[Any, ...]]:
     """Return the cursor, order id, status and total of every order event."""
     found: list[tuple[Any, ...]] = []
     after: dict[str, str] = {}
@@ -47,8 +47,8 @@ class BookkeepingTests(SynchronousTestCase):
 
     def test_exactly_once(self) -> None:
         """Each event is recorded once and in order, despite crashes."""
-        chance = random.Random()
-        with running(Path(self.mktemp())) as cluster:
+        rng = random.Random()
+        with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             operator = cluster.operator()
             book = cluster.folder / "book.sqlite"
@@ -64,8 +64,8 @@ class BookkeepingTests(SynchronousTestCase):
                             self.replace_leader(
                                 cluster, ("it", "s1", "s2", "lb")[number // 2]
                             )
-                        crowd.shop_on()
-                        self.let_write(book, chance.randrange(4))
+                        crowd.wait_for_progress()
+                        self.wait_for_entries(book, rng.randrange(4))
                     finally:
                         program.kill()
                         program.wait()
@@ -88,13 +88,13 @@ class BookkeepingTests(SynchronousTestCase):
             operator.close()
             cluster.stop()
 
-    def replace_leader(self, cluster: Cluster, group: str) -> None:
+    def replace_leader(self, cluster: ProcessCluster, group: str) -> None:
         leader = cluster.wait_for_leader(group)
-        cluster.do(f"kill {leader}")
+        cluster.admin_command(f"kill {leader}")
         cluster.wait_for_leader(group, other_than=leader)
-        cluster.do(f"start {leader}")
+        cluster.admin_command(f"start {leader}")
 
-    def let_write(self, book: Path, more: int) -> None:
+    def wait_for_entries(self, book: Path, more: int) -> None:
         """Wait until the example's database has ``more`` new entries."""
         before = len(self.entries(book))
         eventually(lambda: len(self.entries(book)) >= before + more, "it writes")
@@ -112,12 +112,14 @@ class BookkeepingTests(SynchronousTestCase):
 class PaymentsTests(SynchronousTestCase):
     """The example of a payment provider."""
 
-    def test_paid(self) -> None:
+    def test_payment_places_order(self) -> None:
         """The provider bills the order's total, and paying there places the order."""
         [port] = free_ports(1)
         extra = "[shop]\npayment = outside\n"
         groups = {"lb": 1, "s1": 1, "it": 1}
-        with running(Path(self.mktemp()), groups, console=True, extra=extra) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), groups, console=True, extra=extra
+        ) as cluster:
             cluster.start_all()
             operator = cluster.operator()
             provider = subprocess.Popen(
@@ -129,8 +131,8 @@ class PaymentsTests(SynchronousTestCase):
                 stderr=subprocess.DEVNULL,
             )
             try:
-                with Customer("ada", cluster.balancers) as ada:
-                    ada.enter()
+                with RetryingClient("ada", cluster.balancers) as ada:
+                    ada.sign_up()
                     ada.call("add_to_cart", {"item": "A", "quantity": 2})
                     order = ada.call("checkout")
                     self.assertEqual(order["status"], "unpaid")
@@ -147,7 +149,7 @@ class PaymentsTests(SynchronousTestCase):
 
     def page(self, url: str, data: bytes | None = None) -> str:
         try:
-            with urllib.request.urlopen(url, data, timeout=30) as answer:
-                return str(answer.read().decode())
+            with urllib.request.urlopen(url, data, timeout=30) as response:
+                return str(response.read().decode())
         except OSError:
             return ""

@@ -16,9 +16,9 @@ from typing import Protocol
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, running
-from tests.system.lines import Admin
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.line_clients import AdminClient
 
 INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 WRITES_MAX = 5_000
@@ -50,7 +50,7 @@ class FullDiskTests(SynchronousTestCase):
     def test_full_file_system(self) -> None:
         """A full file system stops one replica of a process until space is freed."""
         folder = Path(self.mktemp()).absolute()
-        unshare = may_mount()
+        unshare = mount_namespace_command()
         disk = LimitedFiles() if unshare is None else SmallFileSystem(unshare, folder)
         self._stops_alone(folder, disk)
 
@@ -60,7 +60,7 @@ class FullDiskTests(SynchronousTestCase):
 
     def test_locked_database(self) -> None:
         """Another program's lock stops a replica for as long as it is held."""
-        with running(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
+        with temporary_cluster(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             cluster.start_all()
             cluster.wait_until_caught_up("it")
             other = sqlite3.connect(
@@ -70,11 +70,11 @@ class FullDiskTests(SynchronousTestCase):
             with cluster.admin() as admin:
                 self._write_until_dead(admin)
                 self.assertIn(
-                    "waits for its disk: database is locked\n", admin.do("list")
+                    "waits for its disk: database is locked\n", admin.run("list")
                 )
                 other.close()
                 eventually(
-                    lambda: admin.do("list").count("  alive  ") == 5, "it2 is back"
+                    lambda: admin.run("list").count("  alive  ") == 5, "it2 is back"
                 )
             cluster.wait_until_caught_up("it")
             cluster.stop()
@@ -84,7 +84,7 @@ class FullDiskTests(SynchronousTestCase):
 
         When it is restarted, it gets the data from the other replicas.
         """
-        with running(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
+        with temporary_cluster(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             broken = cluster.folder / "broken"
             wrapper = [sys.executable, "-c", BREAKS_SYNCS, str(broken)]
             cluster.start("all", "--role", "all", wrapper=wrapper)
@@ -94,48 +94,48 @@ class FullDiskTests(SynchronousTestCase):
             with cluster.admin() as admin:
                 self._write_until(admin, r"(?m)^it2 .* dead +-$")
                 broken.unlink()
-                aside = cluster.folder / "db" / "it2.db.set-aside-1"
-                eventually(aside.exists, "the file is set aside")
+                quarantined = cluster.folder / "db" / "it2.db.set-aside-1"
+                eventually(quarantined.exists, "the file is set aside")
                 log = (cluster.folder / "logs" / "it2.log").read_text()
                 self.assertIn("this replica stops: a sync has failed: ", log)
-                self.assertEqual(admin.do("start it2"), "started it2\n")
+                self.assertEqual(admin.run("start it2"), "started it2\n")
             cluster.wait_until_caught_up("it")
             admitted = "the new file of it2 is admitted"
             eventually(lambda: admitted in cluster.logs(), admitted)
             cluster.stop()
 
     def _stops_alone(self, folder: Path, disk: Disk) -> None:
-        with running(folder, INVENTORY_OF_THREE) as cluster:
+        with temporary_cluster(folder, INVENTORY_OF_THREE) as cluster:
             disk.start(cluster)
             cluster.wait_until_leads("it0")
             cluster.wait_until_caught_up("it")
             disk.fill()
             with cluster.admin() as admin:
                 self._write_until_dead(admin)
-                self.assertEqual(admin.do("leader it"), "it0\n")
+                self.assertEqual(admin.run("leader it"), "it0\n")
                 set_stock(admin, 42)
                 log = (folder / "logs" / "it2.log").read_text()
-                for complaint in re.findall(r"(?m)^\S+ (?:error|critical) .*$", log):
-                    self.assertRegex(complaint, COMPLAINT)
+                for error_line in re.findall(r"(?m)^\S+ (?:error|critical) .*$", log):
+                    self.assertRegex(error_line, COMPLAINT)
 
                 disk.make_room()
                 cluster.wait_until_listed("it2", "alive")
                 cluster.wait_until_caught_up("it")
                 # With it1 down, a write needs the replica that came back.
-                self.assertEqual(admin.do("kill it1"), "killed it1\n")
+                self.assertEqual(admin.run("kill it1"), "killed it1\n")
                 set_stock(admin, 43)
-                self.assertEqual(admin.do("start it1"), "started it1\n")
+                self.assertEqual(admin.run("start it1"), "started it1\n")
             cluster.wait_until_caught_up("it")
             cluster.stop()
             disk.end()
 
-    def _write_until_dead(self, admin: Admin) -> None:
+    def _write_until_dead(self, admin: AdminClient) -> None:
         self._write_until(admin, r"(?m)^it2 .* dead +waits for its disk: ")
 
-    def _write_until(self, admin: Admin, listed: str) -> None:
+    def _write_until(self, admin: AdminClient, listed: str) -> None:
         for stock in range(WRITES_MAX):
             set_stock(admin, stock)
-            if re.search(listed, admin.do("list")):
+            if re.search(listed, admin.run("list")):
                 return
         self.fail("it2 goes on")
 
@@ -143,7 +143,7 @@ class FullDiskTests(SynchronousTestCase):
 class Disk(Protocol):
     """The disk that it2 writes to."""
 
-    def start(self, cluster: Cluster) -> None:
+    def start(self, cluster: ProcessCluster) -> None:
         """Start the cluster, with it2 on this disk."""
 
     def fill(self) -> None: ...
@@ -162,7 +162,7 @@ class SmallFileSystem:
         self._folder = folder
         self._link = folder / "db" / "it2.db"
 
-    def start(self, cluster: Cluster) -> None:
+    def start(self, cluster: ProcessCluster) -> None:
         small = self._folder / "small"
         small.mkdir()
         self._link.parent.mkdir(mode=0o700)
@@ -189,7 +189,7 @@ class SmallFileSystem:
 class LimitedFiles:
     """Simulates a full disk with a file size limit on it2's process."""
 
-    def start(self, cluster: Cluster) -> None:
+    def start(self, cluster: ProcessCluster) -> None:
         cluster.start_all("--processes")
         self._cluster = cluster
 
@@ -203,7 +203,7 @@ class LimitedFiles:
     def end(self) -> None: ...
 
 
-def limit_files(cluster: Cluster, name: str, size: int) -> None:
+def limit_files(cluster: ProcessCluster, name: str, size: int) -> None:
     """Limit the size of a replica process's files to ``size`` bytes."""
     pid = cluster.pid(name)
     assert pid is not None
@@ -211,7 +211,7 @@ def limit_files(cluster: Cluster, name: str, size: int) -> None:
     resource.prlimit(pid, resource.RLIMIT_FSIZE, (size, hard))
 
 
-def may_mount() -> Sequence[str] | None:
+def mount_namespace_command() -> Sequence[str] | None:
     """Return a command prefix for a private mount namespace, or None if not allowed."""
     for unshare in (["unshare", "-m"], ["unshare", "-Urm"]):
         mount = [*unshare, "mount", "-t", "tmpfs", "none", os.curdir]
@@ -221,7 +221,7 @@ def may_mount() -> Sequence[str] | None:
     return None
 
 
-def set_stock(admin: Admin, stock: int) -> None:
-    told = partial(admin.do, f"stock A {stock}")
+def set_stock(admin: AdminClient, stock: int) -> None:
+    set_it = partial(admin.run, f"stock A {stock}")
     expected = f"A  {stock}\n"
-    eventually(lambda: told() == expected, expected)
+    eventually(lambda: set_it() == expected, expected)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.system.clusters import running
-from tests.system.customers import PASSWORD, Customer
+from tests.system.clusters import temporary_cluster
+from tests.system.customers import PASSWORD, RetryingClient
 
 OUTSIDE = "[shop]\npayment = outside\n"
 
@@ -23,11 +23,11 @@ def test_orders_move_to_the_account(request, tmp_path, on_postgresql):
     if on_postgresql:
         options["engine"] = request.getfixturevalue("server").database(tmp_path.name)
         options["groups"] = {"lb": 1}
-    with running(tmp_path / "shop", **options) as cluster:
+    with temporary_cluster(tmp_path / "shop", **options) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()
         for name in ("ada", "bob", "cyd", "dan"):
-            with Customer(name, cluster.balancers) as customer:
+            with RetryingClient(name, cluster.balancers) as customer:
                 customer.session = customer.call("create_guest")["session"]
                 cancelled, unpaid = buy(customer, "first"), buy(customer, "second")
                 customer.call("cancel_order", {"order": cancelled})

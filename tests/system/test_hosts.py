@@ -16,11 +16,11 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.tools import certificates
-from tests.system.clusters import TROUBLE
-from tests.system.customers import PASSWORD, Customer
-from tests.system.lines import Line
-from tests.system.machines import Cable, Machine, connected
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.clusters import FORBIDDEN_LOG_LINE
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.line_clients import LineClient
+from tests.system.machines import Machine, SharedNetwork, connected
 
 EXAMPLE = Path(__file__).resolve().parents[2] / "deploy" / "cartnet.ini"
 SECRET = "what only the three hosts know"
@@ -31,7 +31,7 @@ SCRIPTS = Path(sysconfig.get_path("scripts"))
 class Host:
     """One machine's folders and processes."""
 
-    def __init__(self, cable: Cable, machine: Machine, folder: Path) -> None:
+    def __init__(self, cable: SharedNetwork, machine: Machine, folder: Path) -> None:
         self.machine = machine
         self.folder = folder
         self.certificates = folder / "etc"
@@ -58,7 +58,7 @@ class Host:
         """Run the same command as the shipped systemd service."""
         command = [sys.executable, str(SCRIPTS / "twistd"), "-n", "--pidfile="]
         with (self.folder / "out").open("ab") as out:
-            process: subprocess.Popen[bytes] = self.machine.do(
+            process: subprocess.Popen[bytes] = self.machine.call(
                 subprocess.Popen,
                 [*command, "cartnet", *self._options, *options],
                 cwd=self.certificates,
@@ -72,12 +72,12 @@ class Host:
             process.kill()
             process.wait()
 
-    def said(self, text: str) -> bool:
+    def has_logged(self, text: str) -> bool:
         files = [self.folder / "out", self.folder / "log" / "cartnet.log"]
         return any(text in file.read_text() for file in files if file.exists())
 
 
-class TlsLine(Line):
+class TlsLine(LineClient):
     """A customer's TLS connection, with no client certificate or cluster secret."""
 
     def __init__(self, authority: Path, address: str, seconds: float) -> None:
@@ -100,25 +100,25 @@ class HostsTests(SynchronousTestCase):
         names = [f"{group}{n}" for group in ("lb", "s1r", "it") for n in range(3)]
         certificates.make(self.made, "shop", [*names, "console"], 1)
 
-    def host(self, cable: Cable, number: int, name: str) -> Host:
+    def host(self, cable: SharedNetwork, number: int, name: str) -> Host:
         """Create a host with the certificates that the docs prescribe for it."""
         host = Host(cable, cable.machines[number], self.folder / name)
         for replica in (f"lb{number}", f"s1r{number}", f"it{number}", "console"):
-            self.give(host, replica, replica)
+            self.install_certificate(host, replica, replica)
         shutil.copy(self.made / "authority.pem", host.certificates)
         return host
 
-    def give(self, host: Host, replica: str, whose: str) -> None:
+    def install_certificate(self, host: Host, replica: str, owner: str) -> None:
         for end in (".pem", "-key.pem"):
             shutil.copy(
-                self.made / f"{whose}{end}", host.certificates / f"{replica}{end}"
+                self.made / f"{owner}{end}", host.certificates / f"{replica}{end}"
             )
 
-    def strangers(self, cable: Cable) -> Iterator[tuple[Host, tuple[str, ...]]]:
+    def impostors(self, cable: SharedNetwork) -> Iterator[tuple[Host, tuple[str, ...]]]:
         """Yield the impostors at the third host's address, each with its options."""
         certified = self.host(cable, 2, "with certificates")
-        self.give(certified, "s1r2", "expired")
-        self.give(certified, "it2", "it1")
+        self.install_certificate(certified, "s1r2", "expired")
+        self.install_certificate(certified, "it2", "it1")
         yield certified, ("--replica", "s1r2", "--replica", "it2", "--admin", "none")
         bare = self.host(cable, 2, "without certificates")
         bare.alter("tls = required", "tls = off")
@@ -127,7 +127,7 @@ class HostsTests(SynchronousTestCase):
         other.alter("name = shop", "name = other")
         yield other, ("--role", "console", "--admin", "none")
 
-    def test_a_place_that_others_want(self) -> None:
+    def test_impostors_are_rejected(self) -> None:
         """Impostors that know the secret are rejected, and the logs give the reason.
 
         They have an expired certificate, another replica's, none, or another cluster's
@@ -138,43 +138,43 @@ class HostsTests(SynchronousTestCase):
             cable = running.enter_context(connected(4))
             hosts = [self.host(cable, n, f"host {n}") for n in range(2)]
             processes = [running.enter_context(host.running()) for host in hosts]
-            with contextlib.ExitStack() as there:
-                for stranger, options in self.strangers(cable):
-                    there.enter_context(stranger.running(*options))
+            with contextlib.ExitStack() as impostor_stack:
+                for impostor, options in self.impostors(cable):
+                    impostor_stack.enter_context(impostor.running(*options))
                 for reason in (
                     ":5005 is not met: TLS: certificate verify failed",
                     ":7105 is not met: TLS: its certificate is for another name",
                     ":8005 is not met: TLS: wrong version number",
                     'away: cluster "other", here "shop"',
                 ):
-                    eventually(partial(hosts[0].said, reason), reason)
-            self.assertFalse(hosts[0].said("the group has formed"))
+                    eventually(partial(hosts[0].has_logged, reason), reason)
+            self.assertFalse(hosts[0].has_logged("the group has formed"))
 
             hosts.append(self.host(cable, 2, "host 2"))
             processes.append(running.enter_context(hosts[2].running()))
             for host in hosts:
-                eventually(partial(host.said, "serving after"), "each serves")
-            cable.machines[3].do(self.shop, hosts[0].machine.address)
+                eventually(partial(host.has_logged, "serving after"), "each serves")
+            cable.machines[3].call(self.shop, hosts[0].machine.address)
             backup = "a backup was made"
-            eventually(lambda: any(host.said(backup) for host in hosts), backup)
+            eventually(lambda: any(host.has_logged(backup) for host in hosts), backup)
             for process in processes:
                 process.terminate()
             for process in processes:
                 process.wait(CONDITION_SECONDS_MAX)
-            heard = cable.heard()
+            captured = cable.captured()
         for host in hosts:
             log = (host.folder / "log" / "cartnet.log").read_text()
-            self.assertEqual(TROUBLE.findall(log), [])
-        if heard is not None:
+            self.assertEqual(FORBIDDEN_LOG_LINE.findall(log), [])
+        if captured is not None:
             # An impostor's plaintext hello was captured, which proves that the capture
             # works.
-            self.assertIn(b'"hello":{"cluster":"shop"', heard)
+            self.assertIn(b'"hello":{"cluster":"shop"', captured)
             for word in (USER, PASSWORD):
-                self.assertNotIn(word.encode(), heard)
+                self.assertNotIn(word.encode(), captured)
 
     def shop(self, host: str) -> None:
         connect = partial(TlsLine, self.made / "authority.pem")
-        with Customer(USER, [f"{host}:8005"], connect=connect) as customer:
-            customer.enter()
+        with RetryingClient(USER, [f"{host}:8005"], connect=connect) as customer:
+            customer.sign_up()
             customer.call("add_to_cart", {"item": "A", "quantity": 2})
             self.assertEqual(customer.call("checkout")["total"], 200)

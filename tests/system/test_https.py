@@ -10,17 +10,17 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.base.limits import STRANGERS_LINES_PER_MINUTE_MAX
+from cartnet.base.limits import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 from tests.replication.rpc.tls.authorities import openssl, root, trust
-from tests.system.clusters import Cluster, running
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.https import SINGLE, certify, curl, endpoint
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 
 @pytest.fixture
-def cluster(tmp_path: Path) -> Iterator[Cluster]:
+def cluster(tmp_path: Path) -> Iterator[ProcessCluster]:
     """A cluster, not yet started, whose console and admin port are ``ssl:``."""
-    with running(tmp_path / "cluster", SINGLE, console=True) as cluster:
+    with temporary_cluster(tmp_path / "cluster", SINGLE, console=True) as cluster:
         certify(cluster.folder)
         file = cluster.folder / "cartnet.ini"
         text = file.read_text()
@@ -30,7 +30,7 @@ def cluster(tmp_path: Path) -> Iterator[Cluster]:
         yield cluster
 
 
-def handshake(cluster: Cluster, port: int, *options: str) -> str:
+def handshake(cluster: ProcessCluster, port: int, *options: str) -> str:
     """Return the report of ``openssl s_client``, which has to verify the chain."""
     return openssl(
         *("s_client", "-connect", f"127.0.0.1:{port}", "-verify_return_error"),
@@ -38,18 +38,18 @@ def handshake(cluster: Cluster, port: int, *options: str) -> str:
     ).decode()
 
 
-def wait_for_log(cluster: Cluster, text: str) -> None:
+def wait_for_log(cluster: ProcessCluster, text: str) -> None:
     eventually(lambda: text in cluster.logs(), text)
 
 
 @pytest.mark.standard
-def test_clients(cluster: Cluster) -> None:
+def test_clients(cluster: ProcessCluster) -> None:
     """Clients that offer ALPN and trust only the root can use both ports."""
     cluster.start_all()
     port = cluster.console_port
     for version in ("--http2", "--http1.1", "--http1.0", "--no-alpn"):
-        answer = curl(cluster.folder, f"https://localhost:{port}/healthz", version)
-        assert answer == (200, '{"status":"ok"}')
+        response = curl(cluster.folder, f"https://localhost:{port}/healthz", version)
+        assert response == (200, '{"status":"ok"}')
     for version in ("-tls1_2", "-tls1_3"):
         report = handshake(cluster, port, version, "-alpn", "h2,http/1.1")
         assert "ALPN protocol: http/1.1" in report
@@ -61,11 +61,11 @@ def test_clients(cluster: Cluster) -> None:
     cluster.environment["SSL_CERT_FILE"] = str(cluster.folder / "root.pem")
     listed = cluster.tool("ctl", "--url", f"https://localhost:{port}", "list")
     assert "s1r0" in listed.stdout, listed.stderr
-    refused = cluster.tool("ctl", "--url", f"https://127.0.0.1:{port}", "list")
-    assert "its certificate is for another host name" in refused.stderr
+    rejected = cluster.tool("ctl", "--url", f"https://127.0.0.1:{port}", "list")
+    assert "its certificate is for another host name" in rejected.stderr
 
 
-def test_renewed_chain(cluster: Cluster) -> None:
+def test_renewed_chain(cluster: ProcessCluster) -> None:
     """A renewal may come from another intermediate."""
     cluster.start_all()
     other = root(cluster.folder / "other")
@@ -75,7 +75,7 @@ def test_renewed_chain(cluster: Cluster) -> None:
     assert re.search("CN ?= ?next", handshake(cluster, cluster.console_port))
 
 
-def test_chain_given_twice(cluster: Cluster) -> None:
+def test_chain_given_twice(cluster: ProcessCluster) -> None:
     """A certificate that is in both certKey and extraCertChain is sent once."""
     cluster.start_all(
         "--console", f"{endpoint(cluster.console_port)}:extraCertChain=web.pem"
@@ -85,7 +85,7 @@ def test_chain_given_twice(cluster: Cluster) -> None:
     assert report.count("BEGIN CERTIFICATE") == 2
 
 
-def test_failures_are_logged(cluster: Cluster) -> None:
+def test_failures_are_logged(cluster: ProcessCluster) -> None:
     """The log explains failed handshakes, and these lines are rate-limited."""
     cluster.start_all()
     trust(cluster.folder / "root.pem", root(cluster.folder / "other", "other"))
@@ -100,7 +100,7 @@ def test_failures_are_logged(cluster: Cluster) -> None:
         wait_for_log(cluster, f"{failed} http request (the client sent plain HTTP")
 
     address = ("127.0.0.1", cluster.console_port)
-    for _ in range(3 * STRANGERS_LINES_PER_MINUTE_MAX):
+    for _ in range(3 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX):
         with (
             socket.create_connection(address, CONDITION_SECONDS_MAX) as connection,
             contextlib.suppress(ConnectionResetError),
@@ -111,14 +111,14 @@ def test_failures_are_logged(cluster: Cluster) -> None:
     wait_for_log(cluster, "the others are left out")
     # The rate limit's one-minute window may have rolled over once.
     logged = cluster.logs().count("failed on the console port")
-    assert logged <= 2 * STRANGERS_LINES_PER_MINUTE_MAX
+    assert logged <= 2 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 
 
-def test_admin_port_of_another_process(cluster: Cluster) -> None:
+def test_admin_port_of_another_process(cluster: ProcessCluster) -> None:
     """A host's second process starts although the first has the admin port."""
     cluster.start("first", "--replica", "lb0")
     cluster.wait_for_leader("lb")
     cluster.start("second", "--replica", "s1r0")
     cluster.wait_for_leader("s1")
 
-    cluster.wait_until_says("second", "another process of cluster test has ssl:")
+    cluster.wait_for_output("second", "another process of cluster test has ssl:")

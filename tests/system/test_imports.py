@@ -7,7 +7,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
 
 OWN = {
     "lb0": {"cartnet.shop.api.directory_handlers", "cartnet.shop.api.router"},
@@ -15,7 +15,7 @@ OWN = {
     "it0": {"cartnet.shop.api.inventory_handlers"},
 }
 
-UNASKED = {
+OPTIONAL_MODULES = {
     "autobahn",
     "cartnet.ops.admin",
     "cartnet.ops.backups",
@@ -35,10 +35,12 @@ UNASKED = {
 
 
 class ImportTests(SynchronousTestCase):
-    def test_a_process_a_replica(self) -> None:
+    def test_replica_imports_only_its_own_handlers(self) -> None:
         """Each replica imports the handlers of its own group kind and no others."""
-        watched = UNASKED.union(*OWN.values())
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        watched = OPTIONAL_MODULES.union(*OWN.values())
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
+        ) as cluster:
             # The first run of twistd imports all plugins to build its cache.
             cluster.start_all()
             cluster.stop()
@@ -47,9 +49,11 @@ class ImportTests(SynchronousTestCase):
             cluster.stop()
             found = {}
             for name in OWN:
-                said = cluster.folder / f"{name}.err"
+                stderr_file = cluster.folder / f"{name}.err"
                 lines = re.compile(r"(?m)^import time:.*\| +(.+)\n")
-                found[name] = watched.intersection(lines.findall(said.read_text()))
-                said.write_text(lines.sub("", said.read_text()))
+                found[name] = watched.intersection(
+                    lines.findall(stderr_file.read_text())
+                )
+                stderr_file.write_text(lines.sub("", stderr_file.read_text()))
 
         self.assertEqual(found, OWN)

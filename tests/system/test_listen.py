@@ -9,9 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.config.configuration import parse
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import ConfigurationError
-from tests.system.clusters import free_ports, running
-from tests.system.customers import Customer
-from tests.system.lines import Line, Lost
+from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.customers import RetryingClient
+from tests.system.line_clients import LineClient, NoResponse
 
 INI = """[balancer]
 replicas = 127.0.0.1:1
@@ -26,18 +26,20 @@ listen = """
 class ListenTests(SynchronousTestCase):
     def test_other_ports(self) -> None:
         """A process serves even if its advertised addresses do not lead back to it."""
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
+        ) as cluster:
             inner = free_ports(3)
             pairs = [f"{a}:{b}" for a, b in zip(cluster.ports[:3], inner, strict=True)]
             cluster.tls = f"listen = 127.0.0.1 {' '.join(pairs)}\n"
             cluster.configure()
             cluster.start("all")
-            cluster.wait_until_says("all", "serving")
-            with Customer("ada", [f"127.0.0.1:{inner[0]}"]) as ada:
-                ada.enter()
+            cluster.wait_for_output("all", "serving")
+            with RetryingClient("ada", [f"127.0.0.1:{inner[0]}"]) as ada:
+                ada.sign_up()
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(ada.call("checkout")["total"], 100)
-            self.assertRaises(Lost, Line, cluster.balancers[0])
+            self.assertRaises(NoResponse, LineClient, cluster.balancers[0])
             cluster.stop()
 
     def test_settings(self) -> None:

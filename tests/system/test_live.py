@@ -15,11 +15,11 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.replication.storage.doubles import sqlite
-from tests.system.clusters import Cluster, running
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 CHAOS = "chaos = yes\n"
-OWN = re.compile(r"(?m)^check-\w+-[A-D] ")
+CHECK_ITEM = re.compile(r"(?m)^check-\w+-[A-D] ")
 """Matches an item created by the live check in the output of ``stock``."""
 
 
@@ -29,14 +29,14 @@ class LiveCheckTests(SynchronousTestCase):
     def folder(self) -> Path:
         return Path(self.mktemp())
 
-    def assert_as_before(self, cluster: Cluster) -> None:
+    def assert_as_before(self, cluster: ProcessCluster) -> None:
         """Check that all replicas are alive and the check's items were removed."""
         for name in cluster.addresses:
             cluster.wait_until_listed(name, "alive")
-        self.assertIsNone(OWN.search(cluster.do("stock")))
-        self.assertIn("A  77", cluster.do("stock"))
+        self.assertIsNone(CHECK_ITEM.search(cluster.admin_command("stock")))
+        self.assertIn("A  77", cluster.admin_command("stock"))
 
-    def assert_nothing_open(self, cluster: Cluster) -> None:
+    def assert_nothing_open(self, cluster: ProcessCluster) -> None:
         """Check that no cart lines or sessions remain. Accounts and orders may."""
         for group in ("s1", "s2", "it"):
             cluster.wait_until_caught_up(group)
@@ -60,9 +60,11 @@ class LiveCheckTests(SynchronousTestCase):
         """A healthy cluster passes, both files are written, and other data is
         untouched.
         """
-        with running(self.folder(), {"lb": 3, "s1": 3, "s2": 1, "it": 3}) as cluster:
+        with temporary_cluster(
+            self.folder(), {"lb": 3, "s1": 3, "s2": 1, "it": 3}
+        ) as cluster:
             self.start(cluster)
-            cluster.do("stock A 77")
+            cluster.admin_command("stock A 77")
             done = cluster.tool(
                 "check",
                 "--live",
@@ -92,9 +94,9 @@ class LiveCheckTests(SynchronousTestCase):
 
     def test_chaos(self) -> None:
         """The check injects faults, heals them all and reports a clean result."""
-        with running(self.folder(), extra=CHAOS) as cluster:
+        with temporary_cluster(self.folder(), extra=CHAOS) as cluster:
             self.start(cluster)
-            cluster.do("stock A 77")
+            cluster.admin_command("stock A 77")
             done = cluster.tool("check", "--live", "--chaos", "--seconds", "5")
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
             self.assertRegex(done.stdout, r"; faults: \w+ \d")
@@ -103,9 +105,9 @@ class LiveCheckTests(SynchronousTestCase):
 
     def test_interrupted(self) -> None:
         """After SIGINT or SIGHUP, the check cleans up and reports its result."""
-        with running(self.folder(), extra=CHAOS) as cluster:
+        with temporary_cluster(self.folder(), extra=CHAOS) as cluster:
             self.start(cluster)
-            cluster.do("stock A 77")
+            cluster.admin_command("stock A 77")
             script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
             arguments = ["check", "--live", "--chaos", "--seconds", "600"]
             for number in (signal.SIGINT, signal.SIGHUP):
@@ -117,7 +119,8 @@ class LiveCheckTests(SynchronousTestCase):
                     text=True,
                 ) as tool:
                     eventually(
-                        lambda: OWN.search(cluster.do("stock")), "items are there"
+                        lambda: CHECK_ITEM.search(cluster.admin_command("stock")),
+                        "items are there",
                     )
                     tool.send_signal(number)
                     out, err = tool.communicate(timeout=CONDITION_SECONDS_MAX)
@@ -129,9 +132,9 @@ class LiveCheckTests(SynchronousTestCase):
 
     def test_outage(self) -> None:
         """A crash and restart of the whole cluster is not a violation."""
-        with running(self.folder(), {"lb": 3, "s1": 3, "it": 3}) as cluster:
+        with temporary_cluster(self.folder(), {"lb": 3, "s1": 3, "it": 3}) as cluster:
             self.start(cluster)
-            cluster.do("stock A 77")
+            cluster.admin_command("stock A 77")
             script = str(Path(sysconfig.get_path("scripts")) / "cartnet")
             with subprocess.Popen(
                 [sys.executable, script, "check", "--live", "--seconds", "6"],
@@ -140,7 +143,10 @@ class LiveCheckTests(SynchronousTestCase):
                 stderr=subprocess.PIPE,
                 text=True,
             ) as tool:
-                eventually(lambda: OWN.search(cluster.do("stock")), "items are there")
+                eventually(
+                    lambda: CHECK_ITEM.search(cluster.admin_command("stock")),
+                    "items are there",
+                )
                 cluster.kill("all")
                 self.start(cluster)
                 out, err = tool.communicate(timeout=CONDITION_SECONDS_MAX)
@@ -148,9 +154,9 @@ class LiveCheckTests(SynchronousTestCase):
             self.assert_as_before(cluster)
             cluster.stop()
 
-    def test_cannot(self) -> None:
+    def test_failure_to_run_exits_with_2(self) -> None:
         """If the check cannot run, it prints one line and exits with status 2."""
-        with running(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        with temporary_cluster(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             self.assert_line(
                 cluster.tool("check", "--live"), "--password-file tells another file"
             )
@@ -180,10 +186,10 @@ class LiveCheckTests(SynchronousTestCase):
                 cluster.tool("check", "--live", "--report", "no/such/folder.html"),
                 "cannot write no/such/folder.html: No such file or directory",
             )
-            self.assertIsNone(OWN.search(cluster.do("stock")))
+            self.assertIsNone(CHECK_ITEM.search(cluster.admin_command("stock")))
             cluster.stop()
 
-    def start(self, cluster: Cluster) -> None:
+    def start(self, cluster: ProcessCluster) -> None:
         """Start the cluster and wait for the operator's password file."""
         cluster.start_all()
         cluster.operator_password()

@@ -16,10 +16,10 @@ from typing_extensions import override
 
 from tests.postgres.server import Server
 from tests.shop.notifications.smtp_server import SmtpServer
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 from tests.system.test_receivers import SECRET
-from tests.system.waiting import eventually
 
 ANN, BOB, EVE = "ann@example.org", "bob@example.org", "eve@example.org"
 SMALL = {"lb": 1, "s1": 1, "it": 1}
@@ -50,11 +50,11 @@ def mail_section(port: int) -> str:
     )
 
 
-def place_orders(cluster: Cluster, *addresses: str) -> list[str]:
+def place_orders(cluster: ProcessCluster, *addresses: str) -> list[str]:
     """Place an order for each e-mail address and return the order ids."""
     orders = []
-    with Customer("buyer", cluster.balancers) as customer:
-        customer.enter()
+    with RetryingClient("buyer", cluster.balancers) as customer:
+        customer.sign_up()
         for address in addresses:
             customer.call("add_to_cart", {"item": "A", "quantity": 1})
             order = customer.call("checkout", {"contact": {"email": address}})
@@ -62,7 +62,7 @@ def place_orders(cluster: Cluster, *addresses: str) -> list[str]:
     return orders
 
 
-def undelivered(operator: Customer) -> dict[str, str]:
+def undelivered(operator: RetryingClient) -> dict[str, str]:
     """Return ``deferred`` or ``failed`` for each order that has an undelivered mail."""
     return {
         mail["order"]: "failed" if mail["retry_at"] is None else "deferred"
@@ -70,7 +70,7 @@ def undelivered(operator: Customer) -> dict[str, str]:
     }
 
 
-def leave_two_undelivered(cluster: Cluster, smtp: SmtpServer) -> dict[str, str]:
+def leave_two_undelivered(cluster: ProcessCluster, smtp: SmtpServer) -> dict[str, str]:
     ann, eve, _ = place_orders(cluster, ANN, EVE, BOB)
     expected = {ann: "deferred", eve: "failed"}
     with cluster.operator() as operator:
@@ -80,7 +80,9 @@ def leave_two_undelivered(cluster: Cluster, smtp: SmtpServer) -> dict[str, str]:
     return expected
 
 
-def deliver_both(cluster: Cluster, smtp: SmtpServer, expected: dict[str, str]) -> None:
+def deliver_both(
+    cluster: ProcessCluster, smtp: SmtpServer, expected: dict[str, str]
+) -> None:
     with cluster.operator() as operator:
         assert undelivered(operator) == expected
         smtp.replies.clear()
@@ -91,12 +93,12 @@ def deliver_both(cluster: Cluster, smtp: SmtpServer, expected: dict[str, str]) -
     assert "@example.org" not in cluster.logs()
 
 
-def receiver(operator: Customer) -> Any:
+def receiver(operator: RetryingClient) -> Any:
     [only] = operator.call("list_receivers")["receivers"]
     return only
 
 
-def run_tool(cluster: Cluster, *arguments: str) -> None:
+def run_tool(cluster: ProcessCluster, *arguments: str) -> None:
     done = cluster.tool(*arguments)
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -106,7 +108,9 @@ def test_failover(tmp_path: Path, engine: str, smtp: SmtpServer) -> None:
     """Undelivered mails survive the process that sent them, and arrive once."""
     groups = {"lb": 1} if engine else {**SMALL, "it": 3}
     extra = mail_section(smtp.port)
-    with running(tmp_path / "shop", groups, engine=engine, extra=extra) as cluster:
+    with temporary_cluster(
+        tmp_path / "shop", groups, engine=engine, extra=extra
+    ) as cluster:
         cluster.start_all()
         expected = leave_two_undelivered(cluster, smtp)
 
@@ -115,7 +119,7 @@ def test_failover(tmp_path: Path, engine: str, smtp: SmtpServer) -> None:
             cluster.start_all()
         else:
             leader = cluster.wait_for_leader("it")
-            cluster.do(f"kill {leader}")
+            cluster.admin_command(f"kill {leader}")
             cluster.wait_for_leader("it", other_than=leader)
 
         deliver_both(cluster, smtp, expected)
@@ -124,7 +128,9 @@ def test_failover(tmp_path: Path, engine: str, smtp: SmtpServer) -> None:
 
 def test_restore_and_copy(tmp_path: Path, server: Server, smtp: SmtpServer) -> None:
     """Undelivered mails survive a restore, and a move to PostgreSQL and back."""
-    with running(tmp_path / "shop", SMALL, extra=mail_section(smtp.port)) as cluster:
+    with temporary_cluster(
+        tmp_path / "shop", SMALL, extra=mail_section(smtp.port)
+    ) as cluster:
         cluster.start_all()
         expected = leave_two_undelivered(cluster, smtp)
         run_tool(cluster, "backup", "--with-credentials", "shop.backup")
@@ -182,7 +188,9 @@ def test_webhook(tmp_path: Path, engine: str, webhook: Webhook) -> None:
     url = f"http://books:hunter2@127.0.0.1:{webhook.server_port}/"
     extra = f"[webhook:books]\nurl = {url}\nsecret = {SECRET}\n"
     groups = {"lb": 1} if engine else SMALL
-    with running(tmp_path / "shop", groups, engine=engine, extra=extra) as cluster:
+    with temporary_cluster(
+        tmp_path / "shop", groups, engine=engine, extra=extra
+    ) as cluster:
         cluster.start("all", "--role", "all")
         place_orders(cluster, ANN, BOB)
         with cluster.operator() as operator:
@@ -207,13 +215,15 @@ def test_link_in_the_mail_opens_the_order(
 ) -> None:
     extra = mail_section(smtp.port) + "[shop]\nurl = https://shop.test\n"
     groups = {"lb": 1} if engine else SMALL
-    with running(tmp_path / "shop", groups, engine=engine, extra=extra) as cluster:
+    with temporary_cluster(
+        tmp_path / "shop", groups, engine=engine, extra=extra
+    ) as cluster:
         cluster.start_all()
         [order] = place_orders(cluster, BOB)
         [mail] = eventually(lambda: smtp.received, "the mail arrives")
 
         link = re.search(r"/#/orders/(\S+)\?key=(\S+)", mail.message.get_content())
-        with Customer("nobody", cluster.balancers) as stranger:
+        with RetryingClient("nobody", cluster.balancers) as stranger:
             found = stranger.call(
                 "view_order", {"order": link[1], "access_key": link[2]}
             )

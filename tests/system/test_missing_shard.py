@@ -10,24 +10,24 @@ from pathlib import Path
 import pytest
 
 from tests.released import LATEST, source
-from tests.system.clusters import Cluster, free_ports, running
-from tests.system.customers import PASSWORD, Customer
-from tests.system.monitoring import metrics, request
+from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.probes import metrics, request
 from tests.system.test_examples import events
-from tests.system.test_receivers import SECRET, Receiver
-from tests.system.waiting import eventually
+from tests.system.test_receivers import SECRET, ScriptedWebhook
 
 GROUPS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
 
 
-def order_on_s2(cluster: Cluster, *, guest: bool) -> Customer:
+def order_on_s2(cluster: ProcessCluster, *, guest: bool) -> RetryingClient:
     """Return a customer of s2 whose order is in the feed."""
     for number in itertools.count():
-        with Customer(f"user{number}", cluster.balancers) as customer:
+        with RetryingClient(f"user{number}", cluster.balancers) as customer:
             if guest:
                 customer.session = customer.call("create_guest")["session"]
             else:
-                customer.enter()
+                customer.sign_up()
             if customer.session.startswith("s2."):
                 customer.call("add_to_cart", {"item": "A", "quantity": 1})
                 customer.call("checkout", {"contact": {"email": "ann@example.com"}})
@@ -38,7 +38,7 @@ def order_on_s2(cluster: Cluster, *, guest: bool) -> Customer:
 
 
 @contextmanager
-def without_s2(cluster: Cluster, *, files: bool) -> Iterator[None]:
+def without_s2(cluster: ProcessCluster, *, files: bool) -> Iterator[None]:
     """Run the cluster without the section, then restart it with the section.
 
     :param files: whether the shard's files are on this host.
@@ -82,7 +82,9 @@ def test_missing_shard(
         f"[webhook:books]\nurl = http://127.0.0.1:{port}/\nsecret = {SECRET}\n"
         "[shop]\nguests = yes\n"
     )
-    with running(tmp_path / "shop", GROUPS, console=True, extra=extra) as cluster:
+    with temporary_cluster(
+        tmp_path / "shop", GROUPS, console=True, extra=extra
+    ) as cluster:
         cluster.warnings.append(r"warning  not ready: .*\n")
         if release is not None:
             cluster.environment = {"PYTHONPATH": str(source(release))}
@@ -94,7 +96,7 @@ def test_missing_shard(
         receiver = None
         try:
             with without_s2(cluster, files=files):
-                receiver = Receiver(port)
+                receiver = ScriptedWebhook(port)
                 check_refusals(cluster, customer, guest=guest)
                 assert receiver.taken == []
             [event] = eventually(lambda: receiver.taken, "the webhook gets the order")
@@ -107,10 +109,12 @@ def test_missing_shard(
         cluster.stop()
 
 
-def check_refusals(cluster: Cluster, customer: Customer, *, guest: bool) -> None:
+def check_refusals(
+    cluster: ProcessCluster, customer: RetryingClient, *, guest: bool
+) -> None:
     eventually(lambda: "[shard:s2]" in request(cluster, "/readyz")[1], "s2 is named")
     assert request(cluster, "/readyz")[0] == 503
-    cluster.wait_until_says("all", "lacks [shard:s2]")
+    cluster.wait_for_output("all", "lacks [shard:s2]")
     with cluster.operator() as operator:
         staff = operator.session
     login = {"username": customer.user, "password": PASSWORD}

@@ -7,21 +7,21 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from tests.released import source
-from tests.system.clusters import free_ports, running
-from tests.system.customers import Customer
+from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.customers import RetryingClient
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 
 
-class MovedTests(SynchronousTestCase):
+class AddressChangeTests(SynchronousTestCase):
     def test_host_by_host(self) -> None:
         """A moved replica rejoins while the new configuration is rolled out host by
         host.
         """
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_each()
-            with Customer("ada", cluster.balancers) as ada:
-                ada.enter()
+            with RetryingClient("ada", cluster.balancers) as ada:
+                ada.sign_up()
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 cluster.kill("s1r2")
                 (port,) = free_ports(1)
@@ -43,7 +43,7 @@ class MovedTests(SynchronousTestCase):
 
     def test_before_an_upgrade(self) -> None:
         """A replica lost during an upgrade can be replaced at a new address."""
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.environment = {"PYTHONPATH": str(source())}
             cluster.start_each()
             cluster.wait_until_serving()
@@ -67,11 +67,11 @@ class MovedTests(SynchronousTestCase):
             cluster.wait_until_caught_up("s1")
             cluster.stop()
 
-    def test_other_names(self) -> None:
+    def test_configured_non_member_is_not_counted(self) -> None:
         """A replica that is only in the configuration does not count towards a
         majority.
         """
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_all()
             cluster.stop()
             (port,) = free_ports(1)
@@ -82,5 +82,5 @@ class MovedTests(SynchronousTestCase):
             cluster.start_replica("s1r1")
 
             self.assertIn(cluster.wait_for_leader("s1"), ("s1r0", "s1r1"))
-            cluster.wait_until_says("s1r0", "has s1r3, which is not known as a member")
+            cluster.wait_for_output("s1r0", "has s1r3, which is not known as a member")
             cluster.stop()

@@ -10,9 +10,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.cluster.address import join, split
 from tests.system import resolver
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 HOSTS = ("here.test", "here.test", "here.test", "away.test", "here.test")
@@ -23,14 +23,16 @@ STOP_SECONDS_MAX = 10.0
 class NamesTests(SynchronousTestCase):
     """A cluster on two hosts that are configured by name."""
 
-    def test_names(self) -> None:
+    def test_cluster_survives_dns_failures(self) -> None:
         """Names may resolve late or only to IPv6, and hanging lookups block nothing.
 
         With one host gone and DNS hanging, logins, restarts and shutdown still work.
         """
         folder = Path(self.mktemp())
-        with running(folder, GROUPS, hosts=HOSTS, secret="a secret") as cluster:
-            self.know(cluster, {"here.test": [], "away.test": []})
+        with temporary_cluster(
+            folder, GROUPS, hosts=HOSTS, secret="a secret"
+        ) as cluster:
+            self.set_dns(cluster, {"here.test": [], "away.test": []})
             self.start(cluster, "here")
             error = cluster.folder / "here.err"
             eventually(error.read_text, "the process says that it waits")
@@ -38,29 +40,31 @@ class NamesTests(SynchronousTestCase):
                 error.read_text(), r"\Acartnet: nobody .* here\.test .*\n\Z"
             )
             error.write_text("")
-            self.know(cluster, {"here.test": ["127.0.0.1"], "away.test": ["::1"]})
+            self.set_dns(cluster, {"here.test": ["127.0.0.1"], "away.test": ["::1"]})
             self.start(cluster, "away", "--admin", "none")
-            cluster.wait_until_says("here", "serving after")
+            cluster.wait_for_output("here", "serving after")
             balancer = join("127.0.0.1", split(cluster.balancers[0])[1])
-            with Customer("ann", [balancer]) as ann:
-                ann.enter()
+            with RetryingClient("ann", [balancer]) as ann:
+                ann.sign_up()
                 cluster.kill("away")
-                self.know(cluster, {})
+                self.set_dns(cluster, {})
                 for _ in range(20):
                     ann.log_in()
-                self.assertEqual(cluster.do("restart s1r1"), "restarted s1r1\n")
+                self.assertEqual(
+                    cluster.admin_command("restart s1r1"), "restarted s1r1\n"
+                )
                 ann.log_in()
             cluster.terminate()
             cluster.processes["here"].wait(STOP_SECONDS_MAX)
-            cluster.wait_for_end()
+            cluster.wait_for_exit()
 
-    def know(self, cluster: Cluster, names: dict[str, list[str]]) -> None:
+    def set_dns(self, cluster: ProcessCluster, names: dict[str, list[str]]) -> None:
         """Set the names that resolve. Lookups of all other names hang."""
         path = cluster.folder / "names.json"
         path.with_suffix(".new").write_text(json.dumps(names))
         path.with_suffix(".new").rename(path)
 
-    def start(self, cluster: Cluster, host: str, *options: str) -> None:
+    def start(self, cluster: ProcessCluster, host: str, *options: str) -> None:
         """Start a host's replicas with the fake resolver."""
         wrapper = [sys.executable, resolver.__file__, "names.json"]
         cluster.start(host, "--host", f"{host}.test", *options, wrapper=wrapper)

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 import pytest
 
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
-from tests.system.clusters import Cluster, free_ports, running
+from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.https import NGINX, SINGLE, certify, curl, nginx, shipped_nginx
-from tests.system.waiting import eventually
 
 pytestmark = pytest.mark.skipif(NGINX is None, reason="nginx is not installed")
 
@@ -18,9 +18,9 @@ TOKEN = "for-prometheus"
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
+def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ProcessCluster]:
     folder = tmp_path_factory.mktemp("nginx") / "cluster"
-    with running(folder, SINGLE, console=True) as cluster:
+    with temporary_cluster(folder, SINGLE, console=True) as cluster:
         with (folder / "cartnet.ini").open("a") as file:
             file.write(f"proxies = 127.0.0.1\nmetrics_token = {TOKEN}\n")
         certify(folder)
@@ -29,26 +29,26 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cluster]:
 
 
 @pytest.fixture(scope="module")
-def urls(cluster: Cluster) -> Iterator[tuple[str, str]]:
+def urls(cluster: ProcessCluster) -> Iterator[tuple[str, str]]:
     with shipped_nginx(cluster) as found:
         yield found
 
 
-def log_in(cluster: Cluster, url: str) -> str:
+def log_in(cluster: ProcessCluster, url: str) -> str:
     """Log in as the operator, as a page does. Return the response with its headers."""
     body = {"username": "operator", "password": cluster.operator_password()}
-    answer = curl(
+    response = curl(
         cluster.folder,
         f"{url}/api/v1/session",
         *("-H", "Content-Type: application/json", "-H", f"Origin: {url}"),
         *("--data", json.dumps(body), "--cookie-jar", "cookies", "--include"),
     )
-    assert 200 <= answer.status < 300, answer
-    return answer.text
+    assert 200 <= response.status < 300, response
+    return response.text
 
 
 @pytest.mark.standard
-def test_bare_proxy_pass(cluster: Cluster) -> None:
+def test_bare_proxy_pass(cluster: ProcessCluster) -> None:
     """/metrics is closed through a bare HTTP/1.0 proxy, and open locally.
 
     That is nginx's default before 1.29.7. Later ones need the shipped configuration.
@@ -67,14 +67,14 @@ def test_bare_proxy_pass(cluster: Cluster) -> None:
         assert curl(cluster.folder, f"{console}/metrics", version).status == 200
 
 
-def test_metrics(cluster: Cluster, urls: tuple[str, str]) -> None:
+def test_metrics(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """Even a request from this machine to localhost needs the token."""
     url = f"{urls[1]}/metrics"
     assert curl(cluster.folder, url).status == 401
     assert curl(cluster.folder, url, "--oauth2-bearer", TOKEN).status == 200
 
 
-def test_https(cluster: Cluster, urls: tuple[str, str]) -> None:
+def test_https(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """HTTP leads to HTTPS, where the console sets a secure cookie."""
     moved = curl(cluster.folder, f"{urls[0]}/operator", "--include")
     assert "Location: https://localhost/operator" in moved.text
@@ -84,23 +84,23 @@ def test_https(cluster: Cluster, urls: tuple[str, str]) -> None:
     assert "Strict-Transport-Security" in headers
 
 
-def test_client_address(cluster: Cluster, urls: tuple[str, str]) -> None:
+def test_client_address(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """The audit log has the client's address, not the proxy's or a forged one."""
     log_in(cluster, urls[1])
-    answer = curl(
+    response = curl(
         cluster.folder,
         f"{urls[1]}/api/v1/inventory/reset",
         *("-X", "POST", "--cookie", "cookies", "--interface", "127.0.0.9"),
         *("-H", "X-Forwarded-For: 192.0.2.1"),
     )
-    assert answer.status == 200, answer
+    assert response.status == 200, response
 
     audit = cluster.folder / "logs" / "audit.log"
     eventually(lambda: '"127.0.0.9"' in audit.read_text(), "the client's address")
     assert "192.0.2.1" not in audit.read_text()
 
 
-def test_uploads(cluster: Cluster, urls: tuple[str, str]) -> None:
+def test_uploads(cluster: ProcessCluster, urls: tuple[str, str]) -> None:
     """nginx lets through the largest uploads that cartnet accepts."""
     log_in(cluster, urls[1])
     picture = b"\x89PNG\r\n\x1a\n".ljust(UPLOADED_PICTURE_BYTES_MAX, b"x")
@@ -113,10 +113,10 @@ def test_uploads(cluster: Cluster, urls: tuple[str, str]) -> None:
         ("catalogue?check=true", "text/csv", catalogue[:IMPORT_FILE_BYTES_MAX]),
     ):
         (cluster.folder / "upload").write_bytes(data)
-        answer = curl(
+        response = curl(
             cluster.folder,
             f"{urls[1]}/api/v1/{path}",
             *("--cookie", "cookies", "-H", f"Content-Type: {content_type}"),
             *("--data-binary", "@upload"),
         )
-        assert 200 <= answer.status < 300, answer
+        assert 200 <= response.status < 300, response

@@ -14,9 +14,9 @@ import pytest
 from cartnet.config.configuration import load
 from cartnet.tools.backup.restore import restore
 from tests.released import FIRST, LATEST, source
-from tests.system.clusters import TROUBLE, Cluster, free_ports
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import FORBIDDEN_LOG_LINE, ProcessCluster, free_ports
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 GROUPS = {"lb": 3, "s1": 3, "it": 3}
 STEMS = {"lb": "lb", "s1": "s1r", "it": "it"}
@@ -31,7 +31,7 @@ class Hosts:
         slot.
     """
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ProcessCluster) -> None:
         self.cluster = cluster
         self._options: dict[str, list[str]] = {}
         self._addresses = {
@@ -88,7 +88,9 @@ class Hosts:
     def add(self, host: str) -> None:
         """Add a host to all groups through host b's admin port."""
         for group in GROUPS:
-            self._insist(f"add-replica {group} {self.address(host, group)}", "added")
+            self._retry_command(
+                f"add-replica {group} {self.address(host, group)}", "added"
+            )
         self.configure(self.line + host)
         self.start(host)
         for name in self.replicas(host):
@@ -98,12 +100,12 @@ class Hosts:
         """Replace host a with host d as docs/members.md describes, through host b."""
         self.add("d")
         for name in self.replicas("a"):
-            self._insist(f"remove-replica {name}", "removed")
+            self._retry_command(f"remove-replica {name}", "removed")
         self.cluster.kill("a")
         self.configure("-bcd")
 
-    def _insist(self, command: str, answer: str) -> None:
-        eventually(lambda: answer in self.cluster.do(command), command)
+    def _retry_command(self, command: str, expected: str) -> None:
+        eventually(lambda: expected in self.cluster.admin_command(command), command)
 
     def tool(self, *arguments: str) -> str:
         done = self.cluster.tool(*arguments)
@@ -121,9 +123,9 @@ class Hosts:
         configuration = replace(load(folder / "cartnet.ini"), data=folder / "restored")
         now = int(time.time()) + clock
         restore(configuration, folder / BACKUP, lambda step: None, os.urandom, now)
-        self.hand_out(only or self.members)
+        self.distribute_files(only or self.members)
 
-    def hand_out(self, hosts: str) -> None:
+    def distribute_files(self, hosts: str) -> None:
         """Replace the hosts' data folders with their restored files."""
         for host in hosts:
             shutil.rmtree(self.data(host), ignore_errors=True)
@@ -132,23 +134,23 @@ class Hosts:
                 file = self.cluster.folder / "restored" / f"{name}.db"
                 file.rename(self.data(host) / file.name)
 
-    def set_aside(self, host: str) -> int:
+    def quarantined_count(self, host: str) -> int:
         """Count a host's quarantined files."""
         return len(list(self.data(host).glob("*.db.set-aside-1")))
 
 
 @pytest.fixture
 def hosts(tmp_path: Path) -> Iterator[Hosts]:
-    cluster = Cluster(tmp_path, GROUPS)
+    cluster = ProcessCluster(tmp_path, GROUPS)
     try:
         yield Hosts(cluster)
     finally:
-        cluster.end()
+        cluster.kill_all()
     for log in tmp_path.glob("?/*.log"):
-        assert not TROUBLE.findall(log.read_text()), log
+        assert not FORBIDDEN_LOG_LINE.findall(log.read_text()), log
 
 
-def buy(customer: Customer) -> str:
+def buy(customer: RetryingClient) -> str:
     customer.call("add_to_cart", {"item": "A", "quantity": 1})
     return str(customer.call("checkout")["id"])
 
@@ -157,16 +159,16 @@ def sell(hosts: Hosts, user: str) -> dict[str, str]:
     """Start all hosts and place an order; return ``{user: order id}``."""
     hosts.start("".join(set(hosts.members) - set(hosts.cluster.processes)))
     hosts.cluster.wait_until_serving()
-    with Customer(user, hosts.cluster.balancers) as customer:
-        customer.enter()
+    with RetryingClient(user, hosts.cluster.balancers) as customer:
+        customer.sign_up()
         return {user: buy(customer)}
 
 
 def check_orders(hosts: Hosts, orders: dict[str, str]) -> None:
     """Check that the restored shop kept its orders and accepts new ones."""
-    assert not any(map(hosts.set_aside, hosts.members))
+    assert not any(map(hosts.quarantined_count, hosts.members))
     for user, order in orders.items():
-        with Customer(user, hosts.cluster.balancers) as customer:
+        with RetryingClient(user, hosts.cluster.balancers) as customer:
             customer.log_in()
             assert [each["id"] for each in customer.orders()] == [order]
             assert customer.call("get_order", {"order": order})["id"] == order
@@ -175,7 +177,7 @@ def check_orders(hosts: Hosts, orders: dict[str, str]) -> None:
 
 def wait_until_fenced(hosts: Hosts, old: str) -> None:
     eventually(
-        lambda: all(hosts.set_aside(host) == len(GROUPS) for host in old),
+        lambda: all(hosts.quarantined_count(host) == len(GROUPS) for host in old),
         "the old hosts have set their files aside",
     )
 
@@ -266,7 +268,7 @@ def test_old_majority_at_the_addresses_of_members(hosts: Hosts) -> None:
     wait_until_fenced(hosts, "bc")
     assert not any(map(hosts.cluster.leader, GROUPS))
     hosts.cluster.kill(*"bc")
-    hosts.hand_out("bc")
+    hosts.distribute_files("bc")
     orders |= sell(hosts, "bob")
     check_orders(hosts, orders)
 
@@ -320,8 +322,8 @@ def test_restore_beside_a_running_shop(hosts: Hosts) -> None:
     hosts.cluster.kill("c")
     shutil.rmtree(hosts.data("c"))
 
-    refused = hosts.cluster.tool("restore", BACKUP)
-    assert (refused.returncode, "start it empty" in refused.stderr) == (1, True)
+    rejected = hosts.cluster.tool("restore", BACKUP)
+    assert (rejected.returncode, "start it empty" in rejected.stderr) == (1, True)
     assert "Warning: a shop is running" in hosts.tool("restore", "--data=c", BACKUP)
 
     hosts.start("c")
@@ -336,6 +338,6 @@ def test_restore_beside_a_running_shop(hosts: Hosts) -> None:
     hosts.cluster.wait_until_serving()
 
     for user, order in orders.items():
-        with Customer(user, hosts.cluster.balancers) as customer:
+        with RetryingClient(user, hosts.cluster.balancers) as customer:
             customer.log_in()
             assert [each["id"] for each in customer.orders()] == [order]

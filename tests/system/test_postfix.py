@@ -16,9 +16,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.system.clusters import free_ports, running
+from tests.system.clusters import free_ports, temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.test_mail import SMALL, mail_section, place_orders, undelivered
-from tests.system.waiting import eventually
 
 NOBODY = 65534
 
@@ -134,7 +134,9 @@ def sell(folder: Path) -> None:
         "{grey@shop.test=450 4.2.0 Greylisted}, {full@shop.test=552 5.2.2 Over quota}"
     )
     deferred = ["grey@shop.test", "full@shop.test", "far@elsewhere.test"]
-    with running(folder / "shop", SMALL, extra=mail_section(postfix.port)) as cluster:
+    with temporary_cluster(
+        folder / "shop", SMALL, extra=mail_section(postfix.port)
+    ) as cluster:
         cluster.start_all()
         *delayed, failed = place_orders(
             cluster,

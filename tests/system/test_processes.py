@@ -8,9 +8,9 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
 
 FEW = {"lb": 1, "s1": 3, "it": 1}
 
@@ -18,24 +18,32 @@ FEW = {"lb": 1, "s1": 3, "it": 1}
 class ProcessesTests(SynchronousTestCase):
     """The supervisor controls its children's lifetimes."""
 
-    def test_children(self) -> None:
+    def test_children_follow_commands_and_supervisor(self) -> None:
         """Admin commands kill and start children, and all exit with the supervisor."""
-        with running(Path(self.mktemp()), FEW) as cluster:
+        with temporary_cluster(Path(self.mktemp()), FEW) as cluster:
             cluster.start_all("--processes")
             first = self._pids(cluster)
             self.assertEqual(len(set(first.values())), len(first))
             self.assertNotIn(cluster.processes["all"].pid, first.values())
-            cluster.wait_until_says("all", "serving")
-            self.assertEqual(cluster.do("list").count("  alive  "), len(first))
+            cluster.wait_for_output("all", "serving")
+            self.assertEqual(
+                cluster.admin_command("list").count("  alive  "), len(first)
+            )
 
-            with Customer("ada", cluster.balancers) as ada:
-                ada.enter()
+            with RetryingClient("ada", cluster.balancers) as ada:
+                ada.sign_up()
                 leader = cluster.wait_for_leader("s1")
-                self.assertEqual(cluster.do(f"kill {leader}"), f"killed {leader}\n")
+                self.assertEqual(
+                    cluster.admin_command(f"kill {leader}"), f"killed {leader}\n"
+                )
                 self.assertIsNone(cluster.pid(leader))
-                self.assertRegex(cluster.do("list"), rf"(?m)^{leader} .* dead +-$")
+                self.assertRegex(
+                    cluster.admin_command("list"), rf"(?m)^{leader} .* dead +-$"
+                )
                 ada.call("add_to_cart", {"item": "A", "quantity": 3})
-                self.assertEqual(cluster.do(f"start {leader}"), f"started {leader}\n")
+                self.assertEqual(
+                    cluster.admin_command(f"start {leader}"), f"started {leader}\n"
+                )
                 self.assertNotEqual(cluster.pid(leader), first[leader])
                 cluster.wait_until_caught_up("s1")
 
@@ -45,7 +53,7 @@ class ProcessesTests(SynchronousTestCase):
                 os.kill(pid, signal.SIGKILL)
                 cluster.wait_until_listed(follower, "dead")
                 self.assertEqual(
-                    cluster.do(f"start {follower}"), f"started {follower}\n"
+                    cluster.admin_command(f"start {follower}"), f"started {follower}\n"
                 )
                 cluster.wait_until_caught_up("s1")
 
@@ -57,9 +65,9 @@ class ProcessesTests(SynchronousTestCase):
                 cluster.kill("all")
                 eventually(lambda: not self._living(cluster), "the children end")
 
-    def _pids(self, cluster: Cluster) -> dict[str, int]:
+    def _pids(self, cluster: ProcessCluster) -> dict[str, int]:
         pids = {name: cluster.pid(name) for name in cluster.addresses}
         return {name: pid for name, pid in pids.items() if pid is not None}
 
-    def _living(self, cluster: Cluster) -> list[str]:
+    def _living(self, cluster: ProcessCluster) -> list[str]:
         return [*self._pids(cluster)]

@@ -9,9 +9,9 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import running
-from tests.system.customers import PASSWORD, Customer
-from tests.system.lines import Refused
+from tests.system.clusters import temporary_cluster
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.line_clients import ErrorResponse
 
 CLIENTS = 50
 
@@ -23,7 +23,7 @@ class RaceTests(SynchronousTestCase):
         """One of fifty concurrent checkouts gets the last unit; other carts are
         unchanged.
         """
-        with running(Path(self.mktemp())) as cluster:
+        with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.operator() as operator:
                 item = {"item": "last", "name": "The last one", "price": 3, "stock": 1}
@@ -31,33 +31,35 @@ class RaceTests(SynchronousTestCase):
             balancers = cluster.balancers
             ready = threading.Barrier(CLIENTS)
 
-            def race(n: int) -> tuple[dict[str, Any] | Refused, bool]:
+            def race(n: int) -> tuple[dict[str, Any] | ErrorResponse, bool]:
                 """Return the checkout's outcome and whether the cart is unchanged."""
-                turned = balancers[n % 3 :] + balancers[: n % 3]
-                with Customer(f"racer{n}", turned) as racer:
-                    racer.enter()
+                rotated = balancers[n % 3 :] + balancers[: n % 3]
+                with RetryingClient(f"racer{n}", rotated) as racer:
+                    racer.sign_up()
                     racer.call("add_to_cart", {"item": "last", "quantity": 1})
                     before = racer.call("get_cart")
                     ready.wait()
                     try:
-                        outcome: dict[str, Any] | Refused = racer.call("checkout")
-                    except Refused as refused:
-                        outcome = refused
+                        outcome: dict[str, Any] | ErrorResponse = racer.call("checkout")
+                    except ErrorResponse as error:
+                        outcome = error
                     return outcome, racer.call("get_cart") == before
 
             with ThreadPoolExecutor(CLIENTS) as pool:
-                ends = list(pool.map(race, range(CLIENTS)))
+                outcomes = list(pool.map(race, range(CLIENTS)))
 
-            orders = [(end, same) for end, same in ends if isinstance(end, dict)]
+            orders = [(end, same) for end, same in outcomes if isinstance(end, dict)]
             ((order, cart_is_the_same),) = orders
             self.assertEqual(order["lines"][0]["quantity"], 1)
             self.assertFalse(cart_is_the_same)
-            refusals = [(end, same) for end, same in ends if isinstance(end, Refused)]
+            refusals = [
+                (end, same) for end, same in outcomes if isinstance(end, ErrorResponse)
+            ]
             self.assertEqual(len(refusals), CLIENTS - 1)
-            for refused, cart_is_the_same in refusals:
-                self.assertEqual(refused.code, "out_of_stock")
+            for error, cart_is_the_same in refusals:
+                self.assertEqual(error.code, "out_of_stock")
                 self.assertEqual(
-                    refused.details["shortages"],
+                    error.details["shortages"],
                     [{"item": "last", "wanted": 1, "stock": 0}],
                 )
                 self.assertTrue(cart_is_the_same)
@@ -68,13 +70,13 @@ class RaceTests(SynchronousTestCase):
 
     def test_one_username(self) -> None:
         """Exactly one of several concurrent registrations of a username succeeds."""
-        with running(Path(self.mktemp())) as cluster:
+        with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             balancers = cluster.balancers
             ready = threading.Barrier(8)
 
             def race(n: int) -> str:
-                with Customer("", [balancers[n % 3]]) as racer:
+                with RetryingClient("", [balancers[n % 3]]) as racer:
                     account = {"username": "Highlander", "password": f"{PASSWORD}{n}"}
                     ready.wait()
                     try:
@@ -83,11 +85,11 @@ class RaceTests(SynchronousTestCase):
                                 "shard"
                             ]
                         )
-                    except Refused as refused:
-                        return refused.code
+                    except ErrorResponse as error:
+                        return error.code
 
             with ThreadPoolExecutor(8) as pool:
-                ends = sorted(pool.map(race, range(8)))
-            self.assertIn(ends[0], {"s1", "s2"})
-            self.assertEqual(ends[1:], ["username_taken"] * 7)
+                outcomes = sorted(pool.map(race, range(8)))
+            self.assertIn(outcomes[0], {"s1", "s2"})
+            self.assertEqual(outcomes[1:], ["username_taken"] * 7)
             cluster.stop()

@@ -11,15 +11,15 @@ from typing import Any, Final
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from tests.system.clusters import Cluster, free_ports, running
+from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.conditions import eventually
 from tests.system.test_examples import events
-from tests.system.waiting import eventually
 
 SECRET: Final = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 HANGS: Final = 0
 
 
-class Receiver(ThreadingHTTPServer):
+class ScriptedWebhook(ThreadingHTTPServer):
     """A webhook with scripted responses, which records the events it accepts.
 
     :ivar statuses: the statuses of the next responses, or ``HANGS`` for no response.
@@ -30,7 +30,7 @@ class Receiver(ThreadingHTTPServer):
 
     def __init__(self, port: int) -> None:
         super().__init__(("127.0.0.1", port), _Request)
-        self.answers: list[int] = []
+        self.statuses: list[int] = []
         self.taken: list[dict[str, Any]] = []
         self.over = threading.Event()
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -42,11 +42,11 @@ class Receiver(ThreadingHTTPServer):
 
 
 class _Request(BaseHTTPRequestHandler):
-    server: Receiver
+    server: ScriptedWebhook
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        status = self.server.answers.pop(0) if self.server.answers else 204
+        status = self.server.statuses.pop(0) if self.server.statuses else 204
         if status == HANGS:
             self.server.over.wait()
             return
@@ -60,37 +60,37 @@ class _Request(BaseHTTPRequestHandler):
         """Log nothing."""
 
 
-class ReceiverTests(SynchronousTestCase):
+class WebhookDeliveryTests(SynchronousTestCase):
     """Webhook delivery loses no event, keeps their order and blocks no checkout."""
 
-    def test_trouble_at_both_ends(self) -> None:
+    def test_events_survive_failures_at_both_ends(self) -> None:
         """A failing webhook gets every event in order, despite crashes."""
         [port] = free_ports(1)
         url = f"http://127.0.0.1:{port}/"
         extra = f"[webhook:books]\nurl = {url}\nsecret = {SECRET}\n"
-        with running(Path(self.mktemp()), extra=extra) as cluster:
+        with temporary_cluster(Path(self.mktemp()), extra=extra) as cluster:
             cluster.start_all()
             operator = cluster.operator()
             eventually(
                 lambda: operator.call("list_receivers")["receivers"], "it is known"
             )
-            receiver = Receiver(port)
+            receiver = ScriptedWebhook(port)
             try:
                 with cluster.crowd(3) as crowd:
-                    for trouble in ([500, 404, 302], [HANGS], []):
-                        receiver.answers[:] = trouble
-                        crowd.shop_on()
+                    for statuses in ([500, 404, 302], [HANGS], []):
+                        receiver.statuses[:] = statuses
+                        crowd.wait_for_progress()
                         self.replace_leader(cluster)
-                        crowd.shop_on()
+                        crowd.wait_for_progress()
                     receiver.end()
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     cluster.kill("all")
                     cluster.start_all()
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     taken = receiver.taken
-                    receiver = Receiver(port)
+                    receiver = ScriptedWebhook(port)
                     receiver.taken = taken
-                    crowd.shop_on()
+                    crowd.wait_for_progress()
                     crowd.verify()
                     ordered = sum(len(shopper.orders) for shopper in crowd.shoppers)
                 eventually(
@@ -108,9 +108,9 @@ class ReceiverTests(SynchronousTestCase):
                 operator.close()
             cluster.stop()
 
-    def replace_leader(self, cluster: Cluster) -> None:
+    def replace_leader(self, cluster: ProcessCluster) -> None:
         """Kill and restart the inventory's leader, which delivers the events."""
         leader = cluster.wait_for_leader("it")
-        cluster.do(f"kill {leader}")
+        cluster.admin_command(f"kill {leader}")
         cluster.wait_for_leader("it", other_than=leader)
-        cluster.do(f"start {leader}")
+        cluster.admin_command(f"start {leader}")

@@ -10,8 +10,8 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import Cluster, running
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 
 ONE_EACH = {"lb": 1, "s1": 1, "it": 1}
 
@@ -32,10 +32,10 @@ class SignalTests(SynchronousTestCase):
 
     def test_one_process(self) -> None:
         """SIGUSR1 reopens the logs, and SIGHUP reloads only a valid configuration."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all()
             log = cluster.folder / "logs" / "cartnet.log"
-            self.assertIn("switched off", cluster.do("pause s1r0"))
+            self.assertIn("switched off", cluster.admin_command("pause s1r0"))
 
             log.rename(log.with_name("cartnet.log.old"))
             self.signal(cluster, signal.SIGUSR1)
@@ -45,26 +45,26 @@ class SignalTests(SynchronousTestCase):
             self.wait_until_logged(log, r" info +cartnet cartnet\.ini was read again")
 
             with cluster.admin() as line:
-                self.assertIn("password required", line.do("list"))
-                self.assertEqual(line.do("password open sesame"), "ok\n")
-                self.assertEqual(line.do("pause s1r0"), "paused s1r0\n")
-                self.assertEqual(line.do("resume s1r0"), "resumed s1r0\n")
+                self.assertIn("password required", line.run("list"))
+                self.assertEqual(line.run("password open sesame"), "ok\n")
+                self.assertEqual(line.run("pause s1r0"), "paused s1r0\n")
+                self.assertEqual(line.run("resume s1r0"), "resumed s1r0\n")
                 cluster.configure(extra="chaos = perhaps\n")
                 self.signal(cluster, signal.SIGHUP)
                 wrong = r" error +cartnet cartnet\.ini: \[admin\] chaos = 'perhaps'"
                 self.wait_until_logged(log, wrong)
-                self.assertEqual(line.do("pause s1r0"), "paused s1r0\n")
+                self.assertEqual(line.run("pause s1r0"), "paused s1r0\n")
             cluster.stop()
 
     def wait_until_logged(self, log: Path, pattern: str) -> None:
         eventually(lambda: re.search(pattern, log.read_text()), pattern)
 
-    def signal(self, cluster: Cluster, number: signal.Signals) -> None:
+    def signal(self, cluster: ProcessCluster, number: signal.Signals) -> None:
         cluster.processes["all"].send_signal(number)
 
     def test_children(self) -> None:
         """A supervisor passes the reload on to its children without restarting them."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all("--processes")
             pids = [cluster.pid(name) for name in cluster.addresses]
             cluster.configure(extra="chaos = yes\n")
@@ -73,20 +73,22 @@ class SignalTests(SynchronousTestCase):
             self.signal(cluster, signal.SIGHUP)
 
             paused = "paused s1r0\n"
-            eventually(lambda: cluster.do("pause s1r0") == paused, "s1r0 is paused")
+            eventually(
+                lambda: cluster.admin_command("pause s1r0") == paused, "s1r0 is paused"
+            )
             self.assertEqual([cluster.pid(name) for name in cluster.addresses], pids)
             cluster.stop()
 
     def test_closed_terminal(self) -> None:
         """Closing the controlling terminal shuts the cluster down cleanly."""
-        with running(Path(self.mktemp()), ONE_EACH) as cluster:
-            ours, theirs = os.openpty()
-            wrapper = [sys.executable, "-c", IN_TERMINAL, os.ttyname(theirs)]
+        with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
+            master, terminal = os.openpty()
+            wrapper = [sys.executable, "-c", IN_TERMINAL, os.ttyname(terminal)]
             process = cluster.start("all", "--role", "all", wrapper=wrapper)
-            os.close(theirs)
-            cluster.wait_until_says("all", "serving after")
+            os.close(terminal)
+            cluster.wait_for_output("all", "serving after")
 
-            os.close(ours)
+            os.close(master)
 
             self.assertEqual(process.wait(CONDITION_SECONDS_MAX), 0)
             del cluster.processes["all"]

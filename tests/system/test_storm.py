@@ -8,20 +8,20 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.lines import TOKENS, tokens_in
+from tests.system.line_clients import TOKENS, tokens_in
 from tests.system.storm.__main__ import parser
-from tests.system.storm.attempts import ANSWERED, LOST, Attempt, Record
+from tests.system.storm.attempts import ANSWERED, LOST, Attempt, AttemptLog
+from tests.system.storm.cpu_meter import SLOWNESS_USUAL, WORK_SECONDS, CpuMeter
 from tests.system.storm.outages import (
     ELECTION_SECONDS_MAX,
     RETURN_SECONDS_MAX,
     SERVING_SECONDS_MAX,
-    Outages,
+    OutageLog,
     Window,
 )
-from tests.system.storm.report import AVAILABILITY, judged
-from tests.system.storm.storm import Options, blow
-from tests.system.storm.verdict import ANSWERED_SECONDS_MAX, Verdict
-from tests.system.storm.yardstick import SLOWNESS_USUAL, WORK_SECONDS, Yardstick
+from tests.system.storm.report import AVAILABILITY, call_summary
+from tests.system.storm.storm import Options, run_storm
+from tests.system.storm.verdict import ANSWERED_SECONDS_MAX, AvailabilityChecker
 
 GROUPS = {"lb": ["lb0", "lb1", "lb2"], "s1": ["s1r0", "s1r1", "s1r2"], "it": ["it0"]}
 SECONDS = 5
@@ -33,7 +33,7 @@ class StormTests(SynchronousTestCase):
 
     def test_one_process(self) -> None:
         """In a single process, no acknowledged write is lost or repeated."""
-        self._blow(SECONDS, each=False)
+        self._run_storm(SECONDS, each=False)
 
     def test_process_each(self) -> None:
         """With a process per replica, no acknowledged write is lost or repeated.
@@ -41,7 +41,7 @@ class StormTests(SynchronousTestCase):
         The faults include signals, partitions, damaged messages, full disks and corrupt
         files.
         """
-        self._blow(SECONDS_OF_EACH, each=True)
+        self._run_storm(SECONDS_OF_EACH, each=True)
 
     def test_help(self) -> None:
         """The help text describes every option and gives its default."""
@@ -49,11 +49,11 @@ class StormTests(SynchronousTestCase):
         for option in ("seconds", "shoppers", "shards", "seed", "each", "namespaces"):
             self.assertRegex(options, rf"--{option}\b[^\[]* \w+ [^\[]*\[default: ")
 
-    def _blow(self, seconds: float, *, each: bool) -> None:
+    def _run_storm(self, seconds: float, *, each: bool) -> None:
         options = Options(seconds, seed=1, shoppers=4, each=each, shards=1)
-        lines, findings = blow(Path(self.mktemp()), options)
+        lines, findings = run_storm(Path(self.mktemp()), options)
         broken = findings.broken
-        if findings.machine is not None and not findings.machine.gave_enough:
+        if findings.machine is not None and not findings.machine.was_fast_enough:
             # An overloaded machine can be slow without any outage.
             broken = [each for each in broken if not each.startswith(AVAILABILITY)]
         self.assertEqual(broken, [], "\n".join(lines))
@@ -64,9 +64,9 @@ class OutagesTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.now = 0.0
-        self.outages = Outages(GROUPS, lambda: self.now)
+        self.outages = OutageLog(GROUPS, lambda: self.now)
 
-    def at(self, now: float) -> Outages:
+    def at(self, now: float) -> OutageLog:
         self.now = now
         return self.outages
 
@@ -77,7 +77,7 @@ class OutagesTests(SynchronousTestCase):
         outcome: str = ANSWERED,
         groups: str = "s1",
         connected: float = 0.0,
-        verdict: Verdict | None = None,
+        verdict: AvailabilityChecker | None = None,
         call: str = "call",
     ) -> str:
         attempt = Attempt(
@@ -90,7 +90,7 @@ class OutagesTests(SynchronousTestCase):
             ended,
             outcome,
         )
-        return (verdict or Verdict(self.outages)).judge(attempt)
+        return (verdict or AvailabilityChecker(self.outages)).judge(attempt)
 
     def test_majority(self) -> None:
         """A group has no majority while two of three, or one of one, are faulty."""
@@ -104,7 +104,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.outages.without_majority("it"), [Window(5, 6)])
         self.assertEqual(self.outages.without_majority("lb"), [])
 
-    def test_returns(self) -> None:
+    def test_healed_replica_counts_as_back(self) -> None:
         """A healed replica with its file counts as back soon; any other only once it
         votes.
         """
@@ -118,7 +118,7 @@ class OutagesTests(SynchronousTestCase):
         serving = 3 + SERVING_SECONDS_MAX
         self.assertEqual(self.judge(serving - 3, serving, "timeout"), "")
         self.assertIn("had a leader", self.judge(serving, serving + 3, "timeout"))
-        self.assertEqual(self.outages.returns(), [57])
+        self.assertEqual(self.outages.recovery_seconds(), [57])
 
         self.at(80).begin("wipe", "it0")
         self.at(99).end("it0")
@@ -130,7 +130,7 @@ class OutagesTests(SynchronousTestCase):
         slowly = self.outages.without_majority("s1", lambda at: at / 10)
         self.assertEqual(slowly, [Window(0.1, 0.3 + RETURN_SECONDS_MAX)])
 
-    def test_away(self) -> None:
+    def test_lost_majority_excuses_calls(self) -> None:
         """A lost majority excuses calls until one election after it has returned."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
@@ -145,7 +145,7 @@ class OutagesTests(SynchronousTestCase):
         never = self.judge(elected, elected + 3, "timeout", "it")
         self.assertIn("had a leader", never)
 
-    def test_others(self) -> None:
+    def test_outage_does_not_excuse_other_groups(self) -> None:
         """One group's outage does not excuse calls to another group."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
@@ -185,16 +185,16 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.judge(7, 7.1, LOST, connected=6.5), "lb0 was well")
         self.assertIn("without an outage", self.judge(6.5, 9))
 
-    def test_copies(self) -> None:
+    def test_balancer_without_catalogue(self) -> None:
         """A balancer restarted during an inventory outage may fail ``add_to_cart``."""
         self.at(5).begin("kill", "it0")
-        away = partial(self.judge, 7, 10, "unavailable")
-        self.assertIn("had a leader", away(call="add_to_cart"))
+        judge_unavailable = partial(self.judge, 7, 10, "unavailable")
+        self.assertIn("had a leader", judge_unavailable(call="add_to_cart"))
         self.at(4.5).begin("wipe", "lb0")
         self.at(6).end("lb0")
         self.at(12).end("it0")
-        self.assertEqual(away(call="add_to_cart"), "")
-        self.assertIn("had a leader", away(call="get_cart"))
+        self.assertEqual(judge_unavailable(call="add_to_cart"), "")
+        self.assertIn("had a leader", judge_unavailable(call="get_cart"))
 
     def test_busy_machine(self) -> None:
         """Deadlines are stretched while the machine is short of CPU time."""
@@ -202,21 +202,26 @@ class OutagesTests(SynchronousTestCase):
         fast, slow = SLOWNESS_USUAL * WORK_SECONDS, 10 * SLOWNESS_USUAL * WORK_SECONDS
         pieces = [(at, at + (slow if 20 <= at < 40 else fast)) for at in range(60)]
         path.write_text("".join(f"{a} {b} 0\n" for a, b in pieces) + "60 6")
-        given = Yardstick(path).given()
-        self.assertEqual(given(0), 0)
-        self.assertAlmostEqual(given(19.5), 19.5)
-        self.assertAlmostEqual(given(36) - given(26), 1)
-        self.assertAlmostEqual(given(60) - given(50), 10)
-        self.assertAlmostEqual(given(70) - given(60), 10)
+        cpu_clock = CpuMeter(path).cpu_clock()
+        self.assertEqual(cpu_clock(0), 0)
+        self.assertAlmostEqual(cpu_clock(19.5), 19.5)
+        self.assertAlmostEqual(cpu_clock(36) - cpu_clock(26), 1)
+        self.assertAlmostEqual(cpu_clock(60) - cpu_clock(50), 10)
+        self.assertAlmostEqual(cpu_clock(70) - cpu_clock(60), 10)
         self.assertIn("without an outage", self.judge(26, 36))
-        self.assertEqual(self.judge(26, 36, verdict=Verdict(self.outages, given)), "")
+        self.assertEqual(
+            self.judge(26, 36, verdict=AvailabilityChecker(self.outages, cpu_clock)), ""
+        )
 
         self.assertIn("had a leader", self.judge(16, 17, "timeout"))
         self.assertEqual(
-            self.judge(26, 27, "timeout", verdict=Verdict(self.outages, given)), ""
+            self.judge(
+                26, 27, "timeout", verdict=AvailabilityChecker(self.outages, cpu_clock)
+            ),
+            "",
         )
         self.at(26).begin("kill", "s1r0")
-        verdict = Verdict(self.outages, given)
+        verdict = AvailabilityChecker(self.outages, cpu_clock)
         self.assertEqual(self.judge(32, 35, "timeout", verdict=verdict), "")
 
     def test_machine(self) -> None:
@@ -231,30 +236,30 @@ class OutagesTests(SynchronousTestCase):
         ):
             pieces = [(at, at + (slow if at < busy else fast)) for at in range(60)]
             path.write_text("".join(f"{a} {b} {sync}\n" for a, b in pieces))
-            machine = Yardstick(path).machine(0, 60)
-            self.assertEqual(machine.gave_enough, enough, machine)
+            machine = CpuMeter(path).machine(0, 60)
+            self.assertEqual(machine.was_fast_enough, enough, machine)
 
     def test_groups_apart(self) -> None:
         """A partition between two groups excuses only the calls that need both."""
         self.now = 1
-        with self.outages.estranged("s1r0", "it"):
+        with self.outages.partition_from_group("s1r0", "it"):
             self.now = 9
         self.assertEqual(self.judge(2, 5, "unavailable", "s1 it"), "")
         self.assertEqual(self.judge(9, 11, groups="s1 it"), "")
         self.assertIn("had a leader", self.judge(2, 5, "unavailable", "s1"))
         self.assertIn("had a leader", self.judge(12, 15, "unavailable", "s1 it"))
         self.now = 20
-        with self.outages.estranged("lb0", "it"):
+        with self.outages.partition_from_group("lb0", "it"):
             self.now = 29
         self.assertEqual(self.judge(22, 25, "unavailable", "it"), "")
         self.assertIn("had a leader", self.judge(22, 25, "unavailable", "s1"))
 
-    def test_told(self) -> None:
+    def test_call_summary(self) -> None:
         """The summary counts the calls with and without an outage."""
         self.at(1).begin("kill", "it0")
         self.at(9).end("it0")
         self.at(20).begin("kill", "lb1")
-        record = Record()
+        record = AttemptLog()
         for groups, balancer, sent, ended in (
             ("it", "lb0", 1, 1.1),
             ("it", "lb0", 1, 4),
@@ -266,7 +271,7 @@ class OutagesTests(SynchronousTestCase):
                 Attempt("call", "ada", needed, balancer, 0, sent, ended, ANSWERED)
             )
         self.assertEqual(
-            judged(Verdict(self.outages), record),
+            call_summary(AvailabilityChecker(self.outages), record),
             "4 calls: 1 answered in 0.2 s; of the others 1 judged without an excuse,"
             " 1 with an outage, 1 not, of a balancer in trouble",
         )
@@ -276,13 +281,13 @@ class OutagesTests(SynchronousTestCase):
         self.at(1).begin("lossy", "s1r1").electing = False
         self.assertEqual(self.judge(2, 2.1, "timeout", call="logout"), "")
         self.assertIn("had a leader", self.judge(2, 2.1, "timeout", call="login"))
-        refused = self.judge(2, 2.1, "unavailable", call="logout")
-        self.assertIn("had a leader", refused)
+        reason = self.judge(2, 2.1, "unavailable", call="logout")
+        self.assertIn("had a leader", reason)
         self.at(3).end("s1r1")
         later = self.judge(9, 9.1, "timeout", call="logout")
         self.assertIn("had a leader", later)
 
-    def test_other_refusals(self) -> None:
+    def test_other_errors_are_never_excused(self) -> None:
         """No outage excuses the other transient errors."""
         self.at(1).begin("kill", "s1r0")
         for code in ("internal", "overloaded", "not_leader", "rate_limited"):

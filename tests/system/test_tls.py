@@ -16,10 +16,10 @@ from cartnet.config.configuration import load
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
 from cartnet.tools.certificates import make
-from cartnet.tools.line_client import Unproven, connect, secure
-from tests.system.clusters import running
-from tests.system.customers import Customer
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from cartnet.tools.line_client import UntrustedPeerError, connect, start_tls
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.customers import RetryingClient
 
 GROUPS = {"lb": 1, "s1": 3, "it": 1}
 REQUIRED = """tls = required
@@ -32,21 +32,21 @@ tls_authority = certs/authority.pem
 class TlsTests(SynchronousTestCase):
     def test_another_certificate(self) -> None:
         """Certificates from `cartnet certs` work, and another replica's is rejected."""
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.tls = REQUIRED
             cluster.configure()
-            made = cluster.tool("certs", "certs")
-            self.assertEqual(made.returncode, 0, made.stderr)
+            result = cluster.tool("certs", "certs")
+            self.assertEqual(result.returncode, 0, result.stderr)
             cluster.start_all()
-            with Customer("ada", cluster.balancers) as ada:
-                ada.enter()
-                cluster.do("kill s1r2")
+            with RetryingClient("ada", cluster.balancers) as ada:
+                ada.sign_up()
+                cluster.admin_command("kill s1r2")
                 for end in (".pem", "-key.pem"):
                     own = cluster.folder / "certs" / f"s1r2{end}"
                     own.write_bytes((own.parent / f"s1r1{end}").read_bytes())
                 cluster.start_replica("s1r2")
-                refused = "its certificate is for s1r1"
-                eventually(lambda: refused in cluster.logs(), refused)
+                rejection = "its certificate is for s1r1"
+                eventually(lambda: rejection in cluster.logs(), rejection)
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(ada.call("checkout")["total"], 100)
             cluster.stop()
@@ -57,7 +57,7 @@ class TlsTests(SynchronousTestCase):
         The test still restarts a replica after each step, because only new connections
         show that the hosts' files match.
         """
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             old, new, hosts = (cluster.folder / n for n in ("old", "new", "certs"))
             cluster.tls = REQUIRED.replace("authority.pem", "{replica}-authority.pem")
             cluster.configure()
@@ -77,37 +77,45 @@ class TlsTests(SynchronousTestCase):
             for name in names:
                 trust(old)(name)
             cluster.start_all()
-            with Customer("ada", cluster.balancers) as ada:
-                ada.enter()
+            with RetryingClient("ada", cluster.balancers) as ada:
+                ada.sign_up()
                 for change in (trust(old, new), renew, trust(new)):
                     for host in (names[:2], names[2:]):
                         for name in host:
                             change(name)
-                        cluster.do("kill s1r2")
+                        cluster.admin_command("kill s1r2")
                         ada.call("add_to_cart", {"item": "A", "quantity": 1})
                         self.assertEqual(ada.call("checkout")["total"], 100)
-                        cluster.do("start s1r2")
+                        cluster.admin_command("start s1r2")
                         cluster.wait_until_caught_up("s1")
             self.assertNotIn("TLS:", cluster.logs())
             cluster.stop()
 
     def test_tools(self) -> None:
         """The commands use TLS and trust only the replica that they meant to reach."""
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
+        ) as cluster:
             cluster.tls = REQUIRED.replace("certs/", f"{cluster.folder}/certs/")
             cluster.configure()
             make(cluster.folder / "certs", "test", cluster.addresses, 1)
             make(cluster.folder / "other", "test", (), 1)
             cluster.start_all()
-            cluster.wait_until_says("all", "serving")
+            cluster.wait_for_output("all", "serving")
             found, address = load(cluster.folder / "cartnet.ini"), cluster.balancers[0]
             assert found.tls is not None
             with connect(address, found) as connection:
                 self.assertIsInstance(connection, ssl.SSLSocket)
             other = replace(found.tls, authority=cluster.folder / "other/authority.pem")
-            for meant, tls in ((cluster.addresses["it0"], found.tls), (address, other)):
-                with connect(address, None) as clear, self.assertRaises(Unproven):
-                    secure(clear, meant, tls, found.topology)
+            for expected_address, tls in (
+                (cluster.addresses["it0"], found.tls),
+                (address, other),
+            ):
+                with (
+                    connect(address, None) as clear,
+                    self.assertRaises(UntrustedPeerError),
+                ):
+                    start_tls(clear, expected_address, tls, found.topology)
             talked = subprocess.run(
                 [sys.executable, "-m", "cartnet", "talk"],
                 input=b'{"id":1,"call":"watch_inventory"}\n\nno\n{"id":2,"call":"get_inventory"}',
@@ -119,9 +127,11 @@ class TlsTests(SynchronousTestCase):
             self.assertIn(b'{"id":2,"ok":', talked.stdout)
             cluster.stop()
 
-    def test_renewed_at_an_edge(self) -> None:
+    def test_ssl_port_reloads_certificate(self) -> None:
         """An `ssl:` port loads a new certificate once its key matches."""
-        with running(Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+        with temporary_cluster(
+            Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
+        ) as cluster:
             folder = cluster.folder
             make(folder, "test", ("own", "new"), 1)
             shutil.copy(folder / "own.pem", folder / "old.pem")

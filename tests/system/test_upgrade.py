@@ -12,10 +12,10 @@ import cartnet
 from cartnet import __version__
 from cartnet.base import versions
 from tests.released import FIRST, LATEST, source
-from tests.system.clusters import Cluster, running
-from tests.system.customers import Customer
-from tests.system.upgrade.rolling import WAITED_SECONDS_MAX, upgrade
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX, upgrade
 
 LOG_KEPT = 20
 """A log this short, in entries, forces a snapshot for a replica without a file."""
@@ -39,28 +39,28 @@ class RollingTests(SynchronousTestCase):
     def _upgrade_from(self, release: str) -> None:
         seed = random.randrange(1_000_000)
         outcome = upgrade(Path(self.mktemp()), seed, release=release)
-        if outcome.machine.gave_enough:
+        if outcome.machine.was_fast_enough:
             lines = "\n".join(outcome.lines)
             self.assertLessEqual(outcome.longest, WAITED_SECONDS_MAX, lines)
 
     def test_under_a_supervisor(self) -> None:
         """With ``--processes``, restarted children run the newly installed release."""
         groups = {"lb": 1, "s1": 3, "it": 1}
-        with running(Path(self.mktemp()), groups) as cluster:
+        with temporary_cluster(Path(self.mktemp()), groups) as cluster:
             installed = cluster.folder / "installed"
             installed.symlink_to(source())
             cluster.environment = {"PYTHONPATH": str(installed)}
             cluster.start_all("--processes")
-            cluster.wait_until_says("all", "serving")
-            with Customer("ada", cluster.balancers) as ada:
-                ada.enter()
+            cluster.wait_for_output("all", "serving")
+            with RetryingClient("ada", cluster.balancers) as ada:
+                ada.sign_up()
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
 
                 installed.unlink()
                 installed.symlink_to(Path(cartnet.__file__).parents[1])
                 for name in cluster.addresses:
-                    said = cluster.do(f"restart {name}")
-                    self.assertEqual(said, f"restarted {name}\n")
+                    reply = cluster.admin_command(f"restart {name}")
+                    self.assertEqual(reply, f"restarted {name}\n")
                     for group in groups:
                         cluster.wait_until_caught_up(group)
                 cluster.wait_until_upgraded()
@@ -71,13 +71,13 @@ class RollingTests(SynchronousTestCase):
             cluster.stop()
 
 
-class BackTests(SynchronousTestCase):
+class RollbackTests(SynchronousTestCase):
     """Rolling back to release 0.1.0, and the limits of that."""
 
     HOSTS = (("lb0", "s1r0"), ("lb1", "s1r1"), ("lb2", "s1r2", "it0"))
     """The replicas of each process."""
 
-    def test_back(self) -> None:
+    def test_rollback_works_until_groups_are_upgraded(self) -> None:
         """A process can roll back, without its files, until its groups are upgraded.
 
         After that the groups reject it and both logs explain why. Its balancer still
@@ -85,7 +85,7 @@ class BackTests(SynchronousTestCase):
         """
         extra = f"[timing]\nlog_kept = {LOG_KEPT}\n"
         groups = {"lb": 3, "s1": 3, "it": 1}
-        with running(Path(self.mktemp()), groups, extra=extra) as cluster:
+        with temporary_cluster(Path(self.mktemp()), groups, extra=extra) as cluster:
             for host in range(len(self.HOSTS)):
                 self._start(cluster, host, old=True)
             cluster.wait_until_serving()
@@ -112,32 +112,32 @@ class BackTests(SynchronousTestCase):
                     )
                     self._wait_until_logged(cluster, name, f"it says: {reason}")
                     self._wait_until_logged(cluster, other, reason)
-                with Customer("ada", [cluster.addresses["lb1"]]) as ada:
-                    ada.enter()
+                with RetryingClient("ada", [cluster.addresses["lb1"]]) as ada:
+                    ada.sign_up()
                     ada.call("add_to_cart", {"item": "A", "quantity": 2})
                     self.assertEqual(ada.call("checkout")["total"], 200)
                 crowd.verify()
             cluster.stop()
 
-    def _start(self, cluster: Cluster, host: int, *, old: bool = False) -> None:
+    def _start(self, cluster: ProcessCluster, host: int, *, old: bool = False) -> None:
         cluster.environment = {"PYTHONPATH": str(source())} if old else {}
         options = [f"--replica={name}" for name in self.HOSTS[host]]
         cluster.start(f"host{host}", *options, "--admin", "none")
 
-    def _replace(self, cluster: Cluster, host: int) -> None:
+    def _replace(self, cluster: ProcessCluster, host: int) -> None:
         """Restart a process with the current code."""
         cluster.stop(f"host{host}")
         self._start(cluster, host)
         for name in self.HOSTS[host]:
-            eventually(partial(follows, cluster, name), f"{name} knows who leads")
+            eventually(partial(knows_leader, cluster, name), f"{name} knows who leads")
 
-    def _go_back(self, cluster: Cluster) -> None:
+    def _go_back(self, cluster: ProcessCluster) -> None:
         """Restart host1 with the old release, deleting the files it rejects."""
         cluster.stop("host1")
         cluster.environment = {"PYTHONPATH": str(source())}
         for name in self.HOSTS[1]:
             self.assertEqual(
-                cluster.refused("--replica", name),
+                cluster.failed_start("--replica", name),
                 f"db/{name}.db has format {versions.NEWEST}, this release reads format"
                 f" {versions.FIRST}: start it with the release that made it",
             )
@@ -145,12 +145,12 @@ class BackTests(SynchronousTestCase):
                 path.unlink()
         self._start(cluster, 1, old=True)
 
-    def _wait_until_logged(self, cluster: Cluster, name: str, text: str) -> None:
+    def _wait_until_logged(self, cluster: ProcessCluster, name: str, text: str) -> None:
         log = cluster.folder / "logs" / f"{name}.log"
         eventually(lambda: text in log.read_text(), f"{name} logs {text!r}")
 
 
-def follows(cluster: Cluster, name: str) -> bool:
+def knows_leader(cluster: ProcessCluster, name: str) -> bool:
     """Return whether a replica responds and knows its leader."""
     beat = cluster.heartbeat(name)
     return beat is not None and beat["leader"] is not None

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.system.clusters import running
+from tests.system.clusters import temporary_cluster
+from tests.system.years.clients import TimedShoppers
 from tests.system.years.hosts import GROUPS, Hosts
-from tests.system.years.people import People
-from tests.system.years.story import Story, cluster_lines
+from tests.system.years.scenario import MaintenanceScenario, cluster_lines
 
 
 class YearsTests(SynchronousTestCase):
@@ -20,16 +20,18 @@ class YearsTests(SynchronousTestCase):
 
         Leaders are killed meanwhile, and the two hosts that return are fenced.
         """
-        with running(Path(self.mktemp()), GROUPS) as cluster:
+        with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             hosts = Hosts(cluster)
             hosts.configure(cluster_lines("required"))
             hosts.tool("certs", "certs")
             hosts.open()
             password = cluster.operator_password()
-            with closing(People(hosts.balancers, password)) as people:
+            with closing(TimedShoppers(hosts.balancers, password)) as people:
                 people.open(1)
-                story = Story(hosts, people)
+                story = MaintenanceScenario(hosts, people)
                 story.replace_every_host()
-                self.assertRegex(cluster.do("list"), r"(?m)^s1r0 +\S+ +\w+ +removed$")
+                self.assertRegex(
+                    cluster.admin_command("list"), r"(?m)^s1r0 +\S+ +\w+ +removed$"
+                )
                 story.recover()
                 self.assertIn("9 files of 9", story.end())

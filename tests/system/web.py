@@ -7,11 +7,11 @@ import json
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from tests.system.clusters import Cluster
+    from tests.system.clusters import ProcessCluster
 
 
 def api(
-    cluster: Cluster, method: str, path: str, body: Any = None, **headers: str
+    cluster: ProcessCluster, method: str, path: str, body: Any = None, **headers: str
 ) -> Any:
     """Send one request and return its JSON body. An error status fails the test."""
     connection = http.client.HTTPConnection(
@@ -19,16 +19,18 @@ def api(
     )
     try:
         data = None if body is None else json.dumps(body)
-        named = {name.replace("_", "-"): value for name, value in headers.items()}
+        extra_headers = {
+            name.replace("_", "-"): value for name, value in headers.items()
+        }
         connection.request(
             method,
             f"/api/v1{path}",
             data,
-            {"Content-Type": "application/json", **named},
+            {"Content-Type": "application/json", **extra_headers},
         )
-        answer = connection.getresponse()
-        content = answer.read()
+        response = connection.getresponse()
+        content = response.read()
     finally:
         connection.close()
-    assert answer.status < 300, (answer.status, content)
+    assert response.status < 300, (response.status, content)
     return json.loads(content) if content else None

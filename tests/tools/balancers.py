@@ -9,23 +9,23 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Any
 
-Says = Callable[[dict[str, Any]], dict[str, Any] | None]
+Responder = Callable[[dict[str, Any]], dict[str, Any] | None]
 
 
-class Balancer:
+class FakeBalancer:
     """Answers each request with the result of ``respond``, or disconnects on None.
 
     :ivar requests: every request received, across all connections.
     """
 
-    def __init__(self, says: Says) -> None:
+    def __init__(self, respond: Responder) -> None:
         self.requests: list[dict[str, Any]] = []
-        self._says = says
+        self._respond = respond
         self._listening = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self._listening.getsockname()[1]}"
         self._thread = threading.Thread(target=self._serve, daemon=True)
 
-    def __enter__(self) -> Balancer:
+    def __enter__(self) -> FakeBalancer:
         self._thread.start()
         return self
 
@@ -49,10 +49,10 @@ class Balancer:
                 for line in lines:
                     request = json.loads(line)
                     self.requests.append(request)
-                    answer = self._says(request)
-                    if answer is None:
+                    response = self._respond(request)
+                    if response is None:
                         break
-                    lines.write(json.dumps({"id": request["id"], **answer}).encode())
+                    lines.write(json.dumps({"id": request["id"], **response}).encode())
                     lines.write(b"\n")
                     lines.flush()
 
@@ -61,7 +61,7 @@ def error(code: str, **details: Any) -> dict[str, Any]:
     return {"error": {"code": code, "message": f"it is {code}", "details": details}}
 
 
-class Shop:
+class FakeShop:
     """A ``respond`` function that behaves like a working shop.
 
     :ivar before: canned responses, which are returned first for item writes.

@@ -7,18 +7,18 @@ from collections.abc import Callable, Iterable, Sequence
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import (
-    IMPORT_PATIENCE_SECONDS,
+    IMPORT_STALL_SECONDS_MAX,
     IMPORT_WINDOW_ITEMS,
     STAGED_ITEMS_MAX,
 )
 from cartnet.ops.errors import ToolError
-from cartnet.shop.catalogue.spreadsheets.import_plan import Plan, plan
-from cartnet.shop.catalogue.spreadsheets.reader import Wishes, read
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
 from cartnet.shop.machines.results import DescribedItem, Imported
 from cartnet.tools import line_client as connection
 from cartnet.tools.catalogue_upload import Import
 from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
-from tests.tools.balancers import Balancer, Shop, error
+from tests.tools.balancers import FakeBalancer, FakeShop, error
 
 ANSWER_SECONDS_MAX = 30.0
 """The timeout for each response, long enough to be reached only on failure."""
@@ -31,12 +31,14 @@ def table(count: int) -> str:
     return "id,name,price,stock\n" + "".join(rows)
 
 
-def planned(text: str) -> Callable[[Iterable[DescribedItem], object], Plan]:
+def planned(text: str) -> Callable[[Iterable[DescribedItem], object], ImportPlan]:
     """Return a function that plans the import of ``text`` against the shop's items."""
-    return lambda known, _: plan(read(text.encode(), Wishes(), 2), known, None, 2)
+    return lambda known, _: plan_import(
+        read_file(text.encode(), ImportOptions(), 2), known, None, 2
+    )
 
 
-class ImportingTests(SynchronousTestCase):
+class UploadTests(SynchronousTestCase):
     """Runs imports against a fake balancer, over real sockets."""
 
     def setUp(self) -> None:
@@ -52,7 +54,7 @@ class ImportingTests(SynchronousTestCase):
             uptime=lambda: sum(self.paused),
         )
 
-    def bring(
+    def upload(
         self,
         shop: Callable[..., object],
         text: str = APPLES,
@@ -62,7 +64,7 @@ class ImportingTests(SynchronousTestCase):
         replace: bool = False,
         check: bool = False,
     ) -> Imported | None:
-        with Balancer(shop) as self.balancer:
+        with FakeBalancer(shop) as self.balancer:
             asking = self.asking([*others, self.balancer.address], password)
             self.run = Import(asking, planned(text), "0f", self.progress.append)
             return self.run.run(replace=replace, check=check)
@@ -71,16 +73,16 @@ class ImportingTests(SynchronousTestCase):
         return [each["call"] for each in self.balancer.requests]
 
 
-class WholeTests(ImportingTests):
+class AtomicImportTests(UploadTests):
     """Atomic imports."""
 
     def test_parts(self) -> None:
         """All parts are staged before the import, and ``replace`` removes other items."""
-        shop = Shop()
+        shop = FakeShop()
         count = STAGED_ITEMS_MAX + 3
-        self.bring(shop, APPLES)
+        self.upload(shop, APPLES)
 
-        outcome = self.bring(shop, table(count), replace=True)
+        outcome = self.upload(shop, table(count), replace=True)
 
         assert outcome is not None
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
@@ -95,17 +97,17 @@ class WholeTests(ImportingTests):
 
     def test_check(self) -> None:
         """A dry run changes nothing."""
-        shop = Shop()
-        outcome = self.bring(shop, check=True)
+        shop = FakeShop()
+        outcome = self.upload(shop, check=True)
         assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
     def test_lost_connection(self) -> None:
         """After a lost connection, only the unacknowledged request is retried."""
-        shop = Shop({"ok": {"batch": "0f", "part": 0}}, None)
+        shop = FakeShop({"ok": {"batch": "0f", "part": 0}}, None)
         shop.staged = {"0f": {0: []}}
 
-        self.bring(shop)
+        self.upload(shop)
 
         before = ["login", "list_items", "stage_items", "import_items"]
         self.assertEqual(self.calls(), [*before, "login", "import_items"])
@@ -113,16 +115,18 @@ class WholeTests(ImportingTests):
 
     def test_dead_balancer(self) -> None:
         """If one balancer is down, the next one is tried."""
-        with Balancer(Shop()) as dead:
+        with FakeBalancer(FakeShop()) as dead:
             pass
-        shop = Shop()
-        self.bring(shop, others=[dead.address])
+        shop = FakeShop()
+        self.upload(shop, others=[dead.address])
         self.assertEqual(list(shop.items), ["A"])
 
-    def test_told_to_wait(self) -> None:
+    def test_retry_after_is_obeyed(self) -> None:
         """``retry_after`` is obeyed, and that wait does not count towards the timeout."""
-        wait = 2 * int(IMPORT_PATIENCE_SECONDS)
-        self.bring(Shop(error("unavailable"), error("rate_limited", retry_after=wait)))
+        wait = 2 * int(IMPORT_STALL_SECONDS_MAX)
+        self.upload(
+            FakeShop(error("unavailable"), error("rate_limited", retry_after=wait))
+        )
 
         self.assertEqual(self.paused, [PAUSE_SECONDS, float(wait), PAUSE_SECONDS])
 
@@ -130,15 +134,15 @@ class WholeTests(ImportingTests):
         """If the inventory rejects the import, the error says that nothing changed."""
         refusal = "^it is too_large; nothing was imported$"
         with self.assertRaisesRegex(ToolError, refusal):
-            self.bring(Shop(error("too_large")))
+            self.upload(FakeShop(error("too_large")))
 
     def test_wrong_password(self) -> None:
         """A wrong password is not retried."""
         with self.assertRaisesRegex(ToolError, "the operator's password is refused"):
-            self.bring(Shop(), password="wrong")
+            self.upload(FakeShop(), password="wrong")
         self.assertEqual(self.paused, [])
 
-    def test_gives_up(self) -> None:
+    def test_times_out_without_progress(self) -> None:
         """Without progress the import times out, and says whether it may have applied."""
         staged = {"ok": {"batch": "0f", "part": 0}}
         for before, outcome in (
@@ -146,15 +150,15 @@ class WholeTests(ImportingTests):
             ((staged,), "whether the file counts is unknown: import it once more"),
         ):
             self.paused.clear()
-            shop = Shop(*before, *[error("timeout")] * 100)
+            shop = FakeShop(*before, *[error("timeout")] * 100)
             with self.assertRaisesRegex(ToolError, f"it is timeout; {outcome}$"):
-                self.bring(shop)
-            self.assertEqual(sum(self.paused), IMPORT_PATIENCE_SECONDS)
+                self.upload(shop)
+            self.assertEqual(sum(self.paused), IMPORT_STALL_SECONDS_MAX)
 
     def test_no_balancer(self) -> None:
         """A server that uses another protocol is reported as not being a balancer."""
         with self.assertRaisesRegex(ToolError, "what answered is no balancer"):
-            self.bring(lambda request: {"error": "what?"})
+            self.upload(lambda request: {"error": "what?"})
 
     def test_first_catalogue(self) -> None:
         """The first import replaces the demo items, but never a shop's own items."""
@@ -163,24 +167,24 @@ class WholeTests(ImportingTests):
             (APPLES.replace("A,", "K,"), ["K"]),
             ("id,price\nA,2.00\n", ["A", "B", "C"]),
         ):
-            shop = Shop()
+            shop = FakeShop()
             for item, (name, price) in demo.items():
                 shop.items[item] = {"name": name, "price": price, "stock": 7}
-            self.bring(shop, text)
+            self.upload(shop, text)
             self.assertEqual(sorted(shop.items), left)
-        self.bring(shop, APPLES.replace("A,", "K,"))
+        self.upload(shop, APPLES.replace("A,", "K,"))
         self.assertEqual(sorted(shop.items), ["A", "B", "C", "K"])
 
 
-class OlderInventoryTests(ImportingTests):
+class OlderInventoryTests(UploadTests):
     """An inventory that is not yet upgraded receives the items one by one."""
 
     def test_all_items_in_windows(self) -> None:
         """Items are sent in batches, each once and with its own idempotency key."""
-        shop = Shop(older=True)
+        shop = FakeShop(older=True)
         count = IMPORT_WINDOW_ITEMS + 3
 
-        self.assertIsNone(self.bring(shop, table(count)))
+        self.assertIsNone(self.upload(shop, table(count)))
 
         self.assertEqual((len(shop.items), self.run.revision), (count, count))
         self.assertEqual(len(set(shop.keys)), count)
@@ -188,25 +192,25 @@ class OlderInventoryTests(ImportingTests):
 
     def test_lost_connection(self) -> None:
         """After a lost connection, an item is resent with the same idempotency key."""
-        self.bring(Shop(None, older=True))
+        self.upload(FakeShop(None, older=True))
         puts = [each for each in self.balancer.requests if each["call"] == "put_item"]
         self.assertEqual([put["key"] for put in puts], 2 * ["import-0f-0"])
 
     def test_many_refusals(self) -> None:
         """Several rate-limited items in one batch cause only one wait."""
         late = [error("rate_limited", retry_after=7)] * 5
-        shop = Shop(older=True)
-        self.bring(shop)
+        shop = FakeShop(older=True)
+        self.upload(shop)
         shop.before = [{"ok": {"revision": 1}}, *late]
-        self.bring(shop, table(9))
+        self.upload(shop, table(9))
         self.assertEqual(self.paused, [7.0, PAUSE_SECONDS])
 
     def test_stock_that_is_left_alone(self) -> None:
         """A missing stock keeps an item's old one or means 0. New fields are dropped."""
-        shop = Shop(older=True)
-        self.bring(shop)
+        shop = FakeShop(older=True)
+        self.upload(shop)
 
-        self.bring(shop, "id,name,price,category\nA,Dear,7.00,Fruit\nB,Birds,5.00,\n")
+        self.upload(shop, "id,name,price,category\nA,Dear,7.00,Fruit\nB,Birds,5.00,\n")
 
         dear = {"item": "A", "name": "Dear", "price": 700, "stock": 5}
         birds = {"item": "B", "name": "Birds", "price": 500, "stock": 0}
@@ -214,20 +218,20 @@ class OlderInventoryTests(ImportingTests):
 
     def test_unknown_call(self) -> None:
         """A partial update, which release 0.1.0 lacks, fails before anything changes."""
-        shop = Shop(error("bad_request"), older=True)
+        shop = FakeShop(error("bad_request"), older=True)
         shop.items["A"] = {"name": "Apples", "price": 1, "stock": 5}
-        said = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
-        with self.assertRaisesRegex(ToolError, said):
-            self.bring(shop, table(9) + "A,,2.00,\n")
+        message = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
+        with self.assertRaisesRegex(ToolError, message):
+            self.upload(shop, table(9) + "A,,2.00,\n")
 
     def test_hidden_items(self) -> None:
         """Hidden items fail the import, because an old inventory would sell them."""
-        shop = Shop(older=True)
+        shop = FakeShop(older=True)
         with self.assertRaisesRegex(ToolError, "hidden items; nothing was imported"):
-            self.bring(shop, "id,name,price,hidden\nA,Apples,1.00,yes\n")
+            self.upload(shop, "id,name,price,hidden\nA,Apples,1.00,yes\n")
         self.assertEqual(shop.items, {})
 
     def test_replace(self) -> None:
         """``--replace`` is rejected, because an old inventory cannot do it atomically."""
         with self.assertRaisesRegex(ToolError, "--replace .*; nothing was imported"):
-            self.bring(Shop(older=True), replace=True)
+            self.upload(FakeShop(older=True), replace=True)

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.tools.databases import describe
 from tests.supervisor.replicas import topology
 
@@ -28,7 +28,7 @@ class DatabasesTests(SynchronousTestCase):
         self.path = self.data / "s1r0.db"
 
     def open(self) -> Any:
-        module = importlib.import_module(library()[0])
+        module = importlib.import_module(choose_library()[0])
         connection = module.connect(str(self.path), isolation_level=None)
         self.addCleanup(connection.close)
         connection.execute("PRAGMA journal_mode = WAL")
@@ -41,7 +41,7 @@ class DatabasesTests(SynchronousTestCase):
         configuration = Configuration(topology(), data=self.data)
         return list(describe(configuration, rows_max))
 
-    def of_the_file(self, lines: Iterable[str]) -> list[str]:
+    def table_lines(self, lines: Iterable[str]) -> list[str]:
         return [line for line in lines if line.startswith("  ")]
 
     def test_tables(self) -> None:
@@ -51,7 +51,7 @@ class DatabasesTests(SynchronousTestCase):
             connection.execute("INSERT INTO users VALUES (?, NULL)", (f"user{at}",))
 
         self.assertEqual(
-            self.of_the_file(self.lines(2)),
+            self.table_lines(self.lines(2)),
             [
                 "  log  0 rows",
                 '  odd "name  0 rows',
@@ -85,7 +85,7 @@ class DatabasesTests(SynchronousTestCase):
         connection.execute("INSERT INTO log VALUES (1, ?)", (b"\xff\xfe",))
         connection.execute("INSERT INTO log VALUES (2, ?)", ("\x1b[2J\n" + "x" * 500,))
 
-        lines = self.of_the_file(self.lines())
+        lines = self.table_lines(self.lines())
 
         self.assertIn("    1    (2 bytes)", lines)
         self.assertIn("\\u001b[2J\\n", lines[3])
@@ -113,7 +113,7 @@ class DatabasesTests(SynchronousTestCase):
     def test_no_database(self) -> None:
         """An invalid file is reported as unreadable, and having no files is an error."""
         self.path.write_bytes(b"not a database" * 100)
-        self.assertIn("cannot be read", self.of_the_file(self.lines())[0])
+        self.assertIn("cannot be read", self.table_lines(self.lines())[0])
 
         self.path.unlink()
         with self.assertRaisesRegex(ToolError, "has the cluster ever run here"):

@@ -16,11 +16,11 @@ from twisted.web.resource import Resource
 from twisted.web.server import Site
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import IMPORT_PATIENCE_SECONDS, STAGED_ITEMS_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import IMPORT_STALL_SECONDS_MAX, STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.tools.catalogue_upload import Import
-from cartnet.tools.http_client import Web, WebBalancer
+from cartnet.tools.http_client import ConsoleSession, WebBalancer
 from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
 from tests.tools.test_catalogue_upload import APPLES, planned, table
 
@@ -33,9 +33,9 @@ class _Console(Protocol):
     :ivar gone: fires when the connection has closed.
     """
 
-    def __init__(self, answer: bytes) -> None:
+    def __init__(self, response: bytes) -> None:
         self.gone: Deferred[None] = Deferred()
-        self._answer = answer
+        self._answer = response
 
     @override
     def dataReceived(self, data: bytes) -> None:
@@ -50,8 +50,8 @@ class _Console(Protocol):
 class _Consoles(Factory):
     noisy = False
 
-    def __init__(self, answer: bytes) -> None:
-        self.answer = answer
+    def __init__(self, response: bytes) -> None:
+        self.answer = response
         self.consoles: list[Any] = []
 
     @override
@@ -65,31 +65,35 @@ class _Consoles(Factory):
         return gatherResults([console.gone for console in self.consoles])
 
 
-class WebTests(TestCase):
+class ConsoleSessionTests(TestCase):
     """Single requests to a fake console."""
 
-    def web(self, answer: bytes, seconds_max: float = 30, scheme: str = "http") -> Web:
+    def web(
+        self, response: bytes, seconds_max: float = 30, scheme: str = "http"
+    ) -> ConsoleSession:
         network: Any = reactor
-        consoles = _Consoles(answer)
+        consoles = _Consoles(response)
         port = network.listenTCP(0, consoles, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
         url = f"{scheme}://127.0.0.1:{port.getHost().port}"
-        web = Web(reactor, url, seconds_max)
+        web = ConsoleSession(reactor, url, seconds_max)
         self.addCleanup(lambda: Deferred.fromCoroutine(web.close()))
         self.addCleanup(consoles.hang_up)
         return web
 
-    async def ask(
-        self, answer: bytes, seconds_max: float = 30, scheme: str = "http"
+    async def request(
+        self, response: bytes, seconds_max: float = 30, scheme: str = "http"
     ) -> object:
-        return await self.web(answer, seconds_max, scheme).ask("GET", "/inventory")
+        return await self.web(response, seconds_max, scheme).request(
+            "GET", "/inventory"
+        )
 
     async def test_answers(self) -> None:
         """A success returns its JSON, and an error response raises that error."""
-        self.assertEqual(await self.ask(HEAD % (b"200 OK", 2) + b"{}"), {})
+        self.assertEqual(await self.request(HEAD % (b"200 OK", 2) + b"{}"), {})
         refusal = b'{"error":{"code":"conflict","message":"no","details":{}}}'
-        with self.assertRaises(Refused) as caught:
-            await self.ask(HEAD % (b"409 Conflict", len(refusal)) + refusal)
+        with self.assertRaises(ApiError) as caught:
+            await self.request(HEAD % (b"409 Conflict", len(refusal)) + refusal)
         self.assertEqual(caught.exception.code, "conflict")
 
     def test_addresses(self) -> None:
@@ -98,7 +102,7 @@ class WebTests(TestCase):
         """
         for url in ("http://127.0.0.1:8080", "https://shop.example"):
             for rest in ("", "/", "/operator/?a=b%zz#c"):
-                self.assertEqual(Web(reactor, url + rest, 30).url, url)
+                self.assertEqual(ConsoleSession(reactor, url + rest, 30).url, url)
         for url in (
             "127.0.0.1:8080",
             "ftp://127.0.0.1:8080",
@@ -115,39 +119,39 @@ class WebTests(TestCase):
             "http://user:secret@h:1",
         ):
             with self.assertRaises(ToolError) as raised:
-                Web(reactor, url, 30)
+                ConsoleSession(reactor, url, 30)
             self.assertRegex(str(raised.exception), r"\A--url.*: expected .*\Z", url)
             self.assertNotIn("secret", str(raised.exception))
 
     async def test_no_console(self) -> None:
         """A response that cannot come from a console counts as a connection error."""
-        for answer in (
+        for response in (
             b"SSH-2.0-server\r\n",
             HEAD % (b"200 OK", 4) + b"<p/>",
             HEAD % (b"404 Not Found", 2) + b"{}",
         ):
             with self.assertRaises(OSError) as caught:
-                await self.ask(answer)
+                await self.request(response)
             self.assertIn("what answered ", str(caught.exception))
 
     async def test_no_session(self) -> None:
         """A login response without a session counts as a connection error."""
-        for answer in (b"{}", b"[]", b"null"):
-            web = self.web(HEAD % (b"200 OK", len(answer)) + answer)
+        for response in (b"{}", b"[]", b"null"):
+            web = self.web(HEAD % (b"200 OK", len(response)) + response)
             with self.assertRaisesRegex(OSError, "what answered is no console"):
                 await web.log_in("correct horse")
 
     async def test_no_tls(self) -> None:
         """Using https on a plain HTTP port gives a readable error."""
         with self.assertRaises(OSError) as caught:
-            await self.ask(HEAD % (b"400 Bad Request", 0), scheme="https")
+            await self.request(HEAD % (b"400 Bad Request", 0), scheme="https")
         self.assertIn("it does not speak TLS", str(caught.exception))
 
     async def test_too_slow(self) -> None:
         """Waiting for the headers or for the body times out."""
-        for answer in (b"", HEAD % (b"200 OK", 99) + b'{"items":'):
+        for response in (b"", HEAD % (b"200 OK", 99) + b'{"items":'):
             with self.assertRaises(OSError):
-                await self.ask(answer, seconds_max=0.2)
+                await self.request(response, seconds_max=0.2)
 
 
 class _Inventory(Resource):
@@ -190,8 +194,8 @@ class _Inventory(Resource):
                 return b""
             return b'{"batch":"0f","part":%d}' % self.parts[-1]
         assert request.path == b"/api/v1/imports/0f"
-        asked = json.loads(request.content.read())
-        assert asked == {"parts": 3, "replace": False, "check": False}
+        body = json.loads(request.content.read())
+        assert body == {"parts": 3, "replace": False, "check": False}
         return b'{"revision":7,"added":1,"changed":0,"unchanged":0,"removed":0}'
 
 
@@ -233,7 +237,7 @@ class ImportTests(TestCase):
         with self.assertRaisesRegex(ToolError, refusal):
             await deferToThread(run.run, replace=False, check=False)
 
-        self.assertEqual(sum(self.paused), IMPORT_PATIENCE_SECONDS)
+        self.assertEqual(sum(self.paused), IMPORT_STALL_SECONDS_MAX)
 
     async def test_comes_back(self) -> None:
         """If the console restarts during an import, the unconfirmed parts are resent."""

@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet.tools.main import main
-from tests.tools.balancers import Balancer, Shop
+from tests.tools.balancers import FakeBalancer, FakeShop
 
 INI = """
 [cluster]
@@ -44,7 +44,7 @@ class MainTests(SynchronousTestCase):
             status = main([tool, "--config", str(self.ini), *arguments])
         return status, out.getvalue(), err.getvalue()
 
-    def leaves(self, *arguments: str) -> tuple[int, str]:
+    def run_until_exit(self, *arguments: str) -> tuple[int, str]:
         out = io.StringIO()
         with (
             contextlib.redirect_stdout(out),
@@ -58,18 +58,18 @@ class MainTests(SynchronousTestCase):
     def test_version_and_help(self) -> None:
         """--version and --help work without a configuration."""
         self.assertEqual(
-            self.leaves("--version"), (0, f"cartnet {cartnet.__version__}\n")
+            self.run_until_exit("--version"), (0, f"cartnet {cartnet.__version__}\n")
         )
-        status, text = self.leaves("--help")
+        status, text = self.run_until_exit("--help")
         self.assertEqual(status, 0)
         for tool in ("ctl", "databases", "config", "import-catalog"):
             self.assertIn(tool, text)
 
     def test_misuse(self) -> None:
         """An unknown subcommand or an invalid option exits with status 2."""
-        self.assertEqual(self.leaves("paint")[0], 2)
-        self.assertEqual(self.leaves()[0], 2)
-        self.assertEqual(self.leaves("databases", "--rows", "-1")[0], 2)
+        self.assertEqual(self.run_until_exit("paint")[0], 2)
+        self.assertEqual(self.run_until_exit()[0], 2)
+        self.assertEqual(self.run_until_exit("databases", "--rows", "-1")[0], 2)
 
     def test_check_live(self) -> None:
         """Options of a live check need --live, and must be within their limits."""
@@ -80,12 +80,14 @@ class MainTests(SynchronousTestCase):
             ("--chaos",),
             ("--password-file", "p"),
         ):
-            status, text = self.leaves("check", "--config", str(self.ini), *option)
+            status, text = self.run_until_exit(
+                "check", "--config", str(self.ini), *option
+            )
             self.assertEqual(status, 2)
             self.assertIn(f"error: {option[0]} is for check --live\n", text)
         for wrong in (("--seconds", "0"), ("--seconds", "1e9"), ("--users", "11")):
-            self.assertEqual(self.leaves("check", "--live", *wrong)[0], 2)
-        status, text = self.leaves("check", "--help")
+            self.assertEqual(self.run_until_exit("check", "--live", *wrong)[0], 2)
+        status, text = self.run_until_exit("check", "--help")
         self.assertEqual(status, 0)
         self.assertIn("cartnet check --live --seconds 60 --chaos", text)
         self.assertIn("how long they shop, 1 to 3600 [default: 30]", text)
@@ -97,7 +99,7 @@ class MainTests(SynchronousTestCase):
         kept.write_text("as it was")
         (self.folder / "other").symlink_to("kept")
         options = ("--report", str(kept), "--history", str(self.folder / "other"))
-        status, text = self.leaves(
+        status, text = self.run_until_exit(
             "check", "--live", "--config", str(self.ini), *options
         )
         self.assertEqual(status, 2)
@@ -198,9 +200,9 @@ class MainTests(SynchronousTestCase):
         titles = "Nr;Titel;Preis;Farbe\nTotal;;5;\nB;Bi\u00f6rds;8,59;rot\n"
         birds = self.write("birds.csv", titles)
         columns = ("--columns", "id=nr,name=Titel")
-        shop = Shop()
+        shop = FakeShop()
 
-        with Balancer(shop) as balancer:
+        with FakeBalancer(shop) as balancer:
             self.configure(balancer.address)
             status, out, err = self.run_tool("import-catalog", apples)
             first = out.splitlines()
@@ -219,7 +221,7 @@ class MainTests(SynchronousTestCase):
                 "  if that is not what you mean, import it with --prices whole",
             ],
         )
-        said = [
+        report = [
             "1 new",
             "read as CSV with semicolons, UTF-8: id (Nr), name (Titel), price (Preis)",
             "columns left out: Farbe",
@@ -230,9 +232,9 @@ class MainTests(SynchronousTestCase):
         shown = "+ B  Bi\u00f6rds  8.59  stock 0"
         self.assertEqual(
             dry[1].splitlines(),
-            [f"{birds} can be imported: 1 item", said[0], shown, *said[1:]],
+            [f"{birds} can be imported: 1 item", report[0], shown, *report[1:]],
         )
-        self.assertEqual(out.splitlines()[1:], said)
+        self.assertEqual(out.splitlines()[1:], report)
         self.assertEqual(list(shop.items), ["B"])
 
     def test_export(self) -> None:
@@ -240,17 +242,17 @@ class MainTests(SynchronousTestCase):
         self.write("operator-password", "correct horse\n")
         columns = "id,name,price,stock,category,hidden\n"
         apples = self.write("items.csv", f"{columns}007,=Apples,1.00,5,Fruit,yes\n")
-        shop = Shop()
-        with Balancer(shop) as balancer:
+        shop = FakeShop()
+        with FakeBalancer(shop) as balancer:
             self.configure(balancer.address)
             self.run_tool("import-catalog", apples)
             before = dict(shop.items)
             for options in ((), ("--separator", ";", "--decimal", ",")):
                 out = str(self.folder / "out.csv")
-                status, said, err = self.run_tool("export-catalog", *options, out)
-                self.assertEqual((status, said, err), (0, "", ""))
-                _, said, _ = self.run_tool("import-catalog", "--replace", out)
-                self.assertIn("1 changed\n", said)
+                status, output, err = self.run_tool("export-catalog", *options, out)
+                self.assertEqual((status, output, err), (0, "", ""))
+                _, output, _ = self.run_tool("import-catalog", "--replace", out)
+                self.assertIn("1 changed\n", output)
                 for name, value in before["007"].items():
                     self.assertEqual(shop.items["007"][name], value)
             status, _, err = self.run_tool("export-catalog", str(self.folder))
@@ -274,7 +276,7 @@ class MainTests(SynchronousTestCase):
     def test_import_of_a_wrong_file(self) -> None:
         """An invalid file is rejected before connecting, and each bad cell is quoted."""
         rows = "A,Apples,cheap,5\nB,\x1b[31m,1,1\n" + "C,C,C,C\n" * 30
-        for text, options, said in (
+        for text, options, expected in (
             (
                 f"id,name,price,stock\n{rows}",
                 (),
@@ -291,7 +293,7 @@ class MainTests(SynchronousTestCase):
             catalogue = self.write("items.csv", text)
             status, _, err = self.run_tool("import-catalog", *options, catalogue)
             self.assertEqual(status, 1)
-            for line in said:
+            for line in expected:
                 self.assertRegex(err, f"(?m)^cartnet: {catalogue}: {line}$")
         status, _, err = self.run_tool("import-catalog", "--columns", "x", catalogue)
         self.assertRegex(err, "^cartnet: --columns: expected such as name=Titel")

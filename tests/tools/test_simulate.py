@@ -13,12 +13,12 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.ops.option_types import whole
+from cartnet.ops.option_types import integer_between
 from cartnet.tools.main import main
 from cartnet.tools.simulate import summarize
-from cartnet.verification.simulator.run import Outcome
+from cartnet.verification.simulator.run import RunResult
 from cartnet.verification.workload.findings import Tally
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 
 class SimulateTests(SynchronousTestCase):
@@ -44,9 +44,9 @@ class SimulateTests(SynchronousTestCase):
 
     def test_any_seed(self) -> None:
         """The largest documented seed is accepted, and the next one is not."""
-        self.assertEqual(whole(0, 2**53 - 1)("99999999999"), 99_999_999_999)
-        self.assertEqual(whole(0, 2**53 - 1)(str(2**53 - 1)), 2**53 - 1)
-        self.assertRaises(ArgumentTypeError, whole(0, 2**53 - 1), str(2**53))
+        self.assertEqual(integer_between(0, 2**53 - 1)("99999999999"), 99_999_999_999)
+        self.assertEqual(integer_between(0, 2**53 - 1)(str(2**53 - 1)), 2**53 - 1)
+        self.assertRaises(ArgumentTypeError, integer_between(0, 2**53 - 1), str(2**53))
 
     def test_many_seeds(self) -> None:
         """A range of seeds gives one combined summary."""
@@ -66,7 +66,7 @@ class SimulateTests(SynchronousTestCase):
     def test_failure(self) -> None:
         """A failed seed is printed with its failure and the command that replays it."""
         outcomes = [
-            Outcome(seed, status, told, "0" * 64, 61.0, Tally())
+            RunResult(seed, status, told, "0" * 64, 61.0, Tally())
             for seed, status, told in ((5, 0, ""), (6, 129, "S1 durable: it is gone"))
         ]
         out = io.StringIO()
@@ -111,7 +111,7 @@ class SimulateTests(SynchronousTestCase):
         through = "[0-9]+ seeds?, .*, interrupted; failed: "
         self.assertRegex(out, f"(?m)^({through}|interrupted before the first seed)")
 
-    def test_nobody_reads(self) -> None:
+    def test_closed_pipe(self) -> None:
         """A trace exits silently when its reader closes the pipe."""
         arguments = ("--seed", "5", "--minutes", "1", "--trace")
         command = [sys.executable, "-m", "cartnet", "simulate", *arguments]
@@ -122,9 +122,9 @@ class SimulateTests(SynchronousTestCase):
             assert traced.stderr is not None
             traced.stdout.readline()
             traced.stdout.close()
-            said = traced.stderr.read()
+            stderr = traced.stderr.read()
 
-        self.assertEqual((traced.returncode, said), (1, ""))
+        self.assertEqual((traced.returncode, stderr), (1, ""))
 
     def test_misuse(self) -> None:
         """Invalid options give a one-line error and status 2."""

@@ -20,33 +20,33 @@ class TalkTests(SynchronousTestCase):
 
     def test_until_all_is_answered(self) -> None:
         """Input is sent and replies are printed, even after the input has ended."""
-        heard = b""
+        received = b""
 
-        def answer() -> None:
-            nonlocal heard
+        def serve() -> None:
+            nonlocal received
             connection, _ = server.accept()
             with connection:
-                while piece := connection.recv(1024):
-                    heard += piece
+                while chunk := connection.recv(1024):
+                    received += chunk
                 connection.sendall(b'{"id":2,"ok":{}}\n{"id":1,"ok":{}}\n')
 
         with socket.create_server(("127.0.0.1", 0)) as server:
-            answering = threading.Thread(target=answer)
-            answering.start()
-            talked = self.talk(f"127.0.0.1:{server.getsockname()[1]}")
-            answering.join()
+            thread = threading.Thread(target=serve)
+            thread.start()
+            result = self.talk(f"127.0.0.1:{server.getsockname()[1]}")
+            thread.join()
 
-        self.assertEqual(heard, LINES)
-        self.assertEqual(talked.stdout, b'{"id":2,"ok":{}}\n{"id":1,"ok":{}}\n')
-        self.assertEqual((talked.returncode, talked.stderr), (0, b""))
+        self.assertEqual(received, LINES)
+        self.assertEqual(result.stdout, b'{"id":2,"ok":{}}\n{"id":1,"ok":{}}\n')
+        self.assertEqual((result.returncode, result.stderr), (0, b""))
 
-    def test_nobody(self) -> None:
+    def test_connection_refused(self) -> None:
         """If nothing is listening, the command fails with a one-line error."""
         with socket.socket() as closed:
             closed.bind(("127.0.0.1", 0))
             address = f"127.0.0.1:{closed.getsockname()[1]}"
-            talked = self.talk(address)
+            result = self.talk(address)
 
-        self.assertEqual(talked.returncode, 1)
-        self.assertIn(f"nothing answers at {address}: ".encode(), talked.stderr)
-        self.assertEqual(talked.stderr.count(b"\n"), 1)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn(f"nothing answers at {address}: ".encode(), result.stderr)
+        self.assertEqual(result.stderr.count(b"\n"), 1)

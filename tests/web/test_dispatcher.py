@@ -9,25 +9,25 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     AUDIT_OTHERS_PER_MINUTE_MAX,
     LOG_LINES_DEFAULT,
     OPERATOR_TRUSTED_SECONDS,
     OPERATOR_WATCH_SECONDS,
 )
-from cartnet.replication.replica.interfaces import Sink, Subscription, Watching
-from cartnet.shop.api.request_context import Asked
-from cartnet.web.cluster_rights import Operators
+from cartnet.replication.replica.interfaces import Sink, Subscription, WatchResult
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.definitions import CONSOLE_CALLS
-from cartnet.web.dispatcher import ConsoleCalls
-from cartnet.web.monitoring.report import Past
+from cartnet.web.dispatcher import ConsoleDispatcher
+from cartnet.web.monitoring.report import HistoryReport
 from tests.replication.client.scripted import error, ok
-from tests.replication.replica.listening import logger
+from tests.replication.replica.listener_harness import logger
 from tests.shop.api.balancer_fixture import (
     REQUEST_TIMEOUT,
-    Balancing,
-    Visitor,
+    BalancerFixture,
+    FakeCaller,
     request_for,
 )
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
@@ -40,11 +40,11 @@ ARGUMENTS: dict[str, dict[str, Any]] = {
     "get_history": {"seconds": 60},
     "get_log": {"replica": "s1r1"},
 }
-OPERATORS_OWN = CONSOLE_CALLS.keys() - {"watch_cart"}
+CLUSTER_CALLS = CONSOLE_CALLS.keys() - {"watch_cart"}
 
 
 class _Watcher:
-    def __init__(self, observed: Observed, sink: Sink) -> None:
+    def __init__(self, observed: FakeObserver, sink: Sink) -> None:
         self.observed, self.sink = observed, sink
 
     def wake(self) -> None:
@@ -54,29 +54,29 @@ class _Watcher:
         self.observed.watchers.remove(self.sink)
 
 
-class Watched:
+class FakeSink:
     """A fake sink that records a watch's events."""
 
     writable = True
 
-    def __init__(self, watching: Watching) -> None:
+    def __init__(self, watching: WatchResult) -> None:
         self.events: list[bytes] = []
-        self.ended: Refused | None = None
+        self.ended: ApiError | None = None
         self.subscription = watching.subscribe(self)
 
     def send(self, event: bytes) -> None:
         self.events.append(event)
 
-    def leave(self) -> None:
+    def fail_over(self) -> None:
         if self.ended is None:
-            self.end(Refused("not_found", "cancelled"))
+            self.end(ApiError("not_found", "cancelled"))
 
-    def end(self, refused: Refused) -> None:
-        self.ended = refused
+    def end(self, error: ApiError) -> None:
+        self.ended = error
         self.subscription.cancel()
 
 
-class Observed:
+class FakeObserver:
     """A fake observer with a fixed report, which records actions.
 
     :ivar is_broken: set this to make recording an action raise an exception.
@@ -95,80 +95,80 @@ class Observed:
         self.watchers.append(sink)
         return _Watcher(self, sink)
 
-    def noted(self, *note: Any) -> None:
+    def record_action(self, *note: Any) -> None:
         if self.is_broken:
             raise ZeroDivisionError("a secret")
         self.notes.append(note)
 
 
-class Carts:
+class FakeCarts:
     """A fake that checks for a session but never sends a cart."""
 
-    async def watch(self, asked: Asked) -> Watching:
-        if asked.request.session is None:
-            raise Refused("unauthenticated", "log in")
-        return Watching(lambda sink: (_ for _ in ()).throw(NotImplementedError))
+    async def watch(self, context: RequestContext) -> WatchResult:
+        if context.request.session is None:
+            raise ApiError("unauthenticated", "log in")
+        return WatchResult(lambda sink: (_ for _ in ()).throw(NotImplementedError))
 
 
 class ConsoleTestCase(SynchronousTestCase):
     """A dispatcher with scripted groups and a process of fake replicas."""
 
     def setUp(self) -> None:
-        self.balancing = Balancing()
+        self.balancing = BalancerFixture()
         self.addCleanup(self.balancing.stop)
         self.inventory = self.balancing.inventory
-        self.inventory.answer = self.of_inventory
+        self.inventory.answer = self.inventory_reply
         self.balancing.shard.answer = lambda request: ok(
             user="ann", shard="s1", created_at=1
         )
         self.small = World()
         process = Process(self.small, self.small.clock, *self.small.topology.names)
         self.successResultOf(process.start())
-        self.observed = Observed()
+        self.observed = FakeObserver()
         self.events: list[LogEvent] = []
-        self.operators = Operators(
+        self.operators = ClusterAuthorizer(
             self.balancing.topology,
             self.balancing.clients,
-            self.balancing.seams.clock,
+            self.balancing.environment.clock,
         )
-        self.calls = ConsoleCalls(
+        self.calls = ConsoleDispatcher(
             self.balancing.router,
             self.operators,
             cluster_of(self.small.clock, process, Ports(process)),
             self.observed,
-            lambda seconds: succeed(Past([], [])),
-            Carts(),
-            self.balancing.seams,
+            lambda seconds: succeed(HistoryReport([], [])),
+            FakeCarts(),
+            self.balancing.environment,
             REQUEST_TIMEOUT,
             logger(self.events),
         )
 
-    def of_inventory(self, request: dict[str, Any]) -> dict[str, Any]:
+    def inventory_reply(self, request: dict[str, Any]) -> dict[str, Any]:
         if request["call"] == "find_staff":
             return ok(user="ann", rights=[])
         if request["call"] == "whoami" and request["session"] != OPERATOR:
             return error("unauthenticated")
         return ok(user="operator", shard=None)
 
-    def asking(
+    def start_call(
         self, call: str, args: dict[str, Any] | None = None, **fields: Any
     ) -> Deferred[Any]:
         request = request_for(call, ARGUMENTS.get(call) if args is None else args)
         request = msgspec.structs.replace(request, **fields)
-        return self.calls.call(request, Visitor("192.0.2.7"))
+        return self.calls.call(request, FakeCaller("192.0.2.7"))
 
-    def ask(self, call: str, *args: Any, **fields: Any) -> Any:
+    def call(self, call: str, *args: Any, **fields: Any) -> Any:
         """Make a call and advance the clock until it finishes."""
-        asked = self.asking(call, *args, **fields)
+        pending = self.start_call(call, *args, **fields)
 
-        async def answered() -> Any:
-            return await asked
+        async def wait() -> Any:
+            return await pending
 
-        return self.balancing.lb.run(answered())
+        return self.balancing.lb.run(wait())
 
-    def refused(self, call: str, *args: Any, **fields: Any) -> str:
-        with self.assertRaises(Refused) as caught:
-            self.ask(call, *args, **fields)
+    def error_code(self, call: str, *args: Any, **fields: Any) -> str:
+        with self.assertRaises(ApiError) as caught:
+            self.call(call, *args, **fields)
         return caught.exception.code
 
     def no_leader(self) -> None:
@@ -193,13 +193,13 @@ class ShopTests(ConsoleTestCase):
 
     def test_routed(self) -> None:
         """A customer's call goes to the session's shard."""
-        answer = self.ask("whoami", session=SHOPPER)
-        self.assertEqual(msgspec.json.decode(answer)["user"], "ann")
+        result = self.call("whoami", session=SHOPPER)
+        self.assertEqual(msgspec.json.decode(result)["user"], "ann")
 
     def test_unknown(self) -> None:
         """Unknown calls and replica-only calls are rejected."""
         for call in ("fly", "status", "heartbeat", "take", "supervise", "conservation"):
-            self.assertEqual(self.refused(call, {}), "bad_request", call)
+            self.assertEqual(self.error_code(call, {}), "bad_request", call)
 
     def test_bad_arguments(self) -> None:
         """The console's own calls validate their arguments."""
@@ -213,101 +213,109 @@ class ShopTests(ConsoleTestCase):
             ("transfer", {"group": "s1"}),
             ("watch_cluster", {"from": 1}),
         ):
-            code = self.refused(call, args, session=OPERATOR)
+            code = self.error_code(call, args, session=OPERATOR)
             self.assertEqual(code, "bad_request", (call, args))
-        self.assertEqual(self.inventory.asked_for, [])
+        self.assertEqual(self.inventory.requests, [])
 
     def test_logout(self) -> None:
         """Logout listeners are called only after a successful logout."""
-        told: list[str] = []
-        self.calls.on_logout(told.append)
+        notified: list[str] = []
+        self.calls.add_logout_listener(notified.append)
         self.balancing.shard.answer = lambda request: error("unauthenticated")
-        self.assertEqual(self.refused("logout", session=SHOPPER), "unauthenticated")
-        self.assertEqual(self.refused("logout"), "unauthenticated")
-        self.assertEqual(told, [])
+        self.assertEqual(self.error_code("logout", session=SHOPPER), "unauthenticated")
+        self.assertEqual(self.error_code("logout"), "unauthenticated")
+        self.assertEqual(notified, [])
 
         self.balancing.shard.answer = lambda request: ok(user="ann")
-        self.ask("logout", session=SHOPPER)
+        self.call("logout", session=SHOPPER)
 
-        self.assertEqual(told, [SHOPPER])
+        self.assertEqual(notified, [SHOPPER])
 
-    def test_answers_are_counted(self) -> None:
+    def test_call_listeners(self) -> None:
         """Call listeners receive each call's name, duration and error code."""
-        told: list[tuple[str, float, str | None]] = []
-        self.calls.on_answer(lambda *answer: told.append(answer))
-        self.ask("whoami", session=SHOPPER)
-        self.refused("whoami")
+        notified: list[tuple[str, float, str | None]] = []
+        self.calls.add_call_listener(lambda *result: notified.append(result))
+        self.call("whoami", session=SHOPPER)
+        self.error_code("whoami")
 
         self.assertEqual(
-            [(call, code) for call, _, code in told],
+            [(call, code) for call, _, code in notified],
             [("whoami", None), ("whoami", "unauthenticated")],
         )
-        self.assertGreater(told[0][1], 0)
-        self.assertEqual(told[1][1], 0)
+        self.assertGreater(notified[0][1], 0)
+        self.assertEqual(notified[1][1], 0)
 
 
 class OperatorTests(ConsoleTestCase):
     """The permission check for cluster calls."""
 
-    def test_may(self) -> None:
+    def test_operator_is_allowed(self) -> None:
         """The operator is allowed, after the inventory has confirmed the session."""
-        self.assertIsInstance(self.ask("watch_cluster", session=OPERATOR), Watching)
-        report = self.ask("get_cluster", session=OPERATOR)
+        self.assertIsInstance(self.call("watch_cluster", session=OPERATOR), WatchResult)
+        report = self.call("get_cluster", session=OPERATOR)
         self.assertEqual(report, {"cluster": "demo"})
         self.assertEqual(self.inventory.calls, ["whoami", "whoami"])
 
-    def test_may_not(self) -> None:
+    def test_others_are_rejected(self) -> None:
         """All other sessions are rejected, and nothing is done."""
-        for call in OPERATORS_OWN:
-            self.assertEqual(self.refused(call), "unauthenticated", call)
-            self.assertEqual(self.refused(call, session=SHOPPER), "forbidden", call)
+        for call in CLUSTER_CALLS:
+            self.assertEqual(self.error_code(call), "unauthenticated", call)
+            self.assertEqual(self.error_code(call, session=SHOPPER), "forbidden", call)
             for session in ("it.other", "s9.x", "lb.x", "", "it"):
-                code = self.refused(call, session=session)
+                code = self.error_code(call, session=session)
                 self.assertEqual(code, "unauthenticated", (call, session))
         self.assertNotIn("s1r1 crashed", self.small.events)
         self.assertEqual(self.observed.notes, [])
 
     def test_without_a_leader(self) -> None:
         """Without an inventory leader, a recently confirmed session passes in time."""
-        self.assertEqual(self.ask("get_cluster", session=OPERATOR), {"cluster": "demo"})
+        self.assertEqual(
+            self.call("get_cluster", session=OPERATOR), {"cluster": "demo"}
+        )
         self.no_leader()
-        began = self.balancing.seams.clock.seconds()
+        began = self.balancing.environment.clock.seconds()
 
-        self.ask("control_replica", session=OPERATOR)
+        self.call("control_replica", session=OPERATOR)
 
-        seconds = self.balancing.seams.clock.seconds() - began
+        seconds = self.balancing.environment.clock.seconds() - began
         self.assertLess(seconds, REQUEST_TIMEOUT)
         self.assertIn("s1r1 crashed", self.small.events)
-        self.assertEqual(self.refused("get_cluster", session="it.x"), "unavailable")
+        self.assertEqual(self.error_code("get_cluster", session="it.x"), "unavailable")
 
-    def test_memory_ends(self) -> None:
+    def test_cached_confirmation_expires(self) -> None:
         """A cached confirmation expires after an hour, or at logout."""
-        self.ask("get_cluster", session=OPERATOR)
+        self.call("get_cluster", session=OPERATOR)
         self.pass_time(OPERATOR_TRUSTED_SECONDS - 10)
-        self.ask("get_cluster", session=OPERATOR)
+        self.call("get_cluster", session=OPERATOR)
         self.no_leader()
         self.pass_time(OPERATOR_TRUSTED_SECONDS - 10)
-        self.ask("get_cluster", session=OPERATOR)
+        self.call("get_cluster", session=OPERATOR)
         self.pass_time(10)
-        self.assertEqual(self.refused("get_cluster", session=OPERATOR), "unavailable")
+        self.assertEqual(
+            self.error_code("get_cluster", session=OPERATOR), "unavailable"
+        )
 
         self.inventory.leads = True
-        self.inventory.answer = self.of_inventory
-        self.ask("get_cluster", session=OPERATOR)
-        self.ask("logout", session=OPERATOR)
+        self.inventory.answer = self.inventory_reply
+        self.call("get_cluster", session=OPERATOR)
+        self.call("logout", session=OPERATOR)
         self.no_leader()
-        self.assertEqual(self.refused("get_cluster", session=OPERATOR), "unavailable")
+        self.assertEqual(
+            self.error_code("get_cluster", session=OPERATOR), "unavailable"
+        )
 
-    def test_refused_is_forgotten(self) -> None:
+    def test_rejected_session_is_uncached(self) -> None:
         """A session that the inventory rejects is removed from the cache."""
-        self.ask("get_cluster", session=OPERATOR)
+        self.call("get_cluster", session=OPERATOR)
         self.inventory.answer = lambda request: error("unauthenticated")
-        code = self.refused("get_cluster", session=OPERATOR)
+        code = self.error_code("get_cluster", session=OPERATOR)
         self.assertEqual(code, "unauthenticated")
 
         self.no_leader()
 
-        self.assertEqual(self.refused("get_cluster", session=OPERATOR), "unavailable")
+        self.assertEqual(
+            self.error_code("get_cluster", session=OPERATOR), "unavailable"
+        )
 
 
 class WatchTests(ConsoleTestCase):
@@ -315,10 +323,10 @@ class WatchTests(ConsoleTestCase):
 
     def setUp(self) -> None:
         super().setUp()
-        self.watch = Watched(self.ask("watch_cluster", session=OPERATOR))
-        self.addCleanup(self.watch.leave)
+        self.watch = FakeSink(self.call("watch_cluster", session=OPERATOR))
+        self.addCleanup(self.watch.fail_over)
 
-    def test_goes_on(self) -> None:
+    def test_watch_continues(self) -> None:
         """A watch continues while its session is valid or cannot be checked."""
         self.pass_time(3 * OPERATOR_WATCH_SECONDS)
         self.no_leader()
@@ -349,11 +357,11 @@ class WatchTests(ConsoleTestCase):
 
     def test_cancelled(self) -> None:
         """A cancelled watch no longer checks its session."""
-        self.watch.leave()
-        asked = len(self.inventory.calls)
+        self.watch.fail_over()
+        call_count = len(self.inventory.calls)
         self.pass_time(2 * OPERATOR_WATCH_SECONDS)
 
-        self.assertEqual(len(self.inventory.calls), asked)
+        self.assertEqual(len(self.inventory.calls), call_count)
         self.assertEqual(self.observed.watchers, [])
 
     def test_broken(self) -> None:
@@ -373,7 +381,7 @@ class ClusterTests(ConsoleTestCase):
 
     def control(self, command: str, replica: str = "s1r1") -> Any:
         args = {"replica": replica, "command": command}
-        return self.ask("control_replica", args, session=OPERATOR)
+        return self.call("control_replica", args, session=OPERATOR)
 
     def test_commands(self) -> None:
         """Each command is executed, added to the timeline and audited."""
@@ -399,34 +407,34 @@ class ClusterTests(ConsoleTestCase):
 
     def test_transfer(self) -> None:
         """A leadership transfer is executed and added to the timeline."""
-        answer = self.ask("transfer", session=OPERATOR)
+        result = self.call("transfer", session=OPERATOR)
 
-        self.assertEqual(answer, {"done": "transferred s1 to s1r1"})
+        self.assertEqual(result, {"done": "transferred s1 to s1r1"})
         text = "s1 was transferred to s1r1"
         self.assertEqual(
             self.observed.notes, [("transferred", "s1", "s1r1", text, "operator")]
         )
 
-    def test_refusals(self) -> None:
+    def test_failed_commands(self) -> None:
         """A failed command is audited but not added to the timeline."""
         for args, code in (
             ({"replica": "s9r9", "command": "kill"}, "not_found"),
             ({"replica": "s1r1", "command": "start"}, "conflict"),
         ):
-            refused = self.refused("control_replica", args, session=OPERATOR)
+            refused = self.error_code("control_replica", args, session=OPERATOR)
             self.assertEqual(refused, code)
-        self.refused("control_replica", session=SHOPPER)
+        self.error_code("control_replica", session=SHOPPER)
 
         self.assertEqual(self.observed.notes, [])
         outcomes = [line.rpartition(": ")[2] for line in self.audited()]
         self.assertEqual(outcomes, ["not_found", "conflict", "forbidden"])
         self.assertIn("ann at 192.0.2.7", self.audited()[2])
 
-    def test_refusals_are_few(self) -> None:
+    def test_audit_of_rejections_is_limited(self) -> None:
         """Rejected commands cannot flood the audit log."""
         for _ in range(2 * AUDIT_OTHERS_PER_MINUTE_MAX):
-            self.refused("control_replica", session=SHOPPER)
-            self.refused("control_replica", {"replica": 1})
+            self.error_code("control_replica", session=SHOPPER)
+            self.error_code("control_replica", {"replica": 1})
         self.control("pause")
 
         self.assertEqual(len(self.audited()), AUDIT_OTHERS_PER_MINUTE_MAX + 1)
@@ -434,9 +442,9 @@ class ClusterTests(ConsoleTestCase):
 
     def test_log(self) -> None:
         """``get_log`` returns the requested number of lines."""
-        answer = self.ask("get_log", {"replica": "it0", "lines": 1}, session=OPERATOR)
-        self.assertEqual(answer, {"lines": ["it0 says 9"]})
-        whole = self.ask("get_log", session=OPERATOR)
+        result = self.call("get_log", {"replica": "it0", "lines": 1}, session=OPERATOR)
+        self.assertEqual(result, {"lines": ["it0 says 9"]})
+        whole = self.call("get_log", session=OPERATOR)
         self.assertEqual(len(whole["lines"]), min(10, LOG_LINES_DEFAULT))
 
     def test_reads(self) -> None:
@@ -444,9 +452,9 @@ class ClusterTests(ConsoleTestCase):
         one = {"replica": "it0", "lines": 1}
         for session in (OPERATOR, SHOPPER, SHOPPER, OPERATOR, SHOPPER):
             if session == OPERATOR:
-                self.ask("get_log", one, session=session)
+                self.call("get_log", one, session=session)
             else:
-                self.refused("get_log", one, session=session)
+                self.error_code("get_log", one, session=session)
 
         self.assertEqual(
             self.audited(), ["ann at 192.0.2.7: get_log it0 1: forbidden"] * 3
@@ -459,7 +467,7 @@ class ClusterTests(ConsoleTestCase):
         self.control("kill")
         self.small.starting["s1r1"] = started = Deferred[None]()
         args = {"replica": "s1r1", "command": "start"}
-        code = self.refused("control_replica", args, session=OPERATOR)
+        code = self.error_code("control_replica", args, session=OPERATOR)
 
         self.assertEqual(code, "timeout")
         self.assertEqual(len(self.audited()), 1)
@@ -471,8 +479,8 @@ class ClusterTests(ConsoleTestCase):
         """An unexpected error is logged, and its details are hidden from the caller."""
         self.observed.is_broken = True
 
-        with self.assertRaises(Refused) as caught:
-            self.ask("transfer", session=OPERATOR)
+        with self.assertRaises(ApiError) as caught:
+            self.call("transfer", session=OPERATOR)
 
         self.assertEqual(caught.exception.code, "internal")
         self.assertNotIn("a secret", caught.exception.message)

@@ -12,8 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.http.errors import STATUS_OF
 from cartnet.web.http.routes import ROUTES
-from tests.web.shopping import Answer, Shopping, asset_folder
-from tests.web.visiting import Visitor
+from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
+from tests.web.websocket_harness import WebSocketTestClient
 
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
 VARIES = {"version", "revision", "placed_at"}
@@ -32,7 +32,7 @@ class DocumentedTests(SynchronousTestCase):
     page = PAGE
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(self.shopping.stop)
         self.session = ""
 
@@ -40,16 +40,16 @@ class DocumentedTests(SynchronousTestCase):
         """Each curl gets the status and the body that the page shows."""
         done = 0
         for lines in blocks(self.page):
-            for asked, shown in zip(lines[::2], lines[1::2], strict=False):
-                if asked.startswith("$ curl "):
+            for command, shown in zip(lines[::2], lines[1::2], strict=False):
+                if command.startswith("$ curl "):
                     status, _, body = shown.partition(" ")
-                    answer = self.curl(shlex.split(asked)[2:])
-                    self.assertEqual(answer.status, int(status), asked)
-                    self.compare(answer.json if answer.body else "", body, asked)
+                    response = self.curl(shlex.split(command)[2:])
+                    self.assertEqual(response.status, int(status), command)
+                    self.compare(response.json if response.body else "", body, command)
                     done += 1
         self.assertGreater(done, 12)
 
-    def curl(self, words: list[str]) -> Answer:
+    def curl(self, words: list[str]) -> HttpResponse:
         method, headers, data = "GET", {}, None
         headers["Content_Type"] = "application/x-www-form-urlencoded"
         url = ""
@@ -66,32 +66,32 @@ class DocumentedTests(SynchronousTestCase):
                 case word:
                     url = word
         path = url.removeprefix("http://127.0.0.1:8080")
-        answer = self.shopping.ask(method, path, data, **headers)
+        response = self.shopping.request(method, path, data, **headers)
         if path.endswith("/session") and method == "POST":
-            self.session = answer.json["session"]
-        return answer
+            self.session = response.json["session"]
+        return response
 
     def compare(self, got: Any, shown: str, where: str) -> None:
         expected = msgspec.json.decode(shown) if shown else ""
-        self.assertEqual(plain(got, expected), plain(expected, expected), where)
+        self.assertEqual(normalise(got, expected), normalise(expected, expected), where)
 
     def test_frames(self) -> None:
         """Each WebSocket example gets the messages that the page shows."""
         self.shopping.token("ann")
         wire: Any = self.shopping
-        visitor = Visitor(wire, "127.0.0.1", {})
-        self.assertEqual(visitor.status(), 101)
-        heard: list[Any] = []
+        client = WebSocketTestClient(wire, "127.0.0.1", {})
+        self.assertEqual(client.status(), 101)
+        received: list[Any] = []
         done = 0
         for line in (line for lines in blocks(self.page) for line in lines):
             if line.startswith("> "):
-                visitor.say(line[2:].encode())
+                client.send_frame(line[2:].encode())
                 self.shopping.clock.advance(0.1)
-                heard += visitor.heard()
+                received += client.received()
             elif line.startswith("< "):
-                self.compare(heard.pop(0), line[2:], line)
+                self.compare(received.pop(0), line[2:], line)
                 done += 1
-        self.assertEqual(heard, [])
+        self.assertEqual(received, [])
         self.assertGreater(done, 4)
 
     def test_tables(self) -> None:
@@ -107,15 +107,15 @@ class DocumentedTests(SynchronousTestCase):
         self.assertEqual({(s, c) for c, s in STATUS_OF.items()} - codes, set())
 
 
-def plain(value: Any, shown: Any) -> Any:
+def normalise(value: Any, shown: Any) -> Any:
     """Mask the fields that vary and the values that the page abbreviates."""
     if isinstance(shown, str) and shown.endswith("..."):
         return "..."
     if isinstance(value, dict) and isinstance(shown, dict):
         return {
-            key: 0 if key in VARIES else plain(each, shown.get(key))
+            key: 0 if key in VARIES else normalise(each, shown.get(key))
             for key, each in value.items()
         }
     if isinstance(value, list) and isinstance(shown, list):
-        return [plain(*pair) for pair in zip(value, shown, strict=True)]
+        return [normalise(*pair) for pair in zip(value, shown, strict=True)]
     return value

@@ -12,7 +12,7 @@ from typing import Any
 import msgspec
 
 
-class Act(msgspec.Struct, frozen=True, omit_defaults=True):
+class AuditRecord(msgspec.Struct, frozen=True, omit_defaults=True):
     """One line of the audit log.
 
     :ivar who: a username or the name of an API token; None if unauthenticated.
@@ -29,6 +29,6 @@ class Act(msgspec.Struct, frozen=True, omit_defaults=True):
     session: str | None = None
     left_out: int = 0
 
-    def line(self, time: str, via: str) -> str:
+    def to_line(self, time: str, via: str) -> str:
         """Format the record as one line of JSON in printable ASCII."""
         return json.dumps({"at": time, "via": via, **msgspec.to_builtins(self)}) + "\n"

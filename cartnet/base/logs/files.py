@@ -31,13 +31,13 @@ from twisted.python.components import Componentized
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     AUDIT_FILE_BYTES_MAX,
     LOG_MESSAGE_CHARACTERS_MAX,
     LOG_TRACEBACK_CHARACTERS_MAX,
 )
-from cartnet.base.logs.audit import Act
+from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.log_file import LogFile, tail
 
 PROCESS: Final = "cartnet"
@@ -50,7 +50,7 @@ _NOISE: Final = frozenset(
 """
 
 
-def escaped(text: str) -> str:
+def escape(text: str) -> str:
     """Escape backslashes and unprintable characters as in a Python literal."""
     if text.isprintable() and "\\" not in text:
         return text
@@ -70,7 +70,7 @@ def format_line(event: LogEvent, replica: str, term: int | None) -> str:
         rest = len(message) - LOG_MESSAGE_CHARACTERS_MAX
         message = f"{message[:LOG_MESSAGE_CHARACTERS_MAX]}... ({rest} more)"
     who = replica if term is None else f"{replica} term={term}"
-    line = f"{_time(event)} {level.name:<8} {who} {escaped(message)}\n"
+    line = f"{_time(event)} {level.name:<8} {who} {escape(message)}\n"
     return line + _traceback(event)
 
 
@@ -85,10 +85,10 @@ def _traceback(event: LogEvent) -> str:
         return ""
     # Keep the end of a long traceback, which is the most informative part.
     text = failure.getTraceback()[-LOG_TRACEBACK_CHARACTERS_MAX:]
-    return "".join(f"    {escaped(line)}\n" for line in text.splitlines())
+    return "".join(f"    {escape(line)}\n" for line in text.splitlines())
 
 
-def _is_worth_a_line(event: LogEvent) -> bool:
+def _should_log(event: LogEvent) -> bool:
     level = event.get("log_level") or LogLevel.info
     return level >= LogLevel.info and event.get("log_format") not in _NOISE
 
@@ -116,8 +116,8 @@ class FileObserver:
     def __call__(self, event: LogEvent) -> None:
         is_own = event.get("cartnet_replica", self._replica) == self._replica
         if AUDIT in event and is_own and self._audit is not None:
-            self._audit.write(event[AUDIT].line(_time(event), self._replica))
-        if not _is_worth_a_line(event):
+            self._audit.write(event[AUDIT].to_line(_time(event), self._replica))
+        if not _should_log(event):
             return
         # A replica's event keeps its name and term in the process's file too.
         replica = event.get("cartnet_replica", self._replica)
@@ -125,7 +125,7 @@ class FileObserver:
         self._file.write(format_line(event, replica, term))
 
 
-def audit(folder: Path, act: Act, at: float) -> None:
+def append_audit_record(folder: Path, record: AuditRecord, at: float) -> None:
     """Append a record to the audit log from a process without :class:`Logs`.
 
     :param at: the time in Unix seconds.
@@ -133,7 +133,7 @@ def audit(folder: Path, act: Act, at: float) -> None:
     """
     folder.mkdir(mode=stat.S_IRWXU, parents=True, exist_ok=True)
     with closing(LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)) as file:
-        file.write(act.line(_time({"log_time": at}), "tool"))
+        file.write(record.to_line(_time({"log_time": at}), "tool"))
         if file.lost_count:
             raise OSError("the disk refuses it")
 
@@ -192,7 +192,7 @@ class Logs:
         except FileNotFoundError:
             return []
         except OSError as error:
-            raise Refused(
+            raise ApiError(
                 "unavailable", f"the log of {name} cannot be read: {error.strerror}"
             ) from None
 

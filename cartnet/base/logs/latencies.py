@@ -10,7 +10,7 @@ from cartnet.base.limits import LATENCY_WINDOW_SECONDS
 
 _SHORTEST: Final = 1e-5
 _LONGEST: Final = 1e3
-_SPANS_PER_E: Final = 20
+_BUCKETS_PER_E: Final = 20
 """Each bucket is 5% wider than the last, so quantiles are accurate to about 5%."""
 
 
@@ -34,8 +34,8 @@ class Latencies:
             self._second = second
             self._counts = {}
             self._seconds.append((second, self._counts))
-        span = int(log(max(seconds, _SHORTEST) / _SHORTEST) * _SPANS_PER_E)
-        self._counts[span] = self._counts.get(span, 0) + 1
+        bucket = int(log(max(seconds, _SHORTEST) / _SHORTEST) * _BUCKETS_PER_E)
+        self._counts[bucket] = self._counts.get(bucket, 0) + 1
 
     def per_second(self, now: float) -> float:
         """Return the average number of operations per second."""
@@ -47,13 +47,13 @@ class Latencies:
         """Return the ``share`` quantile in seconds, or None without samples."""
         total: dict[int, int] = {}
         for counts in self._since(int(now) - LATENCY_WINDOW_SECONDS + 1):
-            for span, count in counts.items():
-                total[span] = total.get(span, 0) + count
+            for bucket, count in counts.items():
+                total[bucket] = total.get(bucket, 0) + count
         left = share * sum(total.values())
-        for span in sorted(total):
-            left -= total[span]
+        for bucket in sorted(total):
+            left -= total[bucket]
             if left <= 0:
-                middle = _SHORTEST * exp((span + 0.5) / _SPANS_PER_E)
+                middle = _SHORTEST * exp((bucket + 0.5) / _BUCKETS_PER_E)
                 return min(middle, _LONGEST)
         return None
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base.limits import STRANGERS_LINES_PER_MINUTE_MAX
+from cartnet.base.limits import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
 
-class Ration:
+class LogRateLimit:
     """Limits the log lines per minute that clients of one port can cause."""
 
     def __init__(self, logger: Logger, clock: IReactorTime) -> None:
@@ -20,16 +20,16 @@ class Ration:
         self._since = clock.seconds()
         self._count = 0
 
-    def admits(self) -> bool:
+    def allow(self) -> bool:
         """Count one more line, and return whether it may be logged."""
         now = self._clock.seconds()
         if now - self._since >= 60:
             self._since, self._count = now, 0
         self._count += 1
-        if self._count == STRANGERS_LINES_PER_MINUTE_MAX + 1:
+        if self._count == UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX + 1:
             self._logger.warn(
                 "more than {count} lines in a minute about what has changed nothing:"
                 " the others are left out",
-                count=STRANGERS_LINES_PER_MINUTE_MAX,
+                count=UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
             )
-        return self._count <= STRANGERS_LINES_PER_MINUTE_MAX
+        return self._count <= UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX

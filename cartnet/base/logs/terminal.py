@@ -34,7 +34,7 @@ def _escape(error: UnicodeError) -> tuple[str | bytes, int]:
     return json.dumps(character)[1:-1], error.start + 1
 
 
-def say(line: str) -> None:
+def print_line(line: str) -> None:
     """Write a line to standard output."""
     _write(sys.__stdout__, line)
 
@@ -42,20 +42,20 @@ def say(line: str) -> None:
 def warn(logger: Logger, line: str) -> None:
     """Write a warning both to a log and to standard output."""
     logger.warn("{line}", line=line)
-    say(f"warning  {line}")
+    print_line(f"warning  {line}")
 
 
-def complain(line: str) -> None:
+def print_error(line: str) -> None:
     """Write a line to standard error."""
     _write(sys.__stderr__, line)
 
 
-def give_up(line: str) -> NoReturn:
+def exit_with_error(line: str) -> NoReturn:
     """Print one line to standard error and exit with status 1.
 
     A message passed to ``SystemExit`` would go to the log once twistd has started.
     """
-    complain(f"cartnet: {' '.join(line.split())}")
+    print_error(f"cartnet: {' '.join(line.split())}")
     raise SystemExit(1)
 
 

@@ -6,12 +6,16 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
-from cartnet.base.quoting import one_line
-from cartnet.ops.admin.format import columns, detailed, listed
+from cartnet.ops.admin.format import columns, format_list, format_status
 from cartnet.ops.admin.replies import Reply
-from cartnet.shop.api.admin_commands import CONTROLS, RUN_REPLICA, VERBS
+from cartnet.shop.api.admin_commands import (
+    ADMIN_COMMANDS,
+    REPLICA_CONTROLS,
+    RUN_REPLICA,
+)
 from cartnet.shop.machines.results import Inventory
 
 if TYPE_CHECKING:
@@ -19,16 +23,16 @@ if TYPE_CHECKING:
 
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.replica.status import Status
-    from cartnet.supervisor.membership_admin import Changed
+    from cartnet.supervisor.membership_admin import MembershipChange
 
 
-def changes(words: list[str]) -> bool:
+def is_write_command(words: list[str]) -> bool:
     """Return whether the command changes the cluster or the shop."""
     match words:
         case ["stock", *rest]:
             return len(rest) > 1
         case [verb, *_]:
-            return verb in VERBS and VERBS[verb].changes
+            return verb in ADMIN_COMMANDS and ADMIN_COMMANDS[verb].is_write
     return False
 
 
@@ -44,11 +48,11 @@ class InventoryClient(Protocol):
         """Send a call to the inventory's leader and return the raw response."""
 
 
-class Commanded(Protocol):
+class ClusterControl(Protocol):
     """The cluster operations that admin commands need.
 
     They are documented on :class:`cartnet.supervisor.cluster.Cluster`, and raise
-    ``Refused`` on failure.
+    ``ApiError`` on failure.
     """
 
     @property
@@ -72,18 +76,18 @@ class Commanded(Protocol):
 
     async def transfer(self, group: str, target: str, /) -> None: ...
 
-    async def add_replica(self, group: str, address: str, /) -> Changed: ...
+    async def add_replica(self, group: str, address: str, /) -> MembershipChange: ...
 
-    async def remove_replica(self, name: str, /) -> Changed: ...
+    async def remove_replica(self, name: str, /) -> MembershipChange: ...
 
 
-class Commands:
+class AdminCommandRunner:
     """Runs admin commands against a cluster.
 
     The session handles the commands that affect only the connection.
     """
 
-    def __init__(self, cluster: Commanded) -> None:
+    def __init__(self, cluster: ClusterControl) -> None:
         self._cluster = cluster
 
     async def run(self, words: list[str]) -> Reply:
@@ -92,32 +96,32 @@ class Commands:
         :raises Refused: if the command fails.
         """
         match words:
-            case ["help", *about]:
-                return _help(about)
+            case ["help", *topics]:
+                return _help(topics)
             case ["list"]:
                 return await self._list()
-            case [verb, name] if verb in CONTROLS:
+            case [verb, name] if verb in REPLICA_CONTROLS:
                 await self._cluster.control(verb, name)
-                return _done(f"{VERBS[verb].past} {name}")
+                return _text_reply(f"{ADMIN_COMMANDS[verb].past_tense} {name}")
             case ["heal"]:
                 return await self._heal_all()
             case ["transfer", group, name]:
                 await self._cluster.transfer(group, name)
-                return _done(f"transferred {group} to {name}")
+                return _text_reply(f"transferred {group} to {name}")
             case ["add-replica", group, address]:
                 added = await self._cluster.add_replica(group, address)
-                then = f"start it on its host: {RUN_REPLICA} {added.name}"
-                done = f"added {added.name} at {address}"
+                next_step = f"start it on its host: {RUN_REPLICA} {added.name}"
+                summary = f"added {added.name} at {address}"
                 if added.already:
                     # The operator may be retrying after a timeout, so still give the
                     # next steps.
-                    done = f"{added.name} at {address} is a member already"
-                    then = f"if it does not run, {then}"
-                return _changed(done, added, then)
+                    summary = f"{added.name} at {address} is a member already"
+                    next_step = f"if it does not run, {next_step}"
+                return _membership_reply(summary, added, next_step)
             case ["remove-replica", name]:
                 removed = await self._cluster.remove_replica(name)
-                then = f"stop it, and delete {name}.db"
-                return _changed(f"removed {name}", removed, then)
+                next_step = f"stop it, and delete {name}.db"
+                return _membership_reply(f"removed {name}", removed, next_step)
             case ["status"]:
                 return await self._status(None)
             case ["status", what]:
@@ -136,29 +140,29 @@ class Commands:
             case ["reset-operator-password"]:
                 return await self._reset_operator_password()
             case _:
-                raise misuse(words[0])
+                raise usage_error(words[0])
 
     async def _list(self) -> Reply:
         statuses = await self._cluster.statuses()
-        outside = {*self._cluster.everyone.names} - {*self._cluster.topology.names}
-        return Reply(tuple(listed(statuses, outside)), statuses)
+        not_added = {*self._cluster.everyone.names} - {*self._cluster.topology.names}
+        return Reply(tuple(format_list(statuses, not_added)), statuses)
 
-    async def _status(self, what: str | None) -> Reply:
+    async def _status(self, name: str | None) -> Reply:
         topology = self._cluster.everyone
-        if what is None:
+        if name is None:
             statuses = await self._cluster.statuses()
-        elif what in topology.names:
-            statuses = await self._of_one(what)
-        elif what in [group.name for group in topology.groups]:
-            statuses = await self._cluster.group_statuses(what)
+        elif name in topology.names:
+            statuses = await self._replica_status(name)
+        elif name in [group.name for group in topology.groups]:
+            statuses = await self._cluster.group_statuses(name)
         else:
-            raise Refused(
-                "not_found", f"no replica or group is called {one_line(what)}"
+            raise ApiError(
+                "not_found", f"no replica or group is called {one_line(name)}"
             )
-        lines = [line for status in statuses for line in detailed(status)]
+        lines = [line for status in statuses for line in format_status(status)]
         return Reply(tuple(lines), statuses)
 
-    async def _of_one(self, name: str) -> list[Status]:
+    async def _replica_status(self, name: str) -> list[Status]:
         # Query the whole group: only the new leader's term reveals a stale leader.
         group = self._cluster.everyone.group_of(name).name
         statuses = await self._cluster.group_statuses(group)
@@ -173,17 +177,17 @@ class Commands:
         leader = await self._cluster.leader(group)
         if leader is None:
             if not self._cluster.topology.group(group).members:
-                raise Refused("conflict", f"nobody leads {group}: a database has it")
-            raise Refused("unavailable", f"{group} has no leader at the moment")
-        return _done(leader)
+                raise ApiError("conflict", f"nobody leads {group}: a database has it")
+            raise ApiError("unavailable", f"{group} has no leader at the moment")
+        return _text_reply(leader)
 
     async def _stock(self, item: str | None) -> Reply:
-        answer = await self._cluster.inventory.call("get_inventory", {}, resend=True)
-        items = msgspec.json.decode(answer, type=Inventory).items
+        response = await self._cluster.inventory.call("get_inventory", {}, resend=True)
+        items = msgspec.json.decode(response, type=Inventory).items
         if item is not None:
             items = tuple(each for each in items if each.id == item)
             if not items:
-                raise Refused("not_found", f"no item is called {one_line(item)}")
+                raise ApiError("not_found", f"no item is called {one_line(item)}")
         rows = [[each.id, str(each.stock)] for each in items]
         return Reply(tuple(columns(rows)), {each.id: each.stock for each in items})
 
@@ -200,55 +204,57 @@ class Commands:
         return Reply((f"{item}  {stock}",), {item: stock})
 
     async def _reset_operator_password(self) -> Reply:
-        answer = await self._cluster.inventory.call(
+        response = await self._cluster.inventory.call(
             "reset_operator_password", {}, resend=False
         )
-        password = msgspec.json.decode(answer)["password"]
+        password = msgspec.json.decode(response)["password"]
         if password is None:
-            return _done("the operator's password is the configured one again")
+            return _text_reply("the operator's password is the configured one again")
         return Reply((f"the operator's new password: {password}",), password)
 
 
-def misuse(verb: str) -> Refused:
+def usage_error(verb: str) -> ApiError:
     """Return the error for wrong arguments to a command, or an unknown command."""
-    if verb in VERBS:
-        return Refused("bad_request", f"usage: {VERBS[verb].usage}")
-    return Refused(
+    if verb in ADMIN_COMMANDS:
+        return ApiError("bad_request", f"usage: {ADMIN_COMMANDS[verb].usage}")
+    return ApiError(
         "bad_request",
         f"there is no command {one_line(verb, 40)!r}; help lists the commands",
     )
 
 
-def _help(about: list[str]) -> Reply:
-    match about:
+def _help(topics: list[str]) -> Reply:
+    match topics:
         case []:
-            entries = list(VERBS.values())
-        case [verb] if verb in VERBS:
-            entries = [VERBS[verb]]
+            entries = list(ADMIN_COMMANDS.values())
+        case [verb] if verb in ADMIN_COMMANDS:
+            entries = [ADMIN_COMMANDS[verb]]
         case [verb]:
-            raise misuse(verb)
+            raise usage_error(verb)
         case _:
-            raise misuse("help")
-    rows = [[entry.usage, entry.does] for entry in entries]
-    return Reply(tuple(columns(rows)), {entry.usage: entry.does for entry in entries})
+            raise usage_error("help")
+    rows = [[entry.usage, entry.description] for entry in entries]
+    return Reply(
+        tuple(columns(rows)), {entry.usage: entry.description for entry in entries}
+    )
 
 
-def _done(text: str) -> Reply:
+def _text_reply(text: str) -> Reply:
     return Reply((text,), text)
 
 
-def _changed(done: str, changed: Changed, then: str) -> Reply:
+def _membership_reply(summary: str, changed: MembershipChange, next_step: str) -> Reply:
     lines = (
-        done,
+        summary,
         f"put this into [{changed.section}] of the configuration, on every host:",
         f"replicas = {changed.replicas}",
-        f"then {then}",
+        f"then {next_step}",
     )
     return Reply(lines, changed)
 
 
-def _bad_stock(quantity: str) -> Refused:
-    return Refused(
+def _bad_stock(quantity: str) -> ApiError:
+    return ApiError(
         "bad_request",
         f"a stock is a whole number from 0 to {STOCK_MAX},"
         f" not {one_line(quantity, 40)}",

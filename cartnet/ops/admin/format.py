@@ -15,26 +15,30 @@ def columns(rows: Sequence[Sequence[str]]) -> list[str]:
     """Align cells in columns two spaces apart, without trailing whitespace."""
     widths: dict[int, int] = {}
     for row in rows:
-        for at, cell in enumerate(row):
-            widths[at] = max(widths.get(at, 0), len(cell))
+        for position, cell in enumerate(row):
+            widths[position] = max(widths.get(position, 0), len(cell))
     return [
-        "  ".join(cell.ljust(widths[at]) for at, cell in enumerate(row)).rstrip()
+        "  ".join(
+            cell.ljust(widths[position]) for position, cell in enumerate(row)
+        ).rstrip()
         for row in rows
     ]
 
 
-def _fronts(status: Status) -> bool:
+def _is_gateway(status: Status) -> bool:
     """Return whether this is a PostgreSQL gateway, which has no term and no file."""
-    without = not status.term and not status.database_bytes
-    return without and status.role in ("leader", "candidate")
+    has_no_log = not status.term and not status.database_bytes
+    return has_no_log and status.role in ("leader", "candidate")
 
 
-def _database(status: Status) -> str:
-    answers = "answers" if status.role == "leader" else "does not answer"
-    return f"the database {answers}"
+def _database_state(status: Status) -> str:
+    state = "answers" if status.role == "leader" else "does not answer"
+    return f"the database {state}"
 
 
-def listed(statuses: Sequence[Status], outside: Collection[str] = ()) -> list[str]:
+def format_list(
+    statuses: Sequence[Status], not_added: Collection[str] = ()
+) -> list[str]:
     """Format the output of ``list``: one line per replica.
 
     A replica that is not alive shows only its state. A live one also shows whether it
@@ -43,19 +47,19 @@ def listed(statuses: Sequence[Status], outside: Collection[str] = ()) -> list[st
 
     :param not_added: replicas that are in the configuration file but are not members.
     """
-    return columns([_row(status, status.name in outside) for status in statuses])
+    return columns([_row(status, status.name in not_added) for status in statuses])
 
 
-def _row(status: Status, outside: bool) -> list[str]:
+def _row(status: Status, not_added: bool) -> list[str]:
     row = [status.name, status.address, status.state]
-    if status.removed or outside:
+    if status.removed or not_added:
         return [*row, "removed" if status.removed else "not added"]
     if status.waits is not None:
         return [*row, f"waits for its disk: {status.waits}"]
     if status.state != "alive":
         return [*row, "-"]
-    if _fronts(status):
-        return [*row, _database(status)]
+    if _is_gateway(status):
+        return [*row, _database_state(status)]
     log = f"term={status.term} commit={status.commit} applied={status.applied}"
     row += [status.role, log]
     if status.role == "-":
@@ -73,7 +77,7 @@ def _row(status: Status, outside: bool) -> list[str]:
     return row
 
 
-def detailed(status: Status) -> list[str]:
+def format_status(status: Status) -> list[str]:
     """Format the output of ``status`` for one replica."""
     lines = [f"{status.name}  {status.address}  {status.state}"]
     if status.removed:
@@ -82,9 +86,9 @@ def detailed(status: Status) -> list[str]:
         lines.append(f"  waits for its disk: {status.waits}")
     if status.state != "alive":
         return lines
-    if _fronts(status):
+    if _is_gateway(status):
         up = f"up {status.uptime_seconds:.0f} s, connections={status.connections}"
-        return [*lines, f"  {_database(status)}", f"  {up}"]
+        return [*lines, f"  {_database_state(status)}", f"  {up}"]
     lines += [
         f"role={status.role} term={status.term} leader={status.leader or '-'}",
         f"log first={status.first} last={status.last}"
@@ -92,7 +96,8 @@ def detailed(status: Status) -> list[str]:
         *([] if status.digest is None else [_digest(status)]),
         f"version={status.version}",
         *(f"waits for {name}: {why}" for name, why in status.awaited.items()),
-        f"up {status.uptime_seconds:.0f} s, writes={status.writes}{_pace(status)}",
+        f"up {status.uptime_seconds:.0f} s, "
+        f"writes={status.writes}{_write_latency(status)}",
         *(
             f"peer {peer.name} match={peer.match} lag={peer.lag}"
             for peer in status.peers
@@ -114,7 +119,7 @@ def _digest(status: Status) -> str:
     return f"digest={str(status.digest)[:16]}... after {status.digest_index}"
 
 
-def _pace(status: Status) -> str:
+def _write_latency(status: Status) -> str:
     """Format the write latency percentiles, or "" if there were no recent writes."""
     if status.write_p50_ms is None:
         return ""

@@ -7,18 +7,18 @@ import socket
 import ssl
 
 from cartnet.base.limits import ADMIN_HOLDER_SECONDS_MAX
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 
 _GREETING = re.compile(rb"cartnet \S+, cluster (.+): \d+ replicas? here")
 
 
-def holder(endpoint: str) -> str | None:
+def find_listening_cluster(endpoint: str) -> str | None:
     """Return the name of the cluster that listens on ``endpoint``, or None.
 
     This connects and reads the greeting. It blocks briefly, so call it before the
     reactor starts.
     """
-    place = listening(endpoint)
+    place = parse_endpoint(endpoint)
     if place.port is None:
         return None
     address = (place.host or "localhost", place.port)

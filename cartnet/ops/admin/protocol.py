@@ -22,10 +22,15 @@ from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
     IDLE_SECONDS_MAX,
 )
-from cartnet.base.logs.rate_limit import Ration
-from cartnet.ops.admin.commands import Commands
+from cartnet.base.logs.rate_limit import LogRateLimit
+from cartnet.ops.admin.commands import AdminCommandRunner
 from cartnet.ops.admin.lines import TelnetFilter
-from cartnet.ops.admin.session import After, PasswordLock, Said, Session
+from cartnet.ops.admin.session import (
+    AdminSession,
+    ConnectionAction,
+    EncodedReply,
+    PasswordLock,
+)
 from cartnet.replication.rpc.framing import LineSplitter, LineTooLong, is_http, is_text
 
 if TYPE_CHECKING:
@@ -50,26 +55,26 @@ class AdminProtocol(Protocol):
         self,
         clock: IReactorTime,
         factory: AdminFactory,
-        session: Session,
+        session: AdminSession,
         logger: Logger,
     ) -> None:
         self._clock = clock
-        self._owner = factory
+        self._factory = factory
         self._session = session
         self._logger = logger
         self._telnet = TelnetFilter()
         self._splitter = LineSplitter(ADMIN_LINE_BYTES_MAX)
-        self._has_begun = False
+        self._has_received_text = False
         self._lines: deque[bytes] = deque()
         self._busy = False
-        self._held = False
+        self._output_paused = False
         self._reading = True
-        self._ended = False
+        self._input_ended = False
         self._too_long: str | None = None
         self._closed = False
-        self._idle: IDelayedCall | None = None
-        self._unfinished: IDelayedCall | None = None
-        self._unread: IDelayedCall | None = None
+        self._idle_timer: IDelayedCall | None = None
+        self._line_timer: IDelayedCall | None = None
+        self._abort_timer: IDelayedCall | None = None
 
     @property
     def _connection(self) -> Any:
@@ -79,83 +84,83 @@ class AdminProtocol(Protocol):
     @override
     def connectionMade(self) -> None:
         self._connection.registerProducer(self, True)
-        self._write(self._owner.greeting + "\n" + PROMPT)
-        self._still_here()
+        self._write(self._factory.greeting + "\n" + PROMPT)
+        self._reset_idle_timer()
 
     @override
     def dataReceived(self, data: bytes) -> None:
         if self._closed or self._too_long is not None:
             return
-        self._still_here()
+        self._reset_idle_timer()
         text = self._telnet.feed(data)
-        if not self._has_begun and not is_text(text):
-            self._turn_away("TLS or the like")
+        if not self._has_received_text and not is_text(text):
+            self._reject("TLS or the like")
             return
-        self._has_begun |= bool(text)
+        self._has_received_text |= bool(text)
         try:
             lines = self._splitter.feed(text)
         except LineTooLong as error:
             lines = error.lines
             self._too_long = str(error)
         if any(map(is_http, lines)):
-            self._turn_away("HTTP")
+            self._reject("HTTP")
             return
         self._lines.extend(lines)
-        self._time_line()
-        self._pace()
-        self._work()
+        self._update_line_timer()
+        self._apply_backpressure()
+        self._start_draining()
 
-    def _turn_away(self, what: str) -> None:
+    def _reject(self, protocol_name: str) -> None:
         """Close the connection unanswered, so that web pages cannot send commands."""
-        if self._owner.ration.admits():
-            self._logger.warn("{what} on the admin port: closed", what=what)
+        if self._factory.log_limit.allow():
+            self._logger.warn("{what} on the admin port: closed", what=protocol_name)
         self._close()
 
     # --- Commands --------------------------------------------------------------------
 
-    def _work(self) -> None:
+    def _start_draining(self) -> None:
         if not self._busy and not self._closed:
             self._busy = True
-            Deferred.fromCoroutine(self._drain()).addErrback(self._broken)
+            Deferred.fromCoroutine(self._drain()).addErrback(self._on_failure)
 
     async def _drain(self) -> None:
         try:
-            while self._lines and not self._held and not self._closed:
-                self._say(await self._session.answer(self._lines.popleft()))
-                self._pace()
+            while self._lines and not self._output_paused and not self._closed:
+                self._send_reply(await self._session.handle_line(self._lines.popleft()))
+                self._apply_backpressure()
         finally:
             self._busy = False
-        if self._held or self._closed:
+        if self._output_paused or self._closed:
             return
         if self._too_long is not None:
             self._write(f"error: {self._too_long}\n")
             self._close()
-        elif self._ended:
+        elif self._input_ended:
             self._close()
 
-    def _say(self, said: Said) -> None:
-        if said.after is After.STAY:
-            self._write(said.text + PROMPT)
+    def _send_reply(self, reply: EncodedReply) -> None:
+        if reply.after is ConnectionAction.STAY:
+            self._write(reply.text + PROMPT)
             return
-        self._write(said.text)
+        self._write(reply.text)
         self._close()
-        if said.after is After.EXIT:
-            self._owner.leave()
+        if reply.after is ConnectionAction.EXIT:
+            self._factory.request_exit()
 
     def _write(self, text: str) -> None:
         if not self._closed:
             self._connection.write(text.encode())
 
-    def _broken(self, failure: Failure) -> None:
+    def _on_failure(self, failure: Failure) -> None:
         self._logger.failure("an admin connection failed", failure)
         self._close()
 
     # --- The connection --------------------------------------------------------------
 
-    def _pace(self) -> None:
+    def _apply_backpressure(self) -> None:
         """Pause reading while the command queue is full, and resume afterwards."""
         reading = len(self._lines) < ADMIN_LINES_WAITING_MAX
-        if reading is self._reading or self._closed or self._ended:
+        if reading is self._reading or self._closed or self._input_ended:
             return
         self._reading = reading
         if reading:
@@ -167,23 +172,23 @@ class AdminProtocol(Protocol):
         if not self._closed:
             self._closed = True
             self._lines.clear()
-            self._forget_timers()
+            self._cancel_timers()
             # A transport does not close while a producer is registered.
             self._connection.unregisterProducer()
             self._connection.loseConnection()
             # loseConnection() waits for the client to read, so abort if it never does.
-            self._unread = self._clock.callLater(
+            self._abort_timer = self._clock.callLater(
                 CLOSE_SECONDS_MAX, self._connection.abortConnection
             )
 
     def pauseProducing(self) -> None:  # noqa: N802 (Twisted's name)
         """Stop running commands, because the client is not reading its replies."""
-        self._held = True
+        self._output_paused = True
 
     def resumeProducing(self) -> None:  # noqa: N802 (Twisted's name)
         """Resume running commands, because the client has caught up."""
-        self._held = False
-        self._work()
+        self._output_paused = False
+        self._start_draining()
 
     def stopProducing(self) -> None:  # noqa: N802 (Twisted's name)
         """Stop running commands, because the connection is gone."""
@@ -193,13 +198,13 @@ class AdminProtocol(Protocol):
     def connectionLost(self, reason: object = None) -> None:
         self._closed = True
         self._lines.clear()
-        self._forget_timers()
-        self._owner.lost()
+        self._cancel_timers()
+        self._factory.on_connection_lost()
 
     def readConnectionLost(self) -> None:  # noqa: N802 (Twisted's name)
         """Answer the queued commands, then close (as for ``echo list | nc``)."""
-        self._ended = True
-        self._work()
+        self._input_ended = True
+        self._start_draining()
 
     def writeConnectionLost(self) -> None:  # noqa: N802 (Twisted's name)
         """Close the connection, because replies can no longer be sent."""
@@ -207,42 +212,44 @@ class AdminProtocol(Protocol):
 
     # --- Timeouts --------------------------------------------------------------------
 
-    def _still_here(self) -> None:
-        if self._idle is None:
-            self._idle = self._clock.callLater(IDLE_SECONDS_MAX, self._is_idle)
+    def _reset_idle_timer(self) -> None:
+        if self._idle_timer is None:
+            self._idle_timer = self._clock.callLater(
+                IDLE_SECONDS_MAX, self._on_idle_timeout
+            )
         else:
-            self._idle.reset(IDLE_SECONDS_MAX)
+            self._idle_timer.reset(IDLE_SECONDS_MAX)
 
-    def _is_idle(self) -> None:
-        self._idle = None
+    def _on_idle_timeout(self) -> None:
+        self._idle_timer = None
         if self._busy:
-            self._still_here()
+            self._reset_idle_timer()
         else:
             self._close()
 
-    def _time_line(self) -> None:
+    def _update_line_timer(self) -> None:
         """Start or cancel the deadline for completing a partly received line.
 
         Further bytes do not extend the deadline.
         """
-        if not self._splitter.unfinished:
-            if self._unfinished is not None:
-                self._unfinished.cancel()
-                self._unfinished = None
-        elif self._unfinished is None:
-            self._unfinished = self._clock.callLater(
-                ADMIN_UNFINISHED_SECONDS_MAX, self._line_is_late
+        if not self._splitter.partial_bytes:
+            if self._line_timer is not None:
+                self._line_timer.cancel()
+                self._line_timer = None
+        elif self._line_timer is None:
+            self._line_timer = self._clock.callLater(
+                ADMIN_UNFINISHED_SECONDS_MAX, self._on_line_timeout
             )
 
-    def _line_is_late(self) -> None:
-        self._unfinished = None
+    def _on_line_timeout(self) -> None:
+        self._line_timer = None
         self._close()
 
-    def _forget_timers(self) -> None:
-        for timer in (self._idle, self._unfinished, self._unread):
+    def _cancel_timers(self) -> None:
+        for timer in (self._idle_timer, self._line_timer, self._abort_timer):
             if timer is not None and timer.active():
                 timer.cancel()
-        self._idle = self._unfinished = self._unread = None
+        self._idle_timer = self._line_timer = self._abort_timer = None
 
 
 class AdminFactory(ServerFactory):
@@ -260,7 +267,7 @@ class AdminFactory(ServerFactory):
         clock: IReactorTime,
         cluster: Cluster,
         password: str | None,
-        leave: Callable[[], None],
+        stop_process: Callable[[], None],
         logger: Logger,
     ) -> None:
         """Create a factory whose commands act on ``cluster``.
@@ -269,7 +276,7 @@ class AdminFactory(ServerFactory):
         :param stop_process: stops the replicas and then this process. It is called for
             ``exit``, after the reply has been written.
         """
-        count, name = len(cluster.here), cluster.topology.cluster
+        count, name = len(cluster.local_names), cluster.topology.cluster
         self.greeting = (
             f"cartnet {cartnet.__version__}, cluster {name}:"
             f" {count} {'replica' if count == 1 else 'replicas'} here;"
@@ -277,40 +284,40 @@ class AdminFactory(ServerFactory):
         )
         self._clock = clock
         self._cluster_name = name
-        self._commands = Commands(cluster)
+        self._commands = AdminCommandRunner(cluster)
         self._lock = PasswordLock(clock, password)
-        self._leave = leave
+        self._stop_process = stop_process
         self._logger = logger
-        self.ration = Ration(logger, clock)
+        self.log_limit = LogRateLimit(logger, clock)
         self.connections_count = 0
 
     @override
     def buildProtocol(self, addr: object) -> AdminProtocol | None:
         if self.connections_count >= ADMIN_CONNECTIONS_MAX:
-            if self.ration.admits():
+            if self.log_limit.allow():
                 self._logger.warn("too many admin connections: one more is closed")
             return None
         self.connections_count += 1
         if isinstance(addr, IPv4Address | IPv6Address):
-            who, host = f"{addr.host}:{addr.port}", addr.host
+            peer, host = f"{addr.host}:{addr.port}", addr.host
         else:
-            who, host = "local socket", None
-        session = Session(
+            peer, host = "local socket", None
+        session = AdminSession(
             self._clock,
             self._commands,
             self._lock,
             self._cluster_name,
-            who,
+            peer,
             host,
             self._logger,
-            self.ration,
+            self.log_limit,
         )
         return AdminProtocol(self._clock, self, session, self._logger)
 
-    def leave(self) -> None:
+    def request_exit(self) -> None:
         """Stop the process in the next reactor turn, so that the reply is sent first."""
-        self._clock.callLater(0, self._leave)
+        self._clock.callLater(0, self._stop_process)
 
-    def lost(self) -> None:
+    def on_connection_lost(self) -> None:
         """Record that a connection has closed."""
         self.connections_count -= 1

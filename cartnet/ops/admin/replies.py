@@ -6,8 +6,8 @@ from dataclasses import dataclass
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.base.quoting import one_line
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import one_line
 
 
 @dataclass(frozen=True)
@@ -18,7 +18,7 @@ class Reply:
     value: object
 
 
-def reply_text(outcome: Reply | Refused, as_json: bool) -> str:
+def reply_text(outcome: Reply | ApiError, as_json: bool) -> str:
     """Encode a reply or an error as newline-terminated text."""
     if isinstance(outcome, Reply):
         if as_json:

@@ -10,29 +10,29 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.base.escapes import one_line
 from cartnet.base.limits import (
     ADMIN_COMMAND_SECONDS_MAX,
     ADMIN_FAILURE_HOSTS_MAX,
     ADMIN_FAILURE_SECONDS,
-    ADMIN_FAILURES_FREE,
+    ADMIN_FAILURES_BEFORE_DELAY,
 )
-from cartnet.base.logs.audit import Act
-from cartnet.base.quoting import one_line
-from cartnet.ops.admin.commands import Commands, changes, misuse
+from cartnet.base.logs.audit import AuditRecord
+from cartnet.ops.admin.commands import AdminCommandRunner, is_write_command, usage_error
 from cartnet.ops.admin.lines import printable
 from cartnet.ops.admin.replies import Reply, reply_text
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.shop.api.admin_commands import VERBS
+from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.base.logs.rate_limit import Ration
+    from cartnet.base.logs.rate_limit import LogRateLimit
 
 
-class After(enum.Enum):
+class ConnectionAction(enum.Enum):
     """What happens to the connection after a reply."""
 
     STAY = enum.auto()
@@ -42,14 +42,14 @@ class After(enum.Enum):
 
 
 @dataclass(frozen=True)
-class Said:
+class EncodedReply:
     """An encoded reply, and what to do with the connection after sending it.
 
     ``text`` holds newline-terminated lines. It is empty in reply to an empty line.
     """
 
     text: str
-    after: After = After.STAY
+    after: ConnectionAction = ConnectionAction.STAY
 
 
 class PasswordLock:
@@ -61,7 +61,7 @@ class PasswordLock:
         self._failures: dict[str, tuple[int, float]] = {}
 
     @property
-    def closed(self) -> bool:
+    def is_required(self) -> bool:
         """Whether a password is required."""
         return self._password is not None
 
@@ -75,35 +75,35 @@ class PasswordLock:
             return
         now = self._clock.seconds()
         count, last = self._failures.pop(host, (0, now))
-        left = last + ADMIN_FAILURE_SECONDS - now
-        if count >= ADMIN_FAILURES_FREE and left > 0:
+        wait_seconds = last + ADMIN_FAILURE_SECONDS - now
+        if count >= ADMIN_FAILURES_BEFORE_DELAY and wait_seconds > 0:
             self._failures[host] = count, last
-            raise Refused(
+            raise ApiError(
                 "rate_limited",
-                f"too many wrong passwords: try again in {left:.0f} s",
-                {"retry_after": round(left)},
+                f"too many wrong passwords: try again in {wait_seconds:.0f} s",
+                {"retry_after": round(wait_seconds)},
             )
         if hmac.compare_digest(typed.encode(), self._password.encode()):
             return
         self._failures[host] = count + 1, now
         if len(self._failures) > ADMIN_FAILURE_HOSTS_MAX:
             del self._failures[next(iter(self._failures))]
-        raise Refused("unauthenticated", "wrong password")
+        raise ApiError("unauthenticated", "wrong password")
 
 
-class Session:
+class AdminSession:
     """The login state of one admin connection. Runs its commands in order."""
 
     def __init__(
         self,
         clock: IReactorTime,
-        commands: Commands,
+        commands: AdminCommandRunner,
         lock: PasswordLock,
         cluster_name: str,
-        who: str,
+        peer: str,
         host: str | None,
         logger: Logger,
-        ration: Ration,
+        log_limit: LogRateLimit,
     ) -> None:
         """Create the session of one connection.
 
@@ -115,14 +115,14 @@ class Session:
         self._commands = commands
         self._lock = lock
         self._cluster_name = cluster_name
-        self._who = who
+        self._peer = peer
         self._host = host or ""
         self._is_local = host is None or is_loopback(host)
         self._logger = logger
-        self._ration = ration
-        self._is_open = not lock.closed
+        self._log_limit = log_limit
+        self._is_authenticated = not lock.is_required
 
-    async def answer(self, line: bytes) -> Said:
+    async def handle_line(self, line: bytes) -> EncodedReply:
         """Run the command in ``line``. Any input produces exactly one reply."""
         typed = printable(line.decode("utf-8", "replace"))
         words = typed.split()
@@ -130,74 +130,82 @@ class Session:
         if as_json:
             words = words[1:]
         elif not words:
-            return Said("")
+            return EncodedReply("")
         if words[:1] == ["password"]:
             # A password may contain spaces, so take the whole rest of the line.
             secret = typed.partition("password")[2].strip()
             words = ["password", secret] if secret else ["password"]
-        after = After.STAY
+        after = ConnectionAction.STAY
         try:
-            reply, after = await self._bounded(words)
-            outcome, is_done = "ok", changes(words) or self._has_logged_in(words)
+            reply, after = await self._run_with_timeout(words)
+            outcome, must_log = (
+                "ok",
+                is_write_command(words) or self._has_logged_in(words),
+            )
             text = reply_text(reply, as_json)
-        except Refused as refused:
-            outcome, is_done = refused.code, refused.code in OUTCOME_UNKNOWN
+        except ApiError as error:
+            outcome, must_log = error.code, error.code in OUTCOME_UNKNOWN
             if _is_command(words):
-                outcome += f": {refused.message}"
-            text = reply_text(refused, as_json)
-        if is_done or self._ration.admits():
-            who, code = "(admin)" if self._is_open else None, outcome.partition(":")[0]
+                outcome += f": {error.message}"
+            text = reply_text(error, as_json)
+        if must_log or self._log_limit.allow():
+            actor, code = (
+                "(admin)" if self._is_authenticated else None,
+                outcome.partition(":")[0],
+            )
             self._logger.info(
                 "admin {who}: {command}: {outcome}",
-                who=self._who,
-                command=_audited(words),
+                who=self._peer,
+                command=_audit_text(words),
                 outcome=one_line(outcome),
-                audit=Act(who, self._host or None, _audited(words), code),
+                audit=AuditRecord(actor, self._host or None, _audit_text(words), code),
             )
-        return Said(text, after)
+        return EncodedReply(text, after)
 
     def _has_logged_in(self, words: list[str]) -> bool:
-        return self._lock.closed and words[0] == "password"
+        return self._lock.is_required and words[0] == "password"
 
-    async def _bounded(self, words: list[str]) -> tuple[Reply, After]:
-        done = Deferred.fromCoroutine(self._do(words))
+    async def _run_with_timeout(
+        self, words: list[str]
+    ) -> tuple[Reply, ConnectionAction]:
+        done = Deferred.fromCoroutine(self._run(words))
         done.addTimeout(ADMIN_COMMAND_SECONDS_MAX, self._clock)
         try:
             return await done
         except DeferredTimeoutError:
-            raise Refused(
+            raise ApiError(
                 "timeout", "no answer in time: it may or may not have been done"
             ) from None
-        except Refused:
+        except ApiError:
             raise
         except Exception:
-            self._logger.failure("admin {who}: a command failed", who=self._who)
-            raise Refused(
+            self._logger.failure("admin {who}: a command failed", who=self._peer)
+            raise ApiError(
                 "internal", "that failed for a reason that the log has"
             ) from None
 
-    async def _do(self, words: list[str]) -> tuple[Reply, After]:
+    async def _run(self, words: list[str]) -> tuple[Reply, ConnectionAction]:
         match words:
             case ["quit"]:
-                return Reply(("bye",), "bye"), After.CLOSE
+                return Reply(("bye",), "bye"), ConnectionAction.CLOSE
             case ["password", typed]:
                 self._lock.check(self._host, typed)
-                self._is_open = True
-                return Reply(("ok",), "ok"), After.STAY
+                self._is_authenticated = True
+                return Reply(("ok",), "ok"), ConnectionAction.STAY
             case []:
-                raise misuse("json")
-            case [verb, *_] if not self._is_open and verb != "help":
-                raise Refused("unauthenticated", "password required")
+                raise usage_error("json")
+            case [verb, *_] if not self._is_authenticated and verb != "help":
+                raise ApiError("unauthenticated", "password required")
             case ["exit", *confirmation]:
-                return self._exit(confirmation), After.EXIT
+                return self._exit(confirmation), ConnectionAction.EXIT
             case _:
-                return await self._commands.run(words), After.STAY
+                return await self._commands.run(words), ConnectionAction.STAY
 
     def _exit(self, confirmation: list[str]) -> Reply:
         if confirmation not in ([], [self._cluster_name]):
-            raise misuse("exit")
+            raise usage_error("exit")
         if not confirmation and not self._is_local:
-            raise Refused(
+            raise ApiError(
                 "bad_request",
                 "this stops all replicas of this process; to go ahead: "
                 f"exit {self._cluster_name}",
@@ -210,10 +218,10 @@ def _is_command(words: list[str]) -> bool:
 
     Anything else might be a password typed by mistake, and must not be logged.
     """
-    return not words or words[0] in VERBS
+    return not words or words[0] in ADMIN_COMMANDS
 
 
-def _audited(words: list[str]) -> str:
+def _audit_text(words: list[str]) -> str:
     """Return the command's text for the audit log, without any password."""
     if words[:1] == ["password"]:
         return "password (not logged)"

@@ -9,11 +9,11 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.utils import getProcessOutputAndValue
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.folder import BackupFolder, Listing
 from cartnet.replication.replica.status import BackupStatus
-from cartnet.shop.machines.results import Parts
+from cartnet.shop.machines.results import OffsetRanges
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.interfaces import Client
 
@@ -36,7 +36,7 @@ class BackupFailed(Exception):
     """The backup command failed; the message says why."""
 
 
-class Schedule:
+class BackupSchedule:
     """The scheduled backups of one process.
 
     Every process that may lead the inventory watches its own folder, so the newest
@@ -45,16 +45,20 @@ class Schedule:
     """
 
     def __init__(
-        self, configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
+        self,
+        configuration: Configuration,
+        reactor: Any,
+        environment: Environment,
+        logger: Logger,
     ) -> None:
         assert configuration.backups is not None
         self._configuration = configuration
         self._settings = configuration.backups
         self._folder = BackupFolder(self._settings.folder)
         self._reactor = reactor
-        self._seams = seams
+        self._environment = environment
         self._logger = logger
-        self._leaders: set[LeaderTask] = set()
+        self._leaders: set[BackupLeaderTask] = set()
         self._listing = Listing()
         self._checked = False
         self._failure: str | None = None
@@ -78,7 +82,7 @@ class Schedule:
     def start(self, inventory: Client) -> None:
         """Start the periodic checks. ``inventory`` is used to look up the shop's id."""
         self._running = Deferred.fromCoroutine(self._run(inventory))
-        self._running.addErrback(self._ended)
+        self._running.addErrback(self._on_stopped)
 
     def stop(self) -> None:
         """Stop checking. A backup command that is running still completes."""
@@ -86,13 +90,13 @@ class Schedule:
         if self._running is not None:
             self._running.cancel()
 
-    def leader_task(self) -> LeaderTask:
+    def leader_task(self) -> BackupLeaderTask:
         """Return the task that one inventory replica runs while it leads."""
-        return LeaderTask(self)
+        return BackupLeaderTask(self)
 
-    def set_leader(self, task: LeaderTask, *, leads: bool) -> None:
+    def set_leader(self, task: BackupLeaderTask, *, is_leader: bool) -> None:
         """Record whether an inventory replica of this process leads, and check now."""
-        if leads == (task in self._leaders):
+        if is_leader == (task in self._leaders):
             return
         self._leaders ^= {task}
         if self._sleep is not None:
@@ -100,30 +104,37 @@ class Schedule:
 
     async def _run(self, inventory: Client) -> None:
         while not self._stopped:
-            seconds, led = CHECK_SECONDS, bool(self._leaders)
+            seconds, is_leader = CHECK_SECONDS, bool(self._leaders)
             try:
-                answer = await inventory.call("list_places", {"limit": 1}, resend=True)
-            except Refused:
+                response = await inventory.call(
+                    "list_places", {"limit": 1}, resend=True
+                )
+            except ApiError:
                 seconds = RETRY_SECONDS
             else:
-                led = bool(self._leaders)
+                is_leader = bool(self._leaders)
                 # The order feed's name is the inventory's group id.
-                await self._check(msgspec.json.decode(answer, type=Parts).feed, led=led)
-            if not self._stopped and led == bool(self._leaders):
-                self._sleep = pause(self._seams.clock, seconds)
+                await self._check(
+                    msgspec.json.decode(response, type=OffsetRanges).feed,
+                    is_leader=is_leader,
+                )
+            if not self._stopped and is_leader == bool(self._leaders):
+                self._sleep = pause(self._environment.clock, seconds)
                 await self._sleep.addErrback(lambda error: error.trap(CancelledError))
                 self._sleep = None
 
-    async def _check(self, inventory_id: str, *, led: bool) -> None:
+    async def _check(self, inventory_id: str, *, is_leader: bool) -> None:
         """Read the folder, make a backup if one is due here, and record any failure."""
         failure = None
         try:
             await self._list(inventory_id)
-            if led and self._is_due():
+            if is_leader and self._is_due():
                 await self._make_backup()
                 await self._list(inventory_id)
                 keep = self._settings.keep
-                await self._seams.in_thread(self._folder.prune, self._listing, keep)
+                await self._environment.in_thread(
+                    self._folder.prune, self._listing, keep
+                )
         except BackupFailed as error:
             failure = str(error)
         except OSError as error:
@@ -133,8 +144,10 @@ class Schedule:
         self._failure, self._checked = failure, True
 
     async def _list(self, inventory_id: str) -> None:
-        now = self._seams.wall()
-        listing = await self._seams.in_thread(self._folder.list, inventory_id, now)
+        now = self._environment.wall()
+        listing = await self._environment.in_thread(
+            self._folder.list, inventory_id, now
+        )
         for warning in listing.warnings:
             if warning not in self._listing.warnings:
                 self._logger.warn("{warning}", warning=warning)
@@ -142,12 +155,12 @@ class Schedule:
 
     def _is_due(self) -> bool:
         good, interval = self._listing.good, 3600 * self._settings.hours
-        return not good or self._seams.wall() - good[-1].made_at >= interval
+        return not good or self._environment.wall() - good[-1].made_at >= interval
 
     async def _make_backup(self) -> None:
         """Run ``cartnet backup`` as a child process, to keep this one responsive."""
-        file: Path = await self._seams.in_thread(
-            self._folder.prepare, self._seams.wall()
+        file: Path = await self._environment.in_thread(
+            self._folder.prepare, self._environment.wall()
         )
         command = [
             *("-m", "cartnet", "backup", "--config", self._configuration.source),
@@ -157,7 +170,7 @@ class Schedule:
         ended = getProcessOutputAndValue(
             sys.executable, command, env=None, reactor=self._reactor
         )
-        _, errors, status = await ended.addErrback(_killed)
+        _, errors, status = await ended.addErrback(_on_killed)
         if status:
             # Earlier lines are progress notes or the beginning of a traceback.
             last = errors.decode("utf-8", "replace").strip().rpartition("\n")[2]
@@ -166,14 +179,14 @@ class Schedule:
             )
         self._logger.info("a backup was made: {file}", file=str(file))
 
-    def _ended(self, failure: Failure) -> None:
+    def _on_stopped(self, failure: Failure) -> None:
         if not failure.check(CancelledError):
             self._logger.failure("scheduled backups have stopped", failure)
             self._failure = "scheduled backups have stopped: see the log, then restart"
             self._checked = True
 
 
-def _killed(failure: Failure) -> Failure:
+def _on_killed(failure: Failure) -> Failure:
     """Translate Twisted's report of a signal, which is a tuple and no exception."""
     outcome: object = failure.value
     if isinstance(outcome, tuple):
@@ -181,16 +194,16 @@ def _killed(failure: Failure) -> Failure:
     return failure
 
 
-class LeaderTask:
+class BackupLeaderTask:
     """Tells the process's schedule when one inventory replica leads."""
 
-    def __init__(self, schedule: Schedule) -> None:
+    def __init__(self, schedule: BackupSchedule) -> None:
         self._schedule = schedule
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Make backups in this process from now on."""
-        self._schedule.set_leader(self, leads=True)
+        self._schedule.set_leader(self, is_leader=True)
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Leave further backups to the next leader."""
-        self._schedule.set_leader(self, leads=False)
+        self._schedule.set_leader(self, is_leader=False)

@@ -8,10 +8,10 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import DRAIN_SECONDS_MAX
-from cartnet.replication.replica.fault_gate import Gate
-from cartnet.replication.replica.listener import Listener, take_port
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.handshake import Identity
 from cartnet.shop.api.definitions import decode_arguments
@@ -23,32 +23,32 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.postgres.store import DatabaseStore
     from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.replica.interfaces import Caller, Calls
+    from cartnet.replication.replica.interfaces import Caller, RequestHandler
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.arguments import Supervise
     from cartnet.supervisor.interfaces import HostedReplica
 
 
-class Front:
+class Gateway:
     """Stands in for a balancer replica when the shop is stored in PostgreSQL.
 
     It implements :class:`~cartnet.supervisor.interfaces.HostedReplica`, so the
     supervisor starts and stops it like a replica. Each restart creates a new instance.
     """
 
-    begins_anew = tries_again = False
+    restart_at_once = restart_later = False
     waits: str | None = None
 
     def __init__(
         self,
         name: str,
         store: DatabaseStore,
-        calls: Calls,
-        opened: Callable[[], Deferred[None]],
-        seams: Seams,
+        calls: RequestHandler,
+        open_groups: Callable[[], Deferred[None]],
+        environment: Environment,
         cluster: str,
         secrets: tuple[bytes, ...],
         request_timeout: float,
@@ -63,13 +63,13 @@ class Front:
         """
         self.name = name
         self.failed: Deferred[Any] = Deferred()
-        self.gate = Gate(name, seams.clock, logger)
+        self.gate = FaultGate(name, environment.clock, logger)
         self.secrets = secrets
         self._address = store.group.member(name).address
         self._store = store
         self._calls = calls
-        self._opened = opened
-        self._seams = seams
+        self._open_groups = open_groups
+        self._environment = environment
         self._supervise = supervise
         self._logger = logger
         self._identity = Identity(
@@ -78,11 +78,11 @@ class Front:
             replica=name,
             purpose="peer",
             members=store.group.members_hash,
-            incarnation=seams.token_bytes(8).hex(),
+            incarnation=environment.token_bytes(8).hex(),
         )
-        self._began = seams.clock.seconds()
+        self._started_at = environment.clock.seconds()
         self._port: IListeningPort | None = None
-        self._listener = Listener(self, seams, logger, request_timeout, self.gate)
+        self._listener = Listener(self, environment, logger, request_timeout, self.gate)
 
     # --- lifecycle -------------------------------------------------------------------
 
@@ -92,12 +92,12 @@ class Front:
         :raises cartnet.replication.storage.owner.StartError: if the port is
             unavailable.
         """
-        self._port = take_port(
-            self._seams.network, self.name, self._address, self._listener.factory
+        self._port = listen_on(
+            self._environment.network, self.name, self._address, self._listener.factory
         )
 
     def start(self) -> Deferred[None]:
-        return self._opened()
+        return self._open_groups()
 
     def crash(self) -> Deferred[None]:
         self._listener.abort()
@@ -114,7 +114,7 @@ class Front:
     async def _stop(self) -> None:
         if not self._listener.draining:
             drained = self.drain()
-            drained.addTimeout(DRAIN_SECONDS_MAX, self._seams.clock)
+            drained.addTimeout(DRAIN_SECONDS_MAX, self._environment.clock)
             drained.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
             await drained
         await self._close_port()
@@ -129,56 +129,58 @@ class Front:
     # --- called by the supervisor ----------------------------------------------------
 
     def status(self) -> Status:
-        leads = self._store.leader is not None
+        is_reachable = self._store.leader is not None
         return Status(
             self.name,
             self._address,
             self._store.group.name,
             self.gate.state,
             # The term is left unset, which distinguishes a gateway from a replica.
-            role="leader" if leads else "candidate",
-            leader=self.name if leads else None,
-            connections=self._listener.connections,
-            uptime_seconds=round(self._seams.clock.seconds() - self._began, 3),
+            role="leader" if is_reachable else "candidate",
+            leader=self.name if is_reachable else None,
+            connections=self._listener.connection_count,
+            uptime_seconds=round(
+                self._environment.clock.seconds() - self._started_at, 3
+            ),
             version=self._store.version,
             speaks=versions.NEWEST,
-            not_ready=self._store.trouble,
+            not_ready=self._store.not_ready_reason,
         )
 
     def transfer(self, target: str) -> NoReturn:
-        raise Refused("conflict", "nobody leads here: the database has the shop")
+        raise ApiError("conflict", "nobody leads here: the database has the shop")
 
     # --- called by the listener ------------------------------------------------------
 
     def identity(self) -> Identity:
         return self._identity
 
-    def unwelcome(self, identity: Identity) -> str | None:
+    def rejection_reason(self, identity: Identity) -> str | None:
         if identity.purpose == "peer":
             return "this balancer has no peers: the database has the shop"
         return None
 
-    def peer_connected(self, identity: Identity) -> NoReturn:
+    def on_inbound_peer(self, identity: Identity) -> NoReturn:
         raise AssertionError("a peer is unwelcome")
 
-    def peer_message(self, sender: str, message: PeerMessage) -> NoReturn:
+    def on_peer_message(self, sender: str, message: PeerMessage) -> NoReturn:
         raise AssertionError("a peer is unwelcome")
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:
             case "status" | "heartbeat":
                 decode_arguments(request.call, request.args, trusted=caller.trusted)
-                now = self.status()
-                pulse = Heartbeat(self.name, role=now.role, leader=now.leader)
-                return succeed(now if request.call == "status" else pulse)
+                status = self.status()
+                heartbeat = Heartbeat(self.name, role=status.role, leader=status.leader)
+                return succeed(status if request.call == "status" else heartbeat)
             case "supervise":
                 if not caller.trusted:
-                    raise Refused("forbidden", "only for members of the cluster")
-                asked = decode_arguments("supervise", request.args, trusted=True)
-                return self._supervise(cast("Supervise", asked))
+                    raise ApiError("forbidden", "only for members of the cluster")
+                command = decode_arguments("supervise", request.args, trusted=True)
+                return self._supervise(cast("Supervise", command))
             case _:
                 return self._calls.call(request, caller)
 
 
 if TYPE_CHECKING:
-    _hosted: type[HostedReplica] = Front
+    _hosted: type[HostedReplica] = Gateway

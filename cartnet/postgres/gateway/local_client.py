@@ -9,9 +9,9 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import RETRY_SECONDS_MAX
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.replication.rpc.requests import NO_ARGUMENTS, Request
 
 if TYPE_CHECKING:
@@ -19,27 +19,27 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
-    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.client.watch import Arguments
     from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.replica.interfaces import Calls, Subscription
+    from cartnet.replication.replica.interfaces import RequestHandler, Subscription
 
 _encode = msgspec.json.Encoder().encode
 
 
-def _raw(value: object) -> msgspec.Raw:
+def _to_json(value: object) -> msgspec.Raw:
     return value if isinstance(value, msgspec.Raw) else msgspec.Raw(_encode(value))
 
 
 @dataclass(frozen=True)
-class _Here:
+class _LocalCaller:
     """The caller of every local call: this process, which is trusted."""
 
     trusted: bool = True
     address: str = ""
 
 
-_HERE: Final = _Here()
+_LOCAL_CALLER: Final = _LocalCaller()
 
 
 class LocalClient:
@@ -49,11 +49,13 @@ class LocalClient:
     :ivar calls: the group's call handlers.
     """
 
-    def __init__(self, group: Group, calls: Calls, clock: IReactorTime) -> None:
+    def __init__(
+        self, group: Group, calls: RequestHandler, clock: IReactorTime
+    ) -> None:
         self.group = group
         self.calls = calls
         self._clock = clock
-        self._feeds: dict[_Feed, None] = {}
+        self._watches: dict[_LocalWatch, None] = {}
 
     def call(
         self,
@@ -71,10 +73,10 @@ class LocalClient:
         ``resend`` and ``deadline`` are ignored: the store does its own retries and
         timeouts.
         """
-        asked = self.ask(call, args, session=session, key=key, stale=stale)
-        return asked.addCallback(_raw)
+        response = self.dispatch(call, args, session=session, key=key, stale=stale)
+        return response.addCallback(_to_json)
 
-    def ask(
+    def dispatch(
         self,
         call: str,
         args: Arguments,
@@ -84,8 +86,10 @@ class LocalClient:
         stale: bool = False,
     ) -> Deferred[object]:
         """Run a call and return its response without encoding it."""
-        args = NO_ARGUMENTS if args is None else _raw(args)
-        return self.calls.call(Request(0, call, args, session, key, stale), _HERE)
+        args = NO_ARGUMENTS if args is None else _to_json(args)
+        return self.calls.call(
+            Request(0, call, args, session, key, stale), _LOCAL_CALLER
+        )
 
     async def call_member(
         self,
@@ -97,7 +101,7 @@ class LocalClient:
         timeout: float | None = None,
     ) -> msgspec.Raw:
         """Fail with ``unavailable``, since a group in PostgreSQL has no replicas."""
-        raise Refused("unavailable", f"{self.group.name} has no members")
+        raise ApiError("unavailable", f"{self.group.name} has no members")
 
     def watch(
         self,
@@ -107,33 +111,33 @@ class LocalClient:
         on_state: Callable[[bool], None] | None = None,
         *,
         session: str | None = None,
-        on_end: Callable[[Refused], None] | None = None,
-    ) -> Following:
+        on_end: Callable[[ApiError], None] | None = None,
+    ) -> WatchHandle:
         """Subscribe to a feed.
 
         See :meth:`cartnet.replication.client.group.GroupClient.watch` for the
         parameters.
         """
-        feed = _Feed(
+        watch = _LocalWatch(
             self, self._clock, call, resume, session, on_event, on_state, on_end
         )
-        self._feeds = {one: None for one in self._feeds if not one.stopped}
-        self._feeds[feed] = None
-        feed.begin()
-        return feed
+        self._watches = {one: None for one in self._watches if not one.stopped}
+        self._watches[watch] = None
+        watch.subscribe()
+        return watch
 
-    def renew(self) -> None:
+    def resubscribe_all(self) -> None:
         """Resubscribe all watches, since the database may have been replaced."""
-        for feed in list(self._feeds):
-            feed.leave()
+        for watch in list(self._watches):
+            watch.fail_over()
 
     def stop(self) -> None:
         """Stop all watches."""
-        for feed in self._feeds:
-            feed.stop()
+        for watch in self._watches:
+            watch.stop()
 
 
-class _Feed:
+class _LocalWatch:
     """A watch on a local feed. It is also the sink that the feed writes to.
 
     :ivar stopped: whether the watch has ended and will deliver no more events.
@@ -150,7 +154,7 @@ class _Feed:
         session: str | None,
         on_event: Callable[[msgspec.Raw], None],
         on_state: Callable[[bool], None] | None,
-        on_end: Callable[[Refused], None] | None,
+        on_end: Callable[[ApiError], None] | None,
     ) -> None:
         self.stopped = False
         self._client = client
@@ -159,64 +163,64 @@ class _Feed:
         self._resume = resume
         self._session = session
         self._on_event = on_event
-        self._on_state = on_state or (lambda followed: None)
+        self._on_state = on_state or (lambda connected: None)
         self._on_end = on_end or (lambda refused: None)
-        self._followed = False
-        self._asking: Deferred[Any] | None = None
+        self._connected = False
+        self._request: Deferred[Any] | None = None
         self._subscription: Subscription | None = None
-        self._again: IDelayedCall | None = None
+        self._retry: IDelayedCall | None = None
 
-    def begin(self) -> None:
+    def subscribe(self) -> None:
         """Subscribe, and keep retrying until that succeeds."""
-        self._again = None
-        asking = self._asking = self._client.ask(
+        self._retry = None
+        request = self._request = self._client.dispatch(
             self._call, self._resume(), session=self._session
         )
-        asking.addCallbacks(self._begun, self._refused)
+        request.addCallbacks(self._on_accepted, self._on_error)
 
-    def _begun(self, watching: object) -> None:
-        assert isinstance(watching, Watching)
-        self._asking = None
+    def _on_accepted(self, watching: object) -> None:
+        assert isinstance(watching, WatchResult)
+        self._request = None
         if not self.stopped:
             self._subscription = watching.subscribe(self)
 
-    def _refused(self, reason: Failure) -> None:
-        self._asking = None
+    def _on_error(self, reason: Failure) -> None:
+        self._request = None
         if self.stopped or reason.check(CancelledError):
             return
         refused = reason.value
-        if not isinstance(refused, Refused):
+        if not isinstance(refused, ApiError):
             reason.raiseException()
         elif refused.code == "unauthenticated":
             self.end(refused)
         else:
-            self._again = self._clock.callLater(RETRY_SECONDS_MAX, self.begin)
+            self._retry = self._clock.callLater(RETRY_SECONDS_MAX, self.subscribe)
 
     def send(self, event: bytes) -> None:
-        if not self._followed:
-            self._followed = True
+        if not self._connected:
+            self._connected = True
             self._on_state(True)
         self._on_event(msgspec.Raw(event))
 
-    def end(self, refused: Refused) -> None:
+    def end(self, error: ApiError) -> None:
         self.stop()
-        self._on_end(refused)
+        self._on_end(error)
 
-    def leave(self) -> None:
+    def fail_over(self) -> None:
         """Cancel the subscription, and subscribe again from the last position."""
         subscription, self._subscription = self._subscription, None
         if subscription is not None:
             subscription.cancel()
-            self.begin()
+            self.subscribe()
 
     def stop(self) -> None:
         self.stopped = True
         subscription, self._subscription = self._subscription, None
         if subscription is not None:
             subscription.cancel()
-        if self._again is not None:
-            self._again.cancel()
-            self._again = None
+        if self._retry is not None:
+            self._retry.cancel()
+            self._retry = None
 
 
 if TYPE_CHECKING:

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import MEMBERS_ASKED_SECONDS, MEMBERS_DOUBTED_SECONDS
-from cartnet.replication.cluster.membership_view import Seats
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import MEMBERS_POLL_SECONDS, MEMBERS_REFRESH_SECONDS_MIN
+from cartnet.replication.cluster.membership_view import MembershipReport
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -18,17 +18,19 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.membership_view import Book
+    from cartnet.replication.cluster.membership_view import MembershipView
 
 
-def tell_differences(book: Book, source: str, logger: Logger) -> None:
+def log_membership_changes(book: MembershipView, source: str, logger: Logger) -> None:
     """Log each membership change once, with the line to put in the file ``source``."""
-    told = {group.name: group.line for group in book.filed.groups}
+    logged_lines = {
+        group.name: group.replicas_setting for group in book.configured.groups
+    }
 
-    def changed() -> None:
+    def on_change() -> None:
         for group in book.topology.groups:
-            if group.line != told[group.name]:
-                told[group.name] = group.line
+            if group.replicas_setting != logged_lines[group.name]:
+                logged_lines[group.name] = group.replicas_setting
                 logger.info(
                     "the members of {group} are {names} now; in {source} that is"
                     " [{section}] replicas = {line}",
@@ -36,13 +38,13 @@ def tell_differences(book: Book, source: str, logger: Logger) -> None:
                     names=" ".join(group.names),
                     source=source,
                     section=group.section,
-                    line=group.line,
+                    line=group.replicas_setting,
                 )
 
-    book.watch(changed)
+    book.watch(on_change)
 
 
-class Finding:
+class Discovery:
     """Polls one replica of each group for its members, in rotation.
 
     If the membership seems out of date, all replicas of the group are queried at once.
@@ -52,21 +54,24 @@ class Finding:
     """
 
     def __init__(
-        self, book: Book, clients: Mapping[str, GroupClient], clock: IReactorTime
+        self,
+        book: MembershipView,
+        clients: Mapping[str, GroupClient],
+        clock: IReactorTime,
     ) -> None:
         self._book = book
         self._clients = clients
         self._clock = clock
-        self._doubted_at: dict[str, float] = {}
-        self._asking: set[str] = set()
+        self._refreshed_at: dict[str, float] = {}
+        self._queries_in_flight: set[str] = set()
         self._timer: IDelayedCall | None = None
 
     def start(self) -> None:
         """Query all replicas now, then keep polling."""
-        self._book.doubt = self._doubt
-        self._timer = self._clock.callLater(MEMBERS_ASKED_SECONDS, self._take_turn, 0)
+        self._book.request_refresh = self._refresh_group
+        self._timer = self._clock.callLater(MEMBERS_POLL_SECONDS, self._poll, 0)
         for group in self._clients:
-            self._doubt(group)
+            self._refresh_group(group)
 
     def stop(self) -> None:
         """Stop polling."""
@@ -74,54 +79,58 @@ class Finding:
         if timer is not None and timer.active():
             timer.cancel()
 
-    async def once(self) -> None:
+    async def query_all(self) -> None:
         """Query all replicas, including newly discovered ones, and wait for the
         replies.
         """
         known = None
-        while known != self._book.everyone.names:
-            known = self._book.everyone.names
+        while known != self._book.combined.names:
+            known = self._book.combined.names
             await gatherResults(
-                [self._ask(each) for group in self._clients for each in self._of(group)]
+                [
+                    self._start_query(name)
+                    for group in self._clients
+                    for name in self._replica_names(group)
+                ]
             )
 
-    def _of(self, group: str) -> list[str]:
+    def _replica_names(self, group: str) -> list[str]:
         """Return a group's known replicas, except any whose address was reassigned."""
-        members = self._book.everyone.group(group).members
+        members = self._book.combined.group(group).members
         return [
-            one.name for one in members if self._book.name_at(one.address) == one.name
+            member.name
+            for member in members
+            if self._book.name_at(member.address) == member.name
         ]
 
-    def _take_turn(self, turn: int) -> None:
-        self._timer = self._clock.callLater(
-            MEMBERS_ASKED_SECONDS, self._take_turn, turn + 1
-        )
+    def _poll(self, turn: int) -> None:
+        self._timer = self._clock.callLater(MEMBERS_POLL_SECONDS, self._poll, turn + 1)
         for group in self._clients:
             if names := self._book.topology.group(group).names:
-                self._ask(names[turn % len(names)])
+                self._start_query(names[turn % len(names)])
 
-    def _doubt(self, group: str) -> None:
-        now, last = self._clock.seconds(), self._doubted_at.get(group, float("-inf"))
-        if self._timer is not None and now - last >= MEMBERS_DOUBTED_SECONDS:
-            self._doubted_at[group] = now
-            for name in self._of(group):
-                self._ask(name)
+    def _refresh_group(self, group: str) -> None:
+        now, last = self._clock.seconds(), self._refreshed_at.get(group, float("-inf"))
+        if self._timer is not None and now - last >= MEMBERS_REFRESH_SECONDS_MIN:
+            self._refreshed_at[group] = now
+            for name in self._replica_names(group):
+                self._start_query(name)
 
-    def _ask(self, name: str) -> Deferred[None]:
-        return Deferred.fromCoroutine(self._learn_from(name))
+    def _start_query(self, name: str) -> Deferred[None]:
+        return Deferred.fromCoroutine(self._query(name))
 
-    async def _learn_from(self, name: str) -> None:
-        if name in self._asking:
+    async def _query(self, name: str) -> None:
+        if name in self._queries_in_flight:
             return
-        group = self._book.everyone.group_of(name).name
-        self._asking.add(name)
+        group = self._book.combined.group_of(name).name
+        self._queries_in_flight.add(name)
         try:
-            answer = await self._clients[group].call_member(
-                name, "members", timeout=MEMBERS_ASKED_SECONDS
+            reply = await self._clients[group].call_member(
+                name, "members", timeout=MEMBERS_POLL_SECONDS
             )
-            seats = msgspec.json.decode(answer, type=Seats)
-        except (Refused, msgspec.MsgspecError):
+            members = msgspec.json.decode(reply, type=MembershipReport)
+        except (ApiError, msgspec.MsgspecError):
             return  # The replica is down, not admitted yet, or too old for this call.
         finally:
-            self._asking.remove(name)
-        self._book.learn(group, seats)
+            self._queries_in_flight.remove(name)
+        self._book.update(group, members)

@@ -9,35 +9,35 @@ from twisted.internet.defer import CancelledError, Deferred, fail, succeed
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    ANSWER_GRACE_SECONDS,
     CALLS_PER_GROUP_MAX,
+    RESPONSE_GRACE_SECONDS,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
 )
-from cartnet.replication.client.dial import dialler
 from cartnet.replication.client.link import LinkLostError, UnansweredError
-from cartnet.replication.client.members import Members
-from cartnet.replication.client.outcome import Next, Outcome
-from cartnet.replication.client.watch import Feed, Watch
+from cartnet.replication.client.member_dialer import make_dialer
+from cartnet.replication.client.member_links import MemberLinks
+from cartnet.replication.client.outcome import CallOutcome, RetryAction
+from cartnet.replication.client.watch import FeedRequest, Watch
 from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
-from cartnet.shop.api.arguments import told_to
+from cartnet.shop.api.arguments import downgrade_arguments
 from cartnet.shop.api.definitions import READS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.link import Link
     from cartnet.replication.client.watch import Arguments
-    from cartnet.replication.cluster.membership_view import Book
+    from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.rpc.handshake import Purpose
 
 
-class _Errand(msgspec.Struct):
+class _PendingCall(msgspec.Struct):
     """The parameters of one call across its retries; see :meth:`GroupClient.call`."""
 
     call: str
@@ -68,24 +68,27 @@ class GroupClient:
     def __init__(
         self,
         group: Group,
-        seams: Seams,
+        environment: Environment,
         cluster: str,
         secrets: tuple[bytes, ...],
         name: str,
         request_timeout: float,
         purpose: Purpose = "client",
-        book: Book | None = None,
+        book: MembershipView | None = None,
     ) -> None:
         self.group = group
-        self._clock = seams.clock
-        self._random = seams.random
+        self._clock = environment.clock
+        self._random = environment.random
         self._request_timeout = request_timeout
-        self._members = Members(
-            group, seams, dialler(seams, cluster, secrets, name, group, purpose), book
+        self._members = MemberLinks(
+            group,
+            environment,
+            make_dialer(environment, cluster, secrets, name, group, purpose),
+            book,
         )
-        self._under_way = 0
+        self._in_flight_count = 0
         # Dicts serve as ordered sets, so that stop() is deterministic.
-        self._pauses: dict[Deferred[None], None] = {}
+        self._backoff_waits: dict[Deferred[None], None] = {}
         self._watches: dict[Watch, None] = {}
         self._stopped = False
 
@@ -112,54 +115,54 @@ class GroupClient:
         that for reads, idempotent writes, and writes with an idempotency ``key``.
 
         :param deadline: when to stop retrying, on the injected clock. A request that is
-            already in flight gets another ``ANSWER_GRACE_SECONDS``.
+            already in flight gets another ``RESPONSE_GRACE_SECONDS``.
         :return: a Deferred that fires with the reply's ``ok`` value, or fails with
-            :class:`Refused`. The error is the group's own, or ``unavailable`` if the
+            :class:`ApiError`. The error is the group's own, or ``unavailable`` if the
             call certainly had no effect, ``timeout`` if it may have had one, or
             ``overloaded`` if too many calls are in flight.
         """
-        if self._under_way >= CALLS_PER_GROUP_MAX:
+        if self._in_flight_count >= CALLS_PER_GROUP_MAX:
             too_many = f"too many calls to {self.group.name} are under way"
-            return fail(Refused("overloaded", too_many))
+            return fail(ApiError("overloaded", too_many))
         now = self._clock.seconds()
         if deadline is None:
             deadline = now + self._request_timeout
-        errand = _Errand(call, args, session, key, stale, resend, deadline)
+        pending = _PendingCall(call, args, session, key, stale, resend, deadline)
         link = self._members.link(stale)
-        if link is None or link.full or now >= deadline or self._stopped:
-            return Deferred.fromCoroutine(self._insist(errand))
+        if link is None or link.is_full or now >= deadline or self._stopped:
+            return Deferred.fromCoroutine(self._call_with_retry(pending))
         # Fast path: the first attempt nearly always succeeds, and a coroutine would
         # cost more than the rest of the call.
-        sent = self._send(errand, link, now)
-        self._under_way += 1
-        return sent.addBoth(self._first_answered, errand, link)
+        sent = self._send(pending, link, now)
+        self._in_flight_count += 1
+        return sent.addBoth(self._on_first_reply, pending, link)
 
-    def _send(self, errand: _Errand, link: Link, now: float) -> Deferred[Reply]:
+    def _send(self, pending: _PendingCall, link: Link, now: float) -> Deferred[Reply]:
         request_id = next(self._members.ids)
         line = encode_request(
             request_id,
-            errand.call,
-            told_to(link.speaks, errand.args),
-            session=errand.session,
-            key=errand.key,
-            stale=errand.stale,
+            pending.call,
+            downgrade_arguments(link.peer_version, pending.args),
+            session=pending.session,
+            key=pending.key,
+            stale=pending.stale,
         )
-        expires_at = errand.deadline + ANSWER_GRACE_SECONDS
-        return link.send(request_id, line, now, expires_at, errand.resend)
+        expires_at = pending.deadline + RESPONSE_GRACE_SECONDS
+        return link.send(request_id, line, now, expires_at, pending.resend)
 
-    def _first_answered(
-        self, reply: Reply | Failure, errand: _Errand, link: Link
+    def _on_first_reply(
+        self, reply: Reply | Failure, pending: _PendingCall, link: Link
     ) -> msgspec.Raw | Deferred[msgspec.Raw]:
-        self._under_way -= 1
+        self._in_flight_count -= 1
         if isinstance(reply, Reply) and reply.ok is not None:
-            self._members.release()
+            self._members.release_slot()
             return reply.ok
         sent = succeed(reply) if isinstance(reply, Reply) else fail(reply)
-        return Deferred.fromCoroutine(self._insist(errand, link, sent))
+        return Deferred.fromCoroutine(self._call_with_retry(pending, link, sent))
 
-    async def _insist(
+    async def _call_with_retry(
         self,
-        errand: _Errand,
+        pending: _PendingCall,
         link: Link | None = None,
         sent: Deferred[Reply] | None = None,
     ) -> msgspec.Raw:
@@ -167,67 +170,69 @@ class GroupClient:
 
         :param sent: the result of a first attempt that was already made on ``link``.
         """
-        outcome = Outcome(
+        outcome = CallOutcome(
             self.group.name,
-            resend=errand.resend,
-            keyed=errand.key is not None,
-            reads=errand.call in READS,
+            resend=pending.resend,
+            keyed=pending.key is not None,
+            reads=pending.call in READS,
         )
-        pause = RETRY_SECONDS_MIN
-        self._under_way += 1
+        backoff_seconds = RETRY_SECONDS_MIN
+        self._in_flight_count += 1
         try:
-            while link := link or await self._link(errand.stale, errand.deadline):
-                sent = sent or self._send(errand, link, self._clock.seconds())
+            while link := link or await self._wait_for_link(
+                pending.stale, pending.deadline
+            ):
+                sent = sent or self._send(pending, link, self._clock.seconds())
                 try:
                     reply = await sent
                 except (LinkLostError, UnansweredError):
-                    then = outcome.lost()
+                    action = outcome.record_no_reply()
                 else:
                     if reply.error is None:
                         assert reply.ok is not None
                         return reply.ok
                     if reply.error.code == "not_leader":
                         leader = reply.error.details.get("leader")
-                        self._members.denied(link.name, leader)
-                    then = outcome.refused(reply.error)
-                if then is Next.RAISE:
+                        self._members.on_not_leader(link.name, leader)
+                    action = outcome.record_error(reply.error)
+                if action is RetryAction.RAISE:
                     break
-                if then is Next.PAUSE:
-                    await self._pause(pause)
-                    pause = min(2 * pause, RETRY_SECONDS_MAX)
+                if action is RetryAction.BACK_OFF:
+                    await self._back_off(backoff_seconds)
+                    backoff_seconds = min(2 * backoff_seconds, RETRY_SECONDS_MAX)
                 link = sent = None
             raise outcome.error()
         finally:
-            self._under_way -= 1
-            self._members.release()
+            self._in_flight_count -= 1
+            self._members.release_slot()
 
-    async def _link(self, stale: bool, deadline: float) -> Link | None:
+    async def _wait_for_link(self, stale: bool, deadline: float) -> Link | None:
         """Wait for a link with spare capacity. Return None at the deadline."""
         members = self._members
         while not self._stopped and self._clock.seconds() < deadline:
             link = members.link(stale)
             if link is None:
-                await members.reach(stale, deadline)
-            elif link.full:
-                await members.reach_slot(deadline)
+                await members.wait_for_link(stale, deadline)
+            elif link.is_full:
+                await members.wait_for_slot(deadline)
             else:
                 return link
         return None
 
-    async def _pause(self, seconds: float) -> None:
+    async def _back_off(self, seconds: float) -> None:
         """Sleep for ``seconds`` with jitter, or until this client is stopped."""
         if self._stopped:
             return
         jittered = seconds * self._random.uniform(0.5, 1.5)
         waiting: Deferred[None] = deferLater(self._clock, jittered)
-        self._pauses[waiting] = None
+        self._backoff_waits[waiting] = None
         try:
             await waiting
         except CancelledError:
             if not self._stopped:
                 raise
         finally:
-            del self._pauses[waiting]
+            del self._backoff_waits[waiting]
 
     async def call_member(
         self,
@@ -248,16 +253,16 @@ class GroupClient:
         link = self._members.link_to(name)
         seconds = self._request_timeout if timeout is None else timeout
         deadline = self._clock.seconds() + seconds
-        if not await self._members.reach_member(link, deadline):
+        if not await self._members.wait_for_member(link, deadline):
             address = link.member.address
-            raise Refused("unavailable", f"{name} cannot be reached at {address}")
+            raise ApiError("unavailable", f"{name} cannot be reached at {address}")
         request_id = next(self._members.ids)
         line = encode_request(request_id, call, args, session=session)
         now = self._clock.seconds()
         try:
             reply = await link.send(request_id, line, now, deadline, resend=False)
         except (LinkLostError, UnansweredError):
-            raise Refused("timeout", f"{name} has not answered") from None
+            raise ApiError("timeout", f"{name} has not answered") from None
         if reply.error is not None:
             raise reply.error
         assert reply.ok is not None
@@ -271,7 +276,7 @@ class GroupClient:
         on_state: Callable[[bool], None] | None = None,
         *,
         session: str | None = None,
-        on_end: Callable[[Refused], None] | None = None,
+        on_end: Callable[[ApiError], None] | None = None,
     ) -> Watch:
         """Subscribe to a feed, failing over between members until the watch is stopped.
 
@@ -288,12 +293,14 @@ class GroupClient:
             self._members,
             self._clock,
             self._random,
-            Feed(call, resume, session),
+            FeedRequest(call, resume, session),
             on_event,
-            on_state or (lambda followed: None),
-            on_end or (lambda refused: None),
+            on_state or (lambda is_live: None),
+            on_end or (lambda error: None),
         )
-        self._watches = {one: None for one in self._watches if not one.stopped}
+        self._watches = {
+            existing: None for existing in self._watches if not existing.stopped
+        }
         self._watches[watch] = None
         watch.start()
         return watch
@@ -307,6 +314,6 @@ class GroupClient:
         self._stopped = True
         for watch in self._watches:
             watch.stop()
-        for pause in list(self._pauses):
+        for pause in list(self._backoff_waits):
             pause.cancel()
         self._members.stop()

@@ -9,17 +9,17 @@ if TYPE_CHECKING:
     import msgspec
     from twisted.internet.defer import Deferred
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
     from cartnet.replication.client.watch import Arguments
     from cartnet.replication.cluster.topology import Group
 
 
-class Following(Protocol):
+class WatchHandle(Protocol):
     """A running subscription to a feed."""
 
     def stop(self) -> None: ...
 
-    def leave(self) -> None:
+    def fail_over(self) -> None:
         """Resubscribe at another member, if there is one."""
 
 
@@ -49,8 +49,8 @@ class Client(Protocol):
         on_state: Callable[[bool], None] | None = None,
         *,
         session: str | None = None,
-        on_end: Callable[[Refused], None] | None = None,
-    ) -> Following: ...
+        on_end: Callable[[ApiError], None] | None = None,
+    ) -> WatchHandle: ...
 
     def stop(self) -> None: ...
 

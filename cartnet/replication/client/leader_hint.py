@@ -5,7 +5,7 @@ from __future__ import annotations
 from cartnet.base.limits import LEADER_SEARCH_SECONDS_MAX, LEADER_SEARCH_SECONDS_MIN
 
 
-class Belief:
+class LeaderHint:
     """The member that a client believes to be the leader.
 
     A member's claim to lead is accepted, and the higher term wins a conflict. A
@@ -21,7 +21,7 @@ class Belief:
         self.term = 0
         self._denied_at: dict[str, float] = {}
 
-    def claims(self, name: str, term: int | None, now: float) -> None:
+    def record_claim(self, name: str, term: int | None, now: float) -> None:
         """Record that ``name`` claims to lead. A claim in a handshake has no term."""
         if self._has_denied(name, now - LEADER_SEARCH_SECONDS_MIN):
             # It leads but cannot serve yet, so wait for the next search round.
@@ -35,19 +35,21 @@ class Belief:
             self.term = term
             self.leader = name
 
-    def denies(self, name: str, named: str | None, now: float) -> None:
+    def record_denial(self, name: str, redirect: str | None, now: float) -> None:
         """Record that ``name`` does not lead, and whom it redirects to."""
         self._denied_at[name] = now
         if self.leader is not None and self.leader != name:
             return
-        if named is None or self._has_denied(named, now - LEADER_SEARCH_SECONDS_MAX):
+        if redirect is None or self._has_denied(
+            redirect, now - LEADER_SEARCH_SECONDS_MAX
+        ):
             # If two members redirected to each other, a call would bounce between them
             # as fast as the network allows.
             self.leader = None
         else:
-            self.leader = named
+            self.leader = redirect
 
-    def lost(self, name: str) -> None:
+    def record_unreachable(self, name: str) -> None:
         """Record that ``name`` is unreachable."""
         if self.leader == name:
             self.leader = None

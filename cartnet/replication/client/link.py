@@ -15,9 +15,9 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.python.failure import Failure
 
-    from cartnet.replication.client.dial import Dial
+    from cartnet.replication.client.member_dialer import Dial
     from cartnet.replication.cluster.topology import Member
-    from cartnet.replication.rpc.dialer import Connection
+    from cartnet.replication.rpc.dialer import OutboundConnection
     from cartnet.replication.rpc.replies import Reply
 
 
@@ -41,13 +41,13 @@ class Attempt(msgspec.Struct):
 class LinkOwner(Protocol):
     """The callbacks through which a link reports changes of its state."""
 
-    def link_proven(self, link: Link, leads: bool) -> None:
+    def on_link_up(self, link: Link, leads: bool) -> None:
         """Handle a completed handshake. ``leads`` is the member's claim to lead."""
 
-    def link_lost(self, link: Link) -> None:
+    def on_link_lost(self, link: Link) -> None:
         """Handle a connection that ended or could not be made."""
 
-    def watch_time(self) -> None:
+    def schedule_sweep(self) -> None:
         """Make sure that the timer which enforces deadlines is running."""
 
 
@@ -66,13 +66,13 @@ class Link:
         self.member = member
         self.attempts: dict[int, Attempt] = {}
         self.feeds: dict[int, Callable[[Reply | None], None]] = {}
-        self.heard_at = 0.0
+        self.last_received_at = 0.0
         self.probed_at: float | None = None
         self._dial = dial
         self._clock = clock
         self._owner = owner
-        self._dialing: Deferred[Connection] | None = None
-        self._connection: Connection | None = None
+        self._dialing: Deferred[OutboundConnection] | None = None
+        self._connection: OutboundConnection | None = None
         self._stopped = False
 
     @property
@@ -84,38 +84,40 @@ class Link:
         return self._connection is not None
 
     @property
-    def speaks(self) -> int:
+    def peer_version(self) -> int:
         """The newest format version that the member supports."""
         assert self._connection is not None
         return self._connection.peer.speaks
 
     @property
-    def full(self) -> bool:
+    def is_full(self) -> bool:
         return len(self.attempts) >= CALLS_PER_LINK_MAX
 
     def connect(self) -> None:
         """Connect if necessary, and report the result to the owner."""
         if self._stopped or self._connection or self._dialing is not None:
             return
-        self._dialing = dialing = self._dial(self.member, self._line, self._closed)
+        self._dialing = dialing = self._dial(
+            self.member, self._on_line, self._on_closed
+        )
         dialing.addTimeout(CONNECT_SECONDS_MAX, self._clock)
-        dialing.addCallbacks(self._proven, self._failed)
+        dialing.addCallbacks(self._on_connected, self._on_connect_failed)
 
-    def _proven(self, connection: Connection) -> None:
+    def _on_connected(self, connection: OutboundConnection) -> None:
         self._dialing = None
         if self._stopped:
             connection.abort()
             return
         self._connection = connection
-        self.heard_at = self._clock.seconds()
+        self.last_received_at = self._clock.seconds()
         self.probed_at = None
-        self._owner.link_proven(self, connection.peer.leads)
+        self._owner.on_link_up(self, connection.peer.leads)
 
-    def _failed(self, failure: Failure) -> None:
+    def _on_connect_failed(self, failure: Failure) -> None:
         # The member refused, is unreachable, or has the wrong identity. The dialer has
         # logged anything of interest, and the leader search will try again.
         self._dialing = None
-        self._owner.link_lost(self)
+        self._owner.on_link_lost(self)
 
     def send(
         self, request_id: int, line: bytes, now: float, expires_at: float, resend: bool
@@ -129,16 +131,16 @@ class Link:
         answer: Deferred[Reply] = Deferred()
         self.attempts[request_id] = Attempt(answer, now, expires_at, resend)
         self._connection.send(line)
-        self._owner.watch_time()
+        self._owner.schedule_sweep()
         return answer
 
-    def say(self, line: bytes) -> None:
+    def send_line(self, line: bytes) -> None:
         """Send a line without awaiting a reply. Do nothing if disconnected."""
         if self._connection is not None:
             self._connection.send(line)
 
-    def _line(self, line: bytes) -> None:
-        self.heard_at = self._clock.seconds()
+    def _on_line(self, line: bytes) -> None:
+        self.last_received_at = self._clock.seconds()
         try:
             reply = decode_reply(line)
         except BadReply:
@@ -170,7 +172,7 @@ class Link:
         if self._connection is not None:
             connection, self._connection = self._connection, None
             connection.abort()
-            self._lost()
+            self._fail_pending()
 
     def stop(self) -> None:
         """Drop the connection and never reconnect."""
@@ -179,17 +181,17 @@ class Link:
             self._dialing.cancel()
         self.drop()
 
-    def _closed(self) -> None:
+    def _on_closed(self) -> None:
         if self._connection is not None:
             self._connection = None
-            self._lost()
+            self._fail_pending()
 
-    def _lost(self) -> None:
+    def _fail_pending(self) -> None:
         self.probed_at = None
         attempts, self.attempts = self.attempts, {}
         feeds, self.feeds = self.feeds, {}
         # Notify the owner first, so that an immediate retry does not pick this link.
-        self._owner.link_lost(self)
+        self._owner.on_link_lost(self)
         for attempt in attempts.values():
             attempt.answer.errback(LinkLostError(self.name))
         for feed in feeds.values():

@@ -4,33 +4,33 @@ from __future__ import annotations
 
 import enum
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 
-PASSING = frozenset({"not_leader", "unavailable"})
+RETRYABLE_CODES = frozenset({"not_leader", "unavailable"})
 """Codes which mean that the call had no effect and can be retried."""
 
-BEFORE_THE_LOG = frozenset(
+PRE_LOG_CODES = frozenset(
     {"unauthenticated", "forbidden", "overloaded", "rate_limited"}
 )
 """Codes raised before the idempotency key is looked up. An earlier attempt with the
 same key may still have taken effect.
 """
 
-ENDED = frozenset({"unauthenticated", "forbidden"})
-"""The codes in ``BEFORE_THE_LOG`` that a retry would not change."""
+PERMANENT_PRE_LOG_CODES = frozenset({"unauthenticated", "forbidden"})
+"""The codes in ``PRE_LOG_CODES`` that a retry would not change."""
 
 
-class Next(enum.Enum):
+class RetryAction(enum.Enum):
     """The next step after a failed attempt."""
 
     RAISE = enum.auto()
-    SEEK = enum.auto()
+    FIND_LEADER = enum.auto()
     """Retry as soon as a leader is known."""
-    PAUSE = enum.auto()
+    BACK_OFF = enum.auto()
     """Retry after a delay, because the leader itself reported a temporary error."""
 
 
-class Outcome:
+class CallOutcome:
     """Accumulates the results of one call's failed attempts.
 
     :ivar unknown: whether an earlier attempt may have taken effect.
@@ -49,42 +49,50 @@ class Outcome:
         self._resend = resend
         self._keyed = keyed
         self._reads = reads
-        self._last: Refused | None = None
+        self._last_error: ApiError | None = None
 
-    def lost(self) -> Next:
+    def record_no_reply(self) -> RetryAction:
         """Record an attempt whose connection was lost or whose reply timed out."""
         self.unknown = not self._reads
-        return Next.SEEK if self._resend else Next.RAISE
+        return RetryAction.FIND_LEADER if self._resend else RetryAction.RAISE
 
-    def refused(self, refused: Refused) -> Next:
+    def record_error(self, error: ApiError) -> RetryAction:
         """Record an attempt that got an error reply."""
-        code = refused.code
-        if code in PASSING:
+        code = error.code
+        if code in RETRYABLE_CODES:
             if code == "unavailable":
-                self._last = refused
-            return Next.SEEK if code == "not_leader" else Next.PAUSE
+                self._last_error = error
+            return (
+                RetryAction.FIND_LEADER
+                if code == "not_leader"
+                else RetryAction.BACK_OFF
+            )
         if code in OUTCOME_UNKNOWN:
             if self._resend:
                 self.unknown = not self._reads
-                return Next.PAUSE
-        elif self.unknown and self._keyed and code in BEFORE_THE_LOG:
-            return Next.RAISE if code in ENDED else Next.PAUSE
+                return RetryAction.BACK_OFF
+        elif self.unknown and self._keyed and code in PRE_LOG_CODES:
+            return (
+                RetryAction.RAISE
+                if code in PERMANENT_PRE_LOG_CODES
+                else RetryAction.BACK_OFF
+            )
         self.unknown = False
-        self._last = refused
-        return Next.RAISE
+        self._last_error = error
+        return RetryAction.RAISE
 
-    def error(self) -> Refused:
+    def error(self) -> ApiError:
         """Return the error to report when no further attempt will be made."""
         if self.unknown:
-            then = "; asking again with the same key finds out" if self._keyed else ""
-            return Refused(
+            advice = "; asking again with the same key finds out" if self._keyed else ""
+            return ApiError(
                 "timeout",
                 f"{self._group} did not answer in time: it may or may not have been "
-                f"done{then}",
+                f"done{advice}",
             )
-        if self._last is not None:
-            return self._last
-        return Refused(
+        if self._last_error is not None:
+            return self._last_error
+        return ApiError(
             "unavailable",
             f"{self._group} has no leader that answers: nothing was done, "
             "try again later",

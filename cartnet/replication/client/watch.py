@@ -17,23 +17,23 @@ from cartnet.base.limits import (
     RETRY_SECONDS_MIN,
 )
 from cartnet.replication.rpc.requests import encode_request
-from cartnet.shop.api.arguments import told_to
+from cartnet.shop.api.arguments import downgrade_arguments
 
 if TYPE_CHECKING:
     from random import Random
 
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
     from cartnet.replication.client.link import Link
-    from cartnet.replication.client.members import Members
+    from cartnet.replication.client.member_links import MemberLinks
     from cartnet.replication.rpc.replies import Reply
 
 Arguments = msgspec.Struct | dict[str, Any] | msgspec.Raw | None
 
 
 @dataclass(frozen=True)
-class Feed:
+class FeedRequest:
     """The request that subscribes to a feed.
 
     :ivar resume: returns the arguments to resume with; called on each subscription.
@@ -56,13 +56,13 @@ class Watch:
 
     def __init__(
         self,
-        members: Members,
+        members: MemberLinks,
         clock: IReactorTime,
         random: Random,
-        feed: Feed,
+        feed: FeedRequest,
         on_event: Callable[[msgspec.Raw], None],
         on_state: Callable[[bool], None],
-        on_end: Callable[[Refused], None],
+        on_end: Callable[[ApiError], None],
     ) -> None:
         self._members = members
         self._clock = clock
@@ -75,8 +75,8 @@ class Watch:
         self._turn = 0
         self._link: Link | None = None
         self._request_id = 0
-        self._followed = False
-        self._pause = RETRY_SECONDS_MIN
+        self._is_live = False
+        self._backoff_seconds = RETRY_SECONDS_MIN
         self._timer: IDelayedCall | None = None
         self.stopped = False
 
@@ -88,10 +88,10 @@ class Watch:
         link = self._links[self._turn % len(self._links)]
         self._turn += 1
         deadline = self._clock.seconds() + CONNECT_SECONDS_MAX
-        reached: Deferred[bool] = self._members.reach_member(link, deadline)
-        reached.addCallback(partial(self._reached, link))
+        reached: Deferred[bool] = self._members.wait_for_member(link, deadline)
+        reached.addCallback(partial(self._subscribe, link))
 
-    def _reached(self, link: Link, connected: bool) -> None:
+    def _subscribe(self, link: Link, connected: bool) -> None:
         if self.stopped:
             return
         if not connected or not link.connected:
@@ -99,68 +99,70 @@ class Watch:
             return
         self._link = link
         self._request_id = request_id = next(self._members.ids)
-        link.feeds[request_id] = self._reply
+        link.feeds[request_id] = self._on_reply
         feed = self._feed
-        args = told_to(link.speaks, feed.resume())
-        link.say(encode_request(request_id, feed.call, args, session=feed.session))
-        self._timer = self._clock.callLater(FEED_SILENCE_SECONDS_MAX, self.leave)
+        args = downgrade_arguments(link.peer_version, feed.resume())
+        link.send_line(
+            encode_request(request_id, feed.call, args, session=feed.session)
+        )
+        self._timer = self._clock.callLater(FEED_SILENCE_SECONDS_MAX, self.fail_over)
 
-    def _reply(self, reply: Reply | None) -> None:
+    def _on_reply(self, reply: Reply | None) -> None:
         if reply is None or reply.error is not None:
             if reply is not None:
-                self._forget()
-            self._lost()
+                self._unregister()
+            self._on_source_lost()
             if reply is not None and reply.error is not None:
-                self._refused(reply.error)
+                self._on_error(reply.error)
             return
         if reply.event is None:
             return  # The member has acknowledged the subscription.
         assert self._timer is not None
         self._timer.reset(FEED_SILENCE_SECONDS_MAX)
-        self._pause = RETRY_SECONDS_MIN
-        if not self._followed:
-            self._followed = True
+        self._backoff_seconds = RETRY_SECONDS_MIN
+        if not self._is_live:
+            self._is_live = True
             self._on_state(True)
         self._on_event(reply.event)
 
-    def _refused(self, refused: Refused) -> None:
-        if refused.code == "unauthenticated" and not self.stopped:
+    def _on_error(self, error: ApiError) -> None:
+        if error.code == "unauthenticated" and not self.stopped:
             self.stop()
-            self._on_end(refused)
+            self._on_end(error)
 
-    def leave(self) -> None:
+    def fail_over(self) -> None:
         """Resubscribe at another member, because this one is silent or unsuitable."""
         if self._link is not None:
             self._cancel()
-            self._lost()
+            self._on_source_lost()
 
     def _cancel(self) -> None:
-        link = self._forget()
+        link = self._unregister()
         request_id = next(self._members.ids)
-        link.say(encode_request(request_id, "cancel", {"id": self._request_id}))
+        link.send_line(encode_request(request_id, "cancel", {"id": self._request_id}))
 
-    def _forget(self) -> Link:
+    def _unregister(self) -> Link:
         link = self._link
         assert link is not None
         link.feeds.pop(self._request_id, None)
         return link
 
-    def _lost(self) -> None:
+    def _on_source_lost(self) -> None:
         self._link = None
-        self._end_timer()
+        self._cancel_timer()
         if self.stopped:
             return
-        if self._followed:
-            self._followed = False
+        if self._is_live:
+            self._is_live = False
             self._on_state(False)
         self._start_later()
 
     def _start_later(self) -> None:
         # Back off, so that a refusing member or a stopped group is not flooded.
-        self._timer = self._clock.callLater(self._pause, self.start)
-        self._pause = min(2 * self._pause, RETRY_SECONDS_MAX)
+        self._timer = self._clock.callLater(self._backoff_seconds, self.start)
+        self._backoff_seconds = min(2 * self._backoff_seconds, RETRY_SECONDS_MAX)
 
-    def _end_timer(self) -> None:
+    def _cancel_timer(self) -> None:
         if self._timer is not None and self._timer.active():
             self._timer.cancel()
         self._timer = None
@@ -170,7 +172,7 @@ class Watch:
         if self.stopped:
             return
         self.stopped = True
-        self._end_timer()
+        self._cancel_timer()
         if self._link is not None:
             self._cancel()
             self._link = None

@@ -82,7 +82,7 @@ def lexical(addresses: Iterable[str]) -> list[str]:
     return sorted(addresses)
 
 
-def place(host: str, port: int) -> tuple[str, int]:
+def normalise_address(host: str, port: int) -> tuple[str, int]:
     """Normalise a host and port, so that two spellings of one address are equal.
 
     ``localhost`` becomes ``127.0.0.1``. Other names are not resolved.
@@ -95,7 +95,7 @@ def place(host: str, port: int) -> tuple[str, int]:
         return host.lower(), port
 
 
-def subscriber(host: str) -> str:
+def client_network(host: str) -> str:
     """Return the key for per-client limits: the IPv4 address or the IPv6 /64."""
     try:
         address = ipaddress.ip_address(host)

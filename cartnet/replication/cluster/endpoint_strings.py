@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from cartnet.replication.cluster.address import PORT_MAX, is_loopback, place
+from cartnet.replication.cluster.address import PORT_MAX, is_loopback, normalise_address
 
 _EVERY_INTERFACE = frozenset({"0.0.0.0", "::"})  # noqa: S104 - compared, not bound
 _LOCAL_KINDS = frozenset({"unix"})
@@ -19,7 +19,7 @@ _PORT_KINDS = frozenset({"tcp", "tcp6"}) | _TLS_KINDS
 
 
 @dataclass(frozen=True)
-class Listening:
+class ListenEndpoint:
     """The address that a server endpoint string listens on.
 
     :ivar host: the interface, without brackets. None means all interfaces, or a kind of
@@ -47,16 +47,16 @@ class Listening:
     def encrypted(self) -> bool:
         return self.kind in _TLS_KINDS
 
-    def takes(self, host: str, port: int) -> bool:
+    def occupies(self, host: str, port: int) -> bool:
         """Return whether this endpoint occupies ``host:port``."""
         if self.port != port:
             return False
         if self.host is None or self.host in _EVERY_INTERFACE:
             return True
-        return place(self.host, port) == place(host, port)
+        return normalise_address(self.host, port) == normalise_address(host, port)
 
 
-def listening(text: str) -> Listening:
+def parse_endpoint(text: str) -> ListenEndpoint:
     """Parse a server endpoint string, such as ``tcp:8023:interface=127.0.0.1``.
 
     :raises ValueError: if the string is invalid.
@@ -68,10 +68,10 @@ def listening(text: str) -> Listening:
     if port is None and kind in _PORT_KINDS and "=" not in arguments[0]:
         port = arguments[0]
     if kind not in _PORT_KINDS:
-        return Listening(kind, None, None)
+        return ListenEndpoint(kind, None, None)
     if port is None or not re.fullmatch(r"[0-9]{1,5}", port) or int(port) > PORT_MAX:
         raise ValueError(f"{text!r} names no port from 0 to {PORT_MAX}")
-    return Listening(kind, named.get("interface") or None, int(port))
+    return ListenEndpoint(kind, named.get("interface") or None, int(port))
 
 
 class TlsFiles(NamedTuple):

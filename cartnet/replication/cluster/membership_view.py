@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.replication.cluster.topology import Group, Member, Topology, place_of
+from cartnet.replication.cluster.topology import Group, Member, Topology, slot_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
 
-class Seats(msgspec.Struct, frozen=True):
+class MembershipReport(msgspec.Struct, frozen=True):
     """A group's members, as reported by one of its replicas.
 
     :ivar members: the address of each voter and learner, by name; empty if unknown.
@@ -33,7 +33,7 @@ class Seats(msgspec.Struct, frozen=True):
     epoch: int
 
 
-class Book:
+class MembershipView:
     """One process's in-memory view of all groups' members. It only moves forward.
 
     :ivar configured: the groups as listed in the configuration file.
@@ -44,42 +44,55 @@ class Book:
     """
 
     def __init__(self, topology: Topology) -> None:
-        self.filed = self.topology = self.everyone = topology
-        self.doubt: Callable[[str], None] = lambda group: None
-        self._seats: dict[str, Seats] = {}
-        self._filed = {name: topology.member(name).address for name in topology.names}
-        self._addresses = dict(self._filed)
+        self.configured = self.topology = self.combined = topology
+        self.request_refresh: Callable[[str], None] = lambda group: None
+        self._reports: dict[str, MembershipReport] = {}
+        self._configured_addresses = {
+            name: topology.member(name).address for name in topology.names
+        }
+        self._addresses = dict(self._configured_addresses)
         # Never pruned, because an address without a name would be dialled without TLS.
-        self._names = {address: name for name, address in self._filed.items()}
+        self._names = {
+            address: name for name, address in self._configured_addresses.items()
+        }
         self._watchers: dict[object, Callable[[], None]] = {}
 
-    def seats(self, group: str) -> Seats | None:
+    def latest_report(self, group: str) -> MembershipReport | None:
         """Return the newest membership report for ``group``, if there is one."""
-        return self._seats.get(group)
+        return self._reports.get(group)
 
-    def learn(self, group: str, seats: Seats) -> None:
+    def update(self, group: str, report: MembershipReport) -> None:
         """Record a membership report for ``group`` if it is newer than the last."""
-        known = self._seats.get(group)
-        if known and (seats.epoch, seats.index) <= (known.epoch, known.index):
+        known = self._reports.get(group)
+        if known and (report.epoch, report.index) <= (known.epoch, known.index):
             return
-        self._seats[group] = seats
-        found = {name: self.note(name, at) for name, at in seats.members.items()}
-        filed = self.filed.group(group)
-        named = {member.name: member.address for member in filed.members}
-        self.topology = self.topology.having(_seated(filed, found, seats))
-        self.everyone = self.everyone.having(_seated(filed, named | found, seats))
-        for changed in list(self._watchers.values()):
-            changed()
+        self._reports[group] = report
+        found = {
+            name: self.record_address(name, address)
+            for name, address in report.members.items()
+        }
+        configured = self.configured.group(group)
+        named = {member.name: member.address for member in configured.members}
+        self.topology = self.topology.with_group(
+            _with_members(configured, found, report)
+        )
+        self.combined = self.combined.with_group(
+            _with_members(configured, named | found, report)
+        )
+        for on_change in list(self._watchers.values()):
+            on_change()
 
-    def note(self, name: str, address: str) -> str:
+    def record_address(self, name: str, address: str) -> str:
         """Record an address from a log or handshake, and return the one to dial.
 
         An empty string stands for an unknown address, in the argument and the result.
         """
-        if address and name not in self._filed:
+        if address and name not in self._configured_addresses:
             self._addresses[name] = address
             holder = self._names.get(address)
-            if holder is None or self._claim(name) > self._claim(holder):
+            if holder is None or self._address_priority(name) > self._address_priority(
+                holder
+            ):
                 self._names[address] = name
         return self.address_of(name)
 
@@ -87,8 +100,8 @@ class Book:
         """Return the last known address of ``name``, or an empty string."""
         return self._addresses.get(name, "")
 
-    def _claim(self, name: str) -> tuple[bool, int]:
-        return not self.is_removed(name), place_of(name)
+    def _address_priority(self, name: str) -> tuple[bool, int]:
+        return not self.is_removed(name), slot_of(name)
 
     def name_at(self, address: str) -> str | None:
         """Return the name of the newest replica that has used ``address``."""
@@ -97,16 +110,16 @@ class Book:
     def is_removed(self, name: str) -> bool:
         """Return whether ``name`` is known to have been removed from its group."""
         return any(
-            self.filed.group(group).could_name(name)
-            and place_of(name) < seats.places
-            and name not in seats.members
-            for group, seats in self._seats.items()
+            self.configured.group(group).is_replica_name(name)
+            and slot_of(name) < report.places
+            and name not in report.members
+            for group, report in self._reports.items()
         )
 
-    def watch(self, changed: Callable[[], None]) -> Callable[[], None]:
+    def watch(self, on_change: Callable[[], None]) -> Callable[[], None]:
         """Call ``on_change`` after each update. Return an unsubscribe function."""
         key = object()
-        self._watchers[key] = changed
+        self._watchers[key] = on_change
 
         def stop() -> None:
             self._watchers.pop(key, None)
@@ -114,13 +127,17 @@ class Book:
         return stop
 
 
-def _seated(group: Group, addresses: Mapping[str, str], seats: Seats) -> Group:
+def _with_members(
+    group: Group, addresses: Mapping[str, str], report: MembershipReport
+) -> Group:
     """Return ``group`` with the members whose addresses are known."""
-    places = max([seats.places, *(place_of(name) + 1 for name in addresses)])
+    places = max([report.places, *(slot_of(name) + 1 for name in addresses)])
     names = [group.name_at(place) for place in range(places)]
     return replace(
         group,
-        members=tuple(Member(one, at) for one in names if (at := addresses.get(one))),
+        members=tuple(
+            Member(one, address) for one in names if (address := addresses.get(one))
+        ),
         vacant=tuple(name for name in names if not addresses.get(name)),
-        learners=seats.learners,
+        learners=report.learners,
     )

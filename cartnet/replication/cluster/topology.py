@@ -44,15 +44,15 @@ class Group:
     learners: tuple[str, ...] = ()
 
     @property
-    def places(self) -> int:
+    def slot_count(self) -> int:
         """The number of replica names ever assigned."""
         return len(self.members) + len(self.vacant)
 
-    def name_at(self, place: int) -> str:
+    def name_at(self, slot: int) -> str:
         """Return the replica name for a zero-based slot."""
-        return replica_names(self.name, self.kind, place + 1)[place]
+        return replica_names(self.name, self.kind, slot + 1)[slot]
 
-    def could_name(self, name: str) -> bool:
+    def is_replica_name(self, name: str) -> bool:
         """Return whether ``name`` has the form of this group's replica names."""
         stem = re.escape(self.name_at(0).removesuffix("0"))
         return re.fullmatch(f"{stem}(0|[1-9][0-9]?)", name) is not None
@@ -63,10 +63,10 @@ class Group:
         return f"shard:{self.name}" if self.kind == "shard" else self.kind
 
     @property
-    def line(self) -> str:
+    def replicas_setting(self) -> str:
         """The value of ``replicas =`` in this group's section."""
         addresses = {member.name: member.address for member in self.members}
-        names = replica_names(self.name, self.kind, self.places)
+        names = replica_names(self.name, self.kind, self.slot_count)
         return " ".join(addresses.get(name, VACANT) for name in names)
 
     @property
@@ -109,25 +109,25 @@ def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
     return tuple(f"{stem}{index}" for index in range(count))
 
 
-def place_of(replica_name: str) -> int:
+def slot_of(replica_name: str) -> int:
     """Return the slot number in a replica name: 2 for ``s1r2``."""
     return int(replica_name.removeprefix(replica_name.rstrip(digits)))
 
 
-def places_of(replica_names: Iterable[str]) -> int:
+def count_slots(replica_names: Iterable[str]) -> int:
     """Return the number of slots that these replica names imply."""
-    return max(map(place_of, replica_names), default=-1) + 1
+    return max(map(slot_of, replica_names), default=-1) + 1
 
 
 def group_of_addresses(name: str, kind: Kind, addresses: tuple[str, ...]) -> Group:
     """Make a group whose replicas are named by their position in ``addresses``."""
     names = replica_names(name, kind, len(addresses))
-    places = list(map(Member, names, addresses))
+    slots = list(map(Member, names, addresses))
     return Group(
         name,
         kind,
-        tuple(each for each in places if each.address != VACANT),
-        tuple(each.name for each in places if each.address == VACANT),
+        tuple(each for each in slots if each.address != VACANT),
+        tuple(each.name for each in slots if each.address == VACANT),
     )
 
 
@@ -148,7 +148,7 @@ class Topology:
                 return group
         raise KeyError(name)
 
-    def having(self, group: Group) -> Topology:
+    def with_group(self, group: Group) -> Topology:
         """Return a copy in which ``group`` replaces the group of the same name."""
         groups = (group if each.name == group.name else each for each in self.groups)
         return replace(self, groups=tuple(groups))

@@ -11,20 +11,20 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.shop.machines.results import Refusal
-from cartnet.shop.machines.state import Group
+from cartnet.shop.machines.results import CommandRejected
+from cartnet.shop.machines.state import GroupRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
-FORMING: Final = Refusal(
+NOT_BOOTSTRAPPED: Final = CommandRejected(
     "unavailable", "The group is still being formed; try again in a moment."
 )
 """The rejection before the group's first command. It is not stored for retries."""
 
 
-def _group(tables: Tables) -> Group:
-    group = tables.get(Group, 1)
+def _group(tables: Tables) -> GroupRow:
+    group = tables.get(GroupRow, 1)
     assert group is not None, "it is there from the start"
     return group
 
@@ -34,7 +34,7 @@ def group_id(tables: Tables) -> str | None:
     return _group(tables).group_id
 
 
-def found(tables: Tables, new_id: str) -> bool:
+def initialise(tables: Tables, new_id: str) -> bool:
     """Set the group's id unless it has one, and return whether it was set."""
     group = _group(tables)
     if group.group_id is not None:
@@ -48,11 +48,11 @@ def first_version(tables: Tables) -> int:
     """Return the format version at the group's first command, or 0 if below 7."""
     group = _group(tables)
     if group.group_id is None:
-        FORMING.raise_()
+        NOT_BOOTSTRAPPED.raise_()
     return group.first_version
 
 
-def founding_id(tables: Tables) -> str | None:
+def original_id(tables: Tables) -> str | None:
     """Return the id that the group got at bootstrap, which :func:`rename` keeps."""
     known = group_id(tables)
     return known and known.partition("_")[0]
@@ -64,7 +64,7 @@ def rename(tables: Tables, suffix: str) -> None:
     Replicas recognise their group by the original id, so replicas from before the
     change can still be fenced.
     """
-    tables.put(replace(_group(tables), group_id=f"{founding_id(tables)}_{suffix}"))
+    tables.put(replace(_group(tables), group_id=f"{original_id(tables)}_{suffix}"))
 
 
 def version(tables: Tables) -> int:
@@ -72,9 +72,9 @@ def version(tables: Tables) -> int:
     return _group(tables).version
 
 
-def speak(tables: Tables, raised: int) -> None:
+def set_version(tables: Tables, new_version: int) -> None:
     """Record a new format version, after the tables have been migrated to it."""
-    tables.put(replace(_group(tables), version=raised))
+    tables.put(replace(_group(tables), version=new_version))
 
 
 # --- Time ----------------------------------------------------------------------------
@@ -86,7 +86,7 @@ def time_at(tables: Tables, now: int) -> int:
     return max(now + group.ahead, group.log_time)
 
 
-def advance(tables: Tables, stamped: int) -> tuple[int, bool]:
+def advance(tables: Tables, timestamp: int) -> tuple[int, bool]:
     """Advance log time to a command's timestamp, but never move it back.
 
     Leaders' clocks differ, so a timestamp may be earlier than the previous one.
@@ -94,14 +94,14 @@ def advance(tables: Tables, stamped: int) -> tuple[int, bool]:
     :return: the command's log time, and whether log time advanced.
     """
     group = _group(tables)
-    time = stamped + group.ahead
+    time = timestamp + group.ahead
     if time <= group.log_time:
         return group.log_time, False
     tables.put(replace(group, log_time=time))
     return time, True
 
 
-def ahead(tables: Tables, now: int) -> tuple[int, int]:
+def clock_skew(tables: Tables, now: int) -> tuple[int, int]:
     """Return the recorded and the unrecorded seconds that log time is ahead.
 
     Log time gets ahead of the clock ``now`` if most of a group's clocks were once
@@ -112,12 +112,12 @@ def ahead(tables: Tables, now: int) -> tuple[int, int]:
     return group.ahead, group.log_time - group.ahead - now
 
 
-def note_ahead(tables: Tables, by: int) -> None:
+def record_clock_skew(tables: Tables, seconds: int) -> None:
     """Add ``seconds`` to the recorded skew, so that log time advances again."""
     group = _group(tables)
-    tables.put(replace(group, ahead=group.ahead + by))
+    tables.put(replace(group, ahead=group.ahead + seconds))
 
 
-def date(tables: Tables, time: int) -> int:
+def to_wall_time(tables: Tables, time: int) -> int:
     """Convert a log time to wall-clock time, for display."""
     return time - _group(tables).ahead

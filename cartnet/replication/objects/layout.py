@@ -97,9 +97,9 @@ class Table:
             parts.append(f"PRIMARY KEY ({', '.join(self.primary)})")
         parts += [f"UNIQUE ({columns})" for columns in self.unique]
         cursor.execute(f"CREATE TABLE IF NOT EXISTS {self.name} ({', '.join(parts)})")
-        self.index(cursor, 0, versions.FIRST)
+        self.create_indexes(cursor, 0, versions.FIRST)
 
-    def index(self, cursor: Cursor, above: int, version: int) -> None:
+    def create_indexes(self, cursor: Cursor, above: int, version: int) -> None:
         """Create the indexes added after version ``above``, up to ``version``."""
         for index in self.indexes:
             words = set(re.findall(r"\w+", index))
@@ -137,7 +137,7 @@ class Table:
         name, added = self.name, self._added
 
         def hash_all(row: Row) -> int:
-            return hashed((name, *row))
+            return hash_row((name, *row))
 
         def hash_some(row: Row) -> int:
             end = len(row)
@@ -146,7 +146,7 @@ class Table:
                     if row[at] != default:
                         break
                     end = at
-            return hashed((name, *row[:end]))
+            return hash_row((name, *row[:end]))
 
         return hash_some if added else hash_all
 
@@ -157,9 +157,9 @@ class Table:
         # Inline `hash_row` for speed: each add_to_cart hashes four such rows.
         name, total = (self.name,), 0
         for row in rows:
-            hashing = _HASH.copy()
-            hashing.update(_encode(name + row))
-            total += _number(hashing.digest())
+            hasher = _HASH.copy()
+            hasher.update(_encode(name + row))
+            total += _number(hasher.digest())
         return total
 
     def upsert(self, width: int, rows: int = 1) -> str:
@@ -209,11 +209,11 @@ def interned(name: str | int) -> Any:
     return name
 
 
-def hashed(row: Row) -> int:
+def hash_row(row: Row) -> int:
     """Return the hash of a row whose first element is its table's name."""
-    hashing = _HASH.copy()
-    hashing.update(_encode(row))
-    return _number(hashing.digest())
+    hasher = _HASH.copy()
+    hasher.update(_encode(row))
+    return _number(hasher.digest())
 
 
 TABLES: Final[dict[str, Table]] = {}
@@ -367,4 +367,4 @@ def add_columns(
                     f"ALTER TABLE {table.name}"
                     f" ADD COLUMN {column.name} {column.type} DEFAULT {default}"
                 )
-        table.index(cursor, above, version)
+        table.create_indexes(cursor, above, version)

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any, Protocol, assert_never
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.directory import Directory
 from cartnet.shop.machines.inventory import InventoryMachine
-from cartnet.shop.machines.results import Answer, Refusal
-from cartnet.shop.machines.shard import Shard
+from cartnet.shop.machines.results import CommandRejected, CommandResult
+from cartnet.shop.machines.shard import ShardMachine
 
 if TYPE_CHECKING:
     import msgspec
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Kind
     from cartnet.replication.objects.tables import Tables
 
-__all__ = ["Answer", "Machine", "Refusal", "group_id", "machine_for"]
+__all__ = ["CommandRejected", "CommandResult", "Machine", "group_id", "machine_for"]
 
 
 class Machine(Protocol):
@@ -32,11 +32,14 @@ class Machine(Protocol):
     def kinds(self) -> tuple[Any, ...]:
         """The struct types that this state machine stores."""
 
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         """Apply the command of the log entry at ``index``.
 
-        ``payload`` is the JSON of a :class:`~cartnet.shop.machines.commands.Stamped`.
-        The caller must pass increasing indexes and apply each entry only once.
+        ``payload`` is the JSON of a
+        :class:`~cartnet.shop.machines.commands.TimestampedCommand`. The caller must
+        pass increasing indexes and apply each entry only once.
         """
 
 
@@ -46,7 +49,7 @@ def machine_for(kind: Kind) -> Machine:
         case "balancer":
             return Directory()
         case "shard":
-            return Shard()
+            return ShardMachine()
         case "inventory":
             return InventoryMachine()
         case _:

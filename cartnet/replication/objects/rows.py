@@ -9,12 +9,12 @@ from msgspec.structs import astuple
 
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table
 
-Changes = dict[type, list[tuple[Any, Any]]]
+ObjectChanges = dict[type, list[tuple[Any, Any]]]
 """``(old, new)`` pairs of objects by struct type. None means that the object is absent.
 """
 
 
-class Difference:
+class TableDiff:
     """The row changes for one table.
 
     :ivar added: the rows to insert.
@@ -36,17 +36,17 @@ class Difference:
         return digest(self.added + self.updated) - digest(self.removed + self.replaced)
 
 
-def differences(changes: Changes) -> Iterator[Difference]:
+def table_diffs(changes: ObjectChanges) -> Iterator[TableDiff]:
     """Yield the row changes for each table that ``changes`` affects."""
     for kind, changed in changes.items():
         layout = LAYOUTS[kind]
-        yield _of_objects(layout.table, changed)
+        yield _diff_objects(layout.table, changed)
         if layout.lines is not None:
-            yield _of_lines(layout, layout.lines, changed)
+            yield _diff_lines(layout, layout.lines, changed)
 
 
-def _of_objects(table: Table, changed: list[tuple[Any, Any]]) -> Difference:
-    rows, width = Difference(table), table.width
+def _diff_objects(table: Table, changed: list[tuple[Any, Any]]) -> TableDiff:
+    rows, width = TableDiff(table), table.width
     for old, new in changed:
         if old is None:
             rows.added.append(astuple(new)[:width])
@@ -58,10 +58,10 @@ def _of_objects(table: Table, changed: list[tuple[Any, Any]]) -> Difference:
     return rows
 
 
-def _of_lines(
+def _diff_lines(
     layout: Layout, table: Table, changed: list[tuple[Any, Any]]
-) -> Difference:
-    rows, name = Difference(table), layout.line_name
+) -> TableDiff:
+    rows, name = TableDiff(table), layout.line_name
     for old, new in changed:
         key = layout.key_columns(layout.key(old or new))
         old_lines = () if old is None else old.lines

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.objects.machine import Answer
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import Command
 
@@ -35,7 +35,7 @@ class Store(Protocol):
     def group(self) -> Group: ...
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         """Whether this member accepts commands."""
 
     @property
@@ -47,7 +47,7 @@ class Store(Protocol):
         """The format version that all members are known to support."""
 
     @property
-    def settles(self) -> bool:
+    def atomic_checkout(self) -> bool:
         """Whether a checkout completes in the single command that begins it."""
 
     def now(self) -> int:
@@ -56,10 +56,10 @@ class Store(Protocol):
         Wall clocks can jump, so any check that must agree with a command uses this.
         """
 
-    def ahead(self, seconds: int) -> None:
+    def report_clock_skew(self, seconds: int) -> None:
         """Publish how far log time is ahead of the clocks, for monitoring."""
 
-    def propose(self, command: Command) -> Deferred[Answer]:
+    def propose(self, command: Command) -> Deferred[CommandResult]:
         """Apply a command with the timestamp :meth:`now`.
 
         Fires with the state machine's result once the command is committed. Fails with

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
 
 import msgspec
 
-from cartnet.base.limits import OBJECTS_KEPT_MAX, STATEMENT_ROWS
+from cartnet.base.limits import OBJECTS_CACHED_MAX, STATEMENT_ROWS
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table, interned
-from cartnet.replication.objects.rows import Changes, differences
-from cartnet.shop.machines.state import Cart
+from cartnet.replication.objects.rows import ObjectChanges, table_diffs
+from cartnet.shop.machines.state import CartRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -53,12 +53,12 @@ class Tables:
 
     def __init__(self, cursor: Cursor) -> None:
         self.cursor = cursor
-        self.change = 0
+        self.digest_delta = 0
         self.notes: dict[Any, Any] = {}
         self.keys_used: dict[str, tuple[int, bytes]] = {}
-        self._known: _ByKind = {kind: {} for kind in LAYOUTS}
-        self.held = self.generation = 0
-        self._before: _ByKind = defaultdict(dict)
+        self._cache: _ByKind = {kind: {} for kind in LAYOUTS}
+        self.extra_size = self.generation = 0
+        self._originals: _ByKind = defaultdict(dict)
         self._widths: dict[str, int] = {}
         # The undo log of `run_in_memory`: (dict, key, previous value).
         self._undo: list[tuple[dict[Any, Any], Any, Any]] | None = None
@@ -67,7 +67,7 @@ class Tables:
         """Return the object with ``key``, or None. A composite key is a tuple."""
         found: S | None
         try:
-            found = self._known[kind][key]
+            found = self._cache[kind][key]
         except KeyError:
             found = self._read(kind, key)
         return found
@@ -75,44 +75,44 @@ class Tables:
     def put(self, new: msgspec.Struct) -> None:
         """Insert an object, or replace the one with the same key."""
         kind = type(new)
-        known, key = self._known[kind], LAYOUTS[kind].key(new)
+        known, key = self._cache[kind], LAYOUTS[kind].key(new)
         old = known[key] if key in known else self._read(kind, key)
         if self._undo is not None:
             self._undo.append((known, key, old))
-        self._before[kind].setdefault(key, old)
+        self._originals[kind].setdefault(key, old)
         known[key] = new
 
     def add(self, new: msgspec.Struct) -> None:
         """Insert an object whose key is known to be unused, without a lookup."""
         kind = type(new)
-        known, key = self._known[kind], LAYOUTS[kind].key(new)
+        known, key = self._cache[kind], LAYOUTS[kind].key(new)
         old = known.get(key)
         if self._undo is not None:
             self._undo.append((known, key, old))
-        self._before[kind].setdefault(key, old)
+        self._originals[kind].setdefault(key, old)
         known[key] = new
 
     def remove(self, old: msgspec.Struct) -> None:
         """Delete the object that has the same key as ``old``."""
         self.put(old)
-        self.know_none(type(old), LAYOUTS[type(old)].key(old))
+        self.cache_absent(type(old), LAYOUTS[type(old)].key(old))
 
-    def know(self, found: msgspec.Struct) -> None:
+    def cache(self, found: msgspec.Struct) -> None:
         """Cache an object that the caller has already read."""
-        self._known[type(found)][LAYOUTS[type(found)].key(found)] = found
+        self._cache[type(found)][LAYOUTS[type(found)].key(found)] = found
 
-    def know_none(self, kind: type[msgspec.Struct], key: Any) -> None:
+    def cache_absent(self, kind: type[msgspec.Struct], key: Any) -> None:
         """Cache the fact that no object has ``key``."""
-        self._known[kind][key] = None
+        self._cache[kind][key] = None
 
     def note(self, key: Any, value: Any, among: dict[Any, Any] | None = None) -> None:
         """Set a value in :attr:`notes`, or in the dict ``among``, with undo support."""
-        where = self.notes if among is None else among
+        target = self.notes if among is None else among
         if self._undo is not None:
-            self._undo.append((where, key, where.get(key, _MISSING)))
-        where[key] = value
+            self._undo.append((target, key, target.get(key, _MISSING)))
+        target[key] = value
 
-    def attempt(self, act: Callable[..., T], *arguments: Any) -> T:
+    def run_in_memory(self, function: Callable[..., T], *arguments: Any) -> T:
         """Call ``function(self, *arguments)`` using only the cache.
 
         :raises NotInMemory: on a cache miss, after undoing the function's changes.
@@ -121,13 +121,13 @@ class Tables:
         undo: list[tuple[dict[Any, Any], Any, Any]] = []
         self._undo = undo
         try:
-            return act(self, *arguments)
+            return function(self, *arguments)
         except NotInMemory:
-            for where, key, former in reversed(undo):
+            for target, key, former in reversed(undo):
                 if former is _MISSING:
-                    del where[key]
+                    del target[key]
                 else:
-                    where[key] = former
+                    target[key] = former
             raise
         finally:
             self._undo = None
@@ -135,9 +135,11 @@ class Tables:
     def select(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
         """Flush, then return the objects that match an SQL ``WHERE`` condition."""
         self.flush()
-        return self.search(kind, condition, *parameters)
+        return self.select_flushed(kind, condition, *parameters)
 
-    def search(self, kind: type[S], condition: str, *parameters: Any) -> list[S]:
+    def select_flushed(
+        self, kind: type[S], condition: str, *parameters: Any
+    ) -> list[S]:
         """Query like :meth:`select`, but without flushing first.
 
         The caller must know that no unflushed change affects the result.
@@ -146,29 +148,29 @@ class Tables:
         self.cursor.execute(
             f"SELECT * FROM {layout.table.name} WHERE {condition}", parameters
         )
-        return [self._made(layout, row) for row in self.cursor.fetchall()]
+        return [self._load(layout, row) for row in self.cursor.fetchall()]
 
     @property
-    def unwritten(self) -> int:
+    def dirty_count(self) -> int:
         """The number of objects changed since the last flush."""
-        return _count(self._before)
+        return _count(self._originals)
 
     def flush(self) -> None:
         """Write all pending changes to the tables."""
-        if self._before:
+        if self._originals:
             if self._undo is not None:
                 raise NotInMemory
-            self.write(self.cursor, self.take())
+            self.write(self.cursor, self.take_changes())
 
-    def take(self) -> Changes:
+    def take_changes(self) -> ObjectChanges:
         """Remove and return the pending changes, for :meth:`write`.
 
         The tables must not be read until those changes are written.
         """
-        changes: Changes = {}
-        before, self._before = self._before, defaultdict(dict)
+        changes: ObjectChanges = {}
+        before, self._originals = self._originals, defaultdict(dict)
         for kind, former in before.items():
-            layout, known = LAYOUTS[kind], self._known[kind]
+            layout, known = LAYOUTS[kind], self._cache[kind]
             kept = layout.kept
             present = map(known.get if kept else known.pop, former)
             pairs = list(zip(former.values(), present, strict=True))
@@ -179,16 +181,18 @@ class Tables:
                     if not kept(known[key]):
                         del known[key]
             if layout.lines is not None:
-                self.held += _lines(map(known.get, former)) - _lines(former.values())
-        if _count(self._known) + self.held > OBJECTS_KEPT_MAX:
-            self.forget()
+                self.extra_size += _lines(map(known.get, former)) - _lines(
+                    former.values()
+                )
+        if _count(self._cache) + self.extra_size > OBJECTS_CACHED_MAX:
+            self.clear_cache()
         return changes
 
-    def write(self, cursor: Cursor, changes: Changes) -> None:
+    def write(self, cursor: Cursor, changes: ObjectChanges) -> None:
         """Write detached changes. Another thread may use the cache meanwhile."""
-        for rows in differences(changes):
+        for rows in table_diffs(changes):
             table = rows.table
-            self.change += rows.digest()
+            self.digest_delta += rows.digest()
             for size, keys in _batches(list(map(table.key_of, rows.removed))):
                 cursor.execute(table.delete(size), keys)
             written, width = rows.updated + rows.added, self._width(cursor, table)
@@ -197,35 +201,35 @@ class Tables:
             for size, values in _batches(written):
                 cursor.execute(table.upsert(width, size), values)
 
-    def adopt(self, read: Tables) -> None:
+    def merge_cache(self, reader: Tables) -> None:
         """Copy a reader's cached objects into this cache, while there is room.
 
         The reader must have seen everything that was flushed when the current
         :attr:`generation` began. Later changes are already cached and are not
         overwritten.
         """
-        room = OBJECTS_KEPT_MAX // 2 - _count(self._known)
-        for kind, objects in read._known.items():
-            known = self._known[kind]
+        room = OBJECTS_CACHED_MAX // 2 - _count(self._cache)
+        for kind, objects in reader._cache.items():
+            known = self._cache[kind]
             if LAYOUTS[kind].kept is not True:
                 continue
             for key, found in objects.items():
-                if self.held >= room:
+                if self.extra_size >= room:
                     return
                 # Cache absence only for carts: any client can invent session and item
                 # ids, but not users.
-                if key not in known and (found is not None or kind is Cart):
+                if key not in known and (found is not None or kind is CartRow):
                     known[key] = found
                     room -= 1
-                    self.held += len(getattr(found, "lines", ()))
+                    self.extra_size += len(getattr(found, "lines", ()))
 
-    def forget(self) -> None:
+    def clear_cache(self) -> None:
         """Clear the cache, for example because the tables were changed directly."""
-        assert not self._before, "flushed first"
+        assert not self._originals, "flushed first"
         self.generation += 1
-        for known in self._known.values():
+        for known in self._cache.values():
             known.clear()
-        self.held = 0
+        self.extra_size = 0
         self._widths.clear()
         self.notes.clear()
         self.keys_used.clear()
@@ -235,23 +239,23 @@ class Tables:
         self.cursor.execute(layout.find, layout.key_columns(key))
         row = self.cursor.fetchone()
         if row is None:
-            self._known[kind][key] = None
+            self._cache[kind][key] = None
             return None
-        return self._made(layout, row)
+        return self._load(layout, row)
 
-    def _made(self, layout: Layout, row: Row) -> Any:
-        made = layout.kind(*row)
-        known, key = self._known[layout.kind], layout.key(made)
+    def _load(self, layout: Layout, row: Row) -> Any:
+        loaded = layout.kind(*row)
+        known, key = self._cache[layout.kind], layout.key(loaded)
         if known.get(key) is not None:
             return known[key]
         if layout.lines is not None:
             self.cursor.execute(layout.find_lines, layout.key_columns(key))
             rows = self.cursor.fetchall()
             lines = tuple([layout.line(interned(ln[0]), *ln[1:]) for ln in rows])
-            made = msgspec.structs.replace(made, lines=lines)
-            self.held += len(lines)
-        known[key] = made
-        return made
+            loaded = msgspec.structs.replace(loaded, lines=lines)
+            self.extra_size += len(lines)
+        known[key] = loaded
+        return loaded
 
     def _width(self, cursor: Cursor, table: Table) -> int:
         """Return the number of columns that a table currently has."""
@@ -272,14 +276,14 @@ class _NoCursor:
 _NO_CURSOR: Final = cast("Cursor", _NoCursor())
 
 
-class Memory(Tables):
+class CacheView(Tables):
     """A read-only view of the writer's cache, for use by another thread.
 
     A cache miss or an attempt to write raises :class:`NotInMemory`.
     """
 
     def __init__(self, tables: Tables) -> None:
-        self._known = tables._known
+        self._cache = tables._cache
         self.notes = tables.notes
         self.keys_used = tables.keys_used
 

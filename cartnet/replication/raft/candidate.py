@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, assert_never
 from cartnet.replication.raft.messages import (
     AppendEntries,
     AppendEntriesReply,
-    Diverged,
-    Forgotten,
+    DivergenceNotice,
     Heartbeat,
     HeartbeatReply,
     InstallSnapshot,
     InstallSnapshotReply,
+    LostEntryNotice,
     PeerMessage,
     PreVote,
     PreVoteReply,
@@ -35,27 +35,27 @@ class _Campaign:
     def __init__(self, raft: Raft) -> None:
         self.raft = raft
         self.granted: set[str] = set()
-        self.ticks_waited = 0
+        self.elapsed_ticks = 0
 
     @property
     def has_majority(self) -> bool:
-        return self._are_majority(self.granted)
+        return self._is_quorum(self.granted)
 
-    def _are_majority(self, names: set[str]) -> bool:
+    def _is_quorum(self, names: set[str]) -> bool:
         voters = self.raft.voters
         return len(names.intersection(voters)) >= majority(len(voters))
 
-    def put_off(self, sender: str, asked: PreVote) -> None:
+    def defer_pre_vote(self, sender: str, request: PreVote) -> None:
         raise AssertionError("a campaign has no lease")
 
-    def voted(self) -> None:
+    def on_vote_granted(self) -> None:
         """Abandon the campaign after voting for another replica."""
         self.raft.become_follower(leader=None)
 
-    def loop_was_held(self) -> None:
-        self.ticks_waited = 0
+    def on_loop_stall(self) -> None:
+        self.elapsed_ticks = 0
 
-    def leader_crashed(self, leader: str) -> None:
+    def on_leader_crash(self, leader: str) -> None:
         """Ignore the crash, because this replica is already campaigning."""
 
     def step(self, sender: str, message: PeerMessage) -> None:
@@ -64,12 +64,12 @@ class _Campaign:
                 self.raft.become_follower(leader=sender).step(sender, message)
             case PreVoteReply() | RequestVoteReply():
                 if sender not in self.raft.uncounted:
-                    self.answered(sender, message)
+                    self.on_vote_reply(sender, message)
             case (
                 AppendEntriesReply()
                 | HeartbeatReply()
-                | Diverged()
-                | Forgotten()
+                | DivergenceNotice()
+                | LostEntryNotice()
                 | InstallSnapshotReply()
                 | TimeoutNow()
             ):
@@ -79,7 +79,9 @@ class _Campaign:
             case _:
                 assert_never(message)
 
-    def answered(self, sender: str, reply: PreVoteReply | RequestVoteReply) -> None:
+    def on_vote_reply(
+        self, sender: str, reply: PreVoteReply | RequestVoteReply
+    ) -> None:
         raise AssertionError("each campaign counts its own kind of votes")
 
 
@@ -95,30 +97,32 @@ class PreCandidate(_Campaign):
         super().__init__(raft)
         self._undecided = undecided
         self.granted.add(raft.name)
-        self._ask()
+        self._send_pre_votes()
 
-    def _ask(self) -> None:
+    def _send_pre_votes(self) -> None:
         raft = self.raft
-        asked = PreVote(raft.term + 1, raft.log.last_index, raft.log.last_term)
+        request = PreVote(raft.term + 1, raft.log.last_index, raft.log.last_term)
         for voter in raft.others:
-            raft.send(voter, asked)
+            raft.send(voter, request)
 
     def tick(self) -> None:
         """Repeat the pre-vote at an interval that depends on rank, to avoid ties."""
-        self.ticks_waited += 1
-        if self.ticks_waited >= self.raft.preference.pre_vote_ticks():
-            self.ticks_waited = 0
+        self.elapsed_ticks += 1
+        if self.elapsed_ticks >= self.raft.preference.pre_vote_ticks():
+            self.elapsed_ticks = 0
             self.granted = {self.raft.name}
-            self._ask()
+            self._send_pre_votes()
 
-    def answered(self, sender: str, reply: PreVoteReply | RequestVoteReply) -> None:
+    def on_vote_reply(
+        self, sender: str, reply: PreVoteReply | RequestVoteReply
+    ) -> None:
         match reply:
             case PreVoteReply(granted=True) if reply.term == self.raft.term + 1:
                 self.granted.add(sender)
                 if self.has_majority:
                     self.raft.become_candidate(handed_over=False)
             case RequestVoteReply(granted=True) if self._undecided is not None:
-                self._undecided.answered(sender, reply)
+                self._undecided.on_vote_reply(sender, reply)
             case _:
                 pass
 
@@ -128,29 +132,31 @@ class Candidate(_Campaign):
 
     def __init__(self, raft: Raft, *, handed_over: bool) -> None:
         super().__init__(raft)
-        self.refused: set[str] = set()
-        self.ticks_allowed = raft.preference.election_ticks()
+        self.rejected: set[str] = set()
+        self.timeout_ticks = raft.preference.election_ticks()
         log = raft.log
-        asked = RequestVote(raft.term, log.last_index, log.last_term, handed_over)
+        request = RequestVote(raft.term, log.last_index, log.last_term, handed_over)
         own = RequestVoteReply(raft.term, granted=True)
         raft.send_when_synced(raft.name, own)
         for voter in raft.others:
-            raft.send_when_synced(voter, asked)
+            raft.send_when_synced(voter, request)
 
     def tick(self) -> None:
         """Start a new pre-vote when the election times out (3.4)."""
-        self.ticks_waited += 1
-        if self.ticks_waited >= self.ticks_allowed:
+        self.elapsed_ticks += 1
+        if self.elapsed_ticks >= self.timeout_ticks:
             self.raft.become_pre_candidate(undecided=self)
 
-    def answered(self, sender: str, reply: PreVoteReply | RequestVoteReply) -> None:
+    def on_vote_reply(
+        self, sender: str, reply: PreVoteReply | RequestVoteReply
+    ) -> None:
         match reply:
             case RequestVoteReply(granted=True) if reply.term == self.raft.term:
                 self.granted.add(sender)
                 if self.has_majority:
                     self.raft.become_leader()
             case RequestVoteReply(granted=False) if reply.term == self.raft.term:
-                self.refused.add(sender)
+                self.rejected.add(sender)
                 if self._has_lost:
                     self._try_again_soon()
             case _:
@@ -159,15 +165,15 @@ class Candidate(_Campaign):
     @property
     def _has_lost(self) -> bool:
         """Whether too few voters remain for this election to be won."""
-        left = self.raft.connected - self.refused - self.granted
+        remaining = self.raft.connected - self.rejected - self.granted
         # Count its own vote even if that is not synced yet.
         own = self.granted | {self.raft.name}
-        return not self._are_majority(own | left)
+        return not self._is_quorum(own | remaining)
 
     def _try_again_soon(self) -> None:
         """Shorten the election timeout after a split vote.
 
         The delay depends on rank, so the candidates do not collide again.
         """
-        soon = self.ticks_waited + self.raft.preference.pre_vote_ticks()
-        self.ticks_allowed = min(self.ticks_allowed, soon)
+        soon = self.elapsed_ticks + self.raft.preference.pre_vote_ticks()
+        self.timeout_ticks = min(self.timeout_ticks, soon)

@@ -4,41 +4,49 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from cartnet.replication.raft.messages import Entry, Roster, group_command
+from cartnet.replication.raft.messages import (
+    ClusterConfiguration,
+    Entry,
+    decode_group_command,
+)
 
 
-def rosters_in(entries: Iterable[Entry]) -> list[Roster]:
+def find_configurations(entries: Iterable[Entry]) -> list[ClusterConfiguration]:
     """Return the cluster configurations among ``entries``."""
-    commands = (group_command(bytes(entry.command)) for entry in entries)
-    return [command for command in commands if isinstance(command, Roster)]
+    commands = (decode_group_command(bytes(entry.command)) for entry in entries)
+    return [
+        command for command in commands if isinstance(command, ClusterConfiguration)
+    ]
 
 
-class Rosters:
+class ConfigurationHistory:
     """A committed cluster configuration, followed by the later ones in the log.
 
     :ivar latest: the configuration in effect, whether or not it is committed.
     """
 
-    def __init__(self, base: Roster, *logged: Roster) -> None:
-        self._keep(base, *logged)
+    def __init__(
+        self, base: ClusterConfiguration, *logged: ClusterConfiguration
+    ) -> None:
+        self._set(base, *logged)
 
-    def _keep(self, *rosters: Roster) -> None:
-        self._all = rosters
-        self.latest = rosters[-1]
+    def _set(self, *configurations: ClusterConfiguration) -> None:
+        self._all = configurations
+        self.latest = configurations[-1]
 
-    def at(self, index: int) -> Roster:
+    def at(self, index: int) -> ClusterConfiguration:
         """Return the configuration at ``index``, which must be the applied one or
         later.
         """
         return next(each for each in reversed(self._all) if each.index <= index)
 
-    def append(self, *rosters: Roster) -> None:
-        self._keep(*self._all, *rosters)
+    def append(self, *configurations: ClusterConfiguration) -> None:
+        self._set(*self._all, *configurations)
 
     def truncate_after(self, index: int) -> None:
         """Drop the configurations after ``index``, reverting to the previous one."""
-        self._keep(*[each for each in self._all if each.index <= index])
+        self._set(*[each for each in self._all if each.index <= index])
 
-    def replace(self, base: Roster | None) -> None:
+    def replace(self, base: ClusterConfiguration | None) -> None:
         """Reset to a snapshot's configuration, or to the bootstrap one for None."""
-        self._keep(base or self.at(0))
+        self._set(base or self.at(0))

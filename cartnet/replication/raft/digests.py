@@ -13,7 +13,7 @@ from cartnet.replication.raft.messages import Dispute
 from cartnet.replication.raft.quorum import majority
 
 
-class Digests:
+class DigestTracker:
     """The table digests known to this replica, by log index and voter.
 
     :ivar last_index: the latest index for which this replica has a digest, or 0.
@@ -25,32 +25,32 @@ class Digests:
         self.last_index = 0
         self.dispute: Dispute | None = None
         self._agreed_index = 0
-        self._open_index = 0
-        self._open_ticks = 0
+        self._unresolved_index = 0
+        self._unresolved_ticks = 0
         self._name = name
         self._voters = voters
         self._known: OrderedDict[int, dict[str, str]] = OrderedDict()
 
-    def regroup(self, voters: tuple[str, ...]) -> None:
+    def set_voters(self, voters: tuple[str, ...]) -> None:
         """Set the voters, and forget the digests of those that were removed."""
         for former in self._voters:
             if former not in (self._name, *voters):
                 self.forget(former)
         self._voters = voters
 
-    def recorded(self, index: int, digest: str) -> None:
+    def record_own(self, index: int, digest: str) -> None:
         """Record this replica's digest at ``index``."""
         self.last_index = max(self.last_index, index)
-        self._keep(index, self._name, digest)
+        self._store(index, self._name, digest)
         self._decide(index)
 
     def own(self, index: int) -> str | None:
         """Return this replica's digest at ``index``, if it has one."""
         return self._known.get(index, {}).get(self._name)
 
-    def heard(self, index: int, voter: str, digest: str) -> str | None:
+    def record_peer(self, index: int, voter: str, digest: str) -> str | None:
         """Record a voter's digest at ``index``, and return the majority's, if any."""
-        self._keep(index, voter, digest)
+        self._store(index, voter, digest)
         return self._decide(index)
 
     def _decide(self, index: int) -> str | None:
@@ -58,43 +58,43 @@ class Digests:
         values = [known[voter] for voter in self._voters if voter in known]
         for value in values:
             if values.count(value) >= majority(len(self._voters)):
-                self._agreed(index)
+                self._on_agreement(index)
                 return value
         if len(set(values)) > 1 and index > self._agreed_index:
-            self._open_index = max(self._open_index, index)
+            self._unresolved_index = max(self._unresolved_index, index)
         return None
 
     @property
     def in_doubt(self) -> bool:
         """Whether digests differ and no majority has settled which is right."""
-        return self._open_index > 0 or self.dispute is not None
+        return self._unresolved_index > 0 or self.dispute is not None
 
-    def tick(self, awaited: Iterable[str], patience_ticks: int) -> None:
+    def tick(self, awaited: Iterable[str], timeout_ticks: int) -> None:
         """On the leader, turn a disagreement without a majority into a dispute.
 
         :param awaited: the voters that may still report a digest.
         :param timeout_ticks: how long to wait for them.
         """
-        if not self._open_index:
+        if not self._unresolved_index:
             return
-        known = self._known.get(self._open_index, {})
+        known = self._known.get(self._unresolved_index, {})
         if len(set(known.values())) < 2:  # A disagreeing voter's storage was replaced.
-            self._open_index = self._open_ticks = 0
+            self._unresolved_index = self._unresolved_ticks = 0
             return
-        self._open_ticks += 1
-        if self._open_ticks < patience_ticks and not (
+        self._unresolved_ticks += 1
+        if self._unresolved_ticks < timeout_ticks and not (
             known.keys() >= {self._name, *awaited}
         ):
             return
         # A new term brings a new index. Keep the old dispute until all its voters have
         # reported on the new one.
         if self.dispute is None or known.keys() >= self.dispute.digests.keys():
-            self.dispute = Dispute(self._open_index, dict(known))
+            self.dispute = Dispute(self._unresolved_index, dict(known))
 
-    def _agreed(self, index: int) -> None:
+    def _on_agreement(self, index: int) -> None:
         self._agreed_index = max(self._agreed_index, index)
-        if index >= self._open_index:
-            self._open_index = self._open_ticks = 0
+        if index >= self._unresolved_index:
+            self._unresolved_index = self._unresolved_ticks = 0
         if self.dispute is not None and index >= self.dispute.index:
             self.dispute = None
 
@@ -108,7 +108,7 @@ class Digests:
         for known in self._known.values():
             known.pop(voter, None)
 
-    def _keep(self, index: int, voter: str, digest: str) -> None:
+    def _store(self, index: int, voter: str, digest: str) -> None:
         self._known.setdefault(index, {})[voter] = digest
         while len(self._known) > DIGESTS_COMPARED_MAX:
             self._known.popitem(last=False)

@@ -6,17 +6,21 @@ from collections.abc import Callable, Sequence
 from operator import attrgetter
 from typing import TYPE_CHECKING, assert_never
 
-from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, COMMITS_UNTOLD_MAX
+from cartnet.base.limits import (
+    APPEND_BYTES_MAX,
+    APPEND_ENTRIES_MAX,
+    COMMITS_UNANNOUNCED_MAX,
+)
 from cartnet.replication.raft.messages import (
     AppendEntries,
     AppendEntriesReply,
-    Diverged,
+    DivergenceNotice,
     Entry,
-    Forgotten,
     Heartbeat,
     HeartbeatReply,
     InstallSnapshot,
     InstallSnapshotReply,
+    LostEntryNotice,
     PeerMessage,
     PreVote,
     PreVoteReply,
@@ -24,10 +28,10 @@ from cartnet.replication.raft.messages import (
     RequestVoteReply,
     TimeoutNow,
 )
-from cartnet.replication.raft.preference import HandOver
+from cartnet.replication.raft.preference import TransferPolicy
 from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.quorum import majority, reached_by_majority
-from cartnet.replication.raft.reads import Reads
+from cartnet.replication.raft.reads import ReadIndexQueue
 
 if TYPE_CHECKING:
     from cartnet.replication.raft.raft import Raft
@@ -51,21 +55,21 @@ class Leader:
     def __init__(self, raft: Raft) -> None:
         self.raft = raft
         self.leader: str | None = raft.name
-        self.handing_over_to: str | None = None
+        self.transferee: str | None = None
         next_index = raft.log.last_index + 1
         self.progress = {
             name: Progress(next_index) for name in (raft.name, *raft.others)
         }
         self.changed_index = 0
         self._ticks_removed = 0
-        self.reads = Reads()
-        self._hand_over = HandOver(raft.preference, raft.ticks)
-        self._hand_over_ticks = 0
+        self.reads = ReadIndexQueue()
+        self._transfer_policy = TransferPolicy(raft.preference, raft.ticks)
+        self._transfer_ticks = 0
         self._timeout_now_sent = False
         self._round = 0
         self._ticks_to_heartbeat = 0
-        self._tells_commits = False
-        self._told_index = 0
+        self._should_announce_commit = False
+        self._announced_index = 0
         self._last_append = AppendEntries(raft.term, 0, 0, 0)
         self.first_index = next_index
 
@@ -73,17 +77,17 @@ class Leader:
 
     def flush(self) -> None:
         """Send the pending appends, commit indexes and heartbeats for reads."""
-        if self.reads and not self.reads.round_under_way and self.may_read:
-            self._heartbeat()
+        if self.reads and not self.reads.has_pending_round and self.may_read:
+            self._broadcast_heartbeat()
         last_index = self.raft.log.last_index
         for voter in self.raft.others:
             progress = self.progress[voter]
             has_all = progress.next_index > last_index and progress.mode == "streaming"
-            if self._tells_commits or not has_all:
+            if self._should_announce_commit or not has_all:
                 self._replicate(voter, progress, last_index)
-        self._tells_commits = False
-        if self.handing_over_to is not None:
-            self._continue_hand_over(self.handing_over_to)
+        self._should_announce_commit = False
+        if self.transferee is not None:
+            self._continue_transfer(self.transferee)
 
     @property
     def may_read(self) -> bool:
@@ -93,24 +97,24 @@ class Leader:
         """
         return self.raft.commit_index >= self.first_index
 
-    def hand_over(self, voter: str) -> None:
+    def transfer_leadership(self, voter: str) -> None:
         """Bring ``voter`` up to date, then send it :class:`TimeoutNow` (3.10)."""
         assert voter in self.raft.others
         assert voter in self.raft.voters
-        self.raft.hand_over_pause.handed_over()
-        self.handing_over_to = voter
-        self._hand_over_ticks = 0
+        self.raft.transfer_backoff.on_transfer()
+        self.transferee = voter
+        self._transfer_ticks = 0
         self._timeout_now_sent = False
 
-    def forget(self, voter: str) -> None:
+    def reset_progress(self, voter: str) -> None:
         """Discard everything known about ``voter``'s log."""
         self.progress[voter] = Progress(self.raft.log.last_index + 1)
 
-    def connected(self, voter: str) -> None:
+    def on_peer_connected(self, voter: str) -> None:
         """Probe ``voter`` again, since messages on its old connection may be lost."""
-        self.progress[voter].probe()
+        self.progress[voter].become_probe()
 
-    def fetched(self, voter: str, entries: Sequence[Entry]) -> None:
+    def on_entries_fetched(self, voter: str, entries: Sequence[Entry]) -> None:
         """Send ``voter`` the entries that were read from disk for it."""
         progress = self.progress.get(voter)
         if progress is not None and progress.fetching:
@@ -118,101 +122,107 @@ class Leader:
             log, next_index = self.raft.log, progress.next_index
             # Since the read began, the entries may have been overwritten in another
             # term, or their predecessor may have been compacted.
-            own = all(log.term(entry.index) == entry.term for entry in entries)
-            if own and entries and log.base_index < entries[0].index == next_index:
-                self._append(voter, progress, tuple(entries))
+            are_current = all(log.term(entry.index) == entry.term for entry in entries)
+            if (
+                are_current
+                and entries
+                and log.base_index < entries[0].index == next_index
+            ):
+                self._send_append(voter, progress, tuple(entries))
 
     # --- Timers ---------------------------------------------------------------------
 
     def tick(self) -> None:
         raft = self.raft
-        self._tells_commits = True
-        self._told_index = raft.commit_index
+        self._should_announce_commit = True
+        self._announced_index = raft.commit_index
         for voter in raft.others:
             self.progress[voter].tick(raft.ticks.election)
-        heard = self._heard()
-        raft.digests.tick(heard, raft.ticks.election)
-        votes = raft.name in raft.voters
-        if not votes and raft.applied_index >= raft.rosters.latest.index:
+        active = self._active_voters()
+        raft.digests.tick(active, raft.ticks.election)
+        is_voter = raft.name in raft.voters
+        if not is_voter and raft.applied_index >= raft.configurations.latest.index:
             # A removed leader leads until its removal is committed (4.2.2).
             self._ticks_removed += 1
         if (
-            votes + len(heard) < majority(len(raft.voters))
+            is_voter + len(active) < majority(len(raft.voters))
             or self._ticks_removed > raft.ticks.election
         ):
             raft.become_follower(leader=None)
             return
         self._ticks_to_heartbeat -= 1
         if self._ticks_to_heartbeat <= 0:
-            self._hand_over.heartbeat(raft.commit_index, self.progress)
-            self._heartbeat()
-        if self.handing_over_to is not None:
-            self._hand_over_ticks += 1
-            if self._hand_over_ticks >= raft.ticks.election:
-                self.handing_over_to = None
-        elif raft.hand_over_pause.over or self._ticks_removed:
-            if raft.disk_stalls or self._ticks_removed:
-                target = raft.successor(heard)
+            self._transfer_policy.on_heartbeat(raft.commit_index, self.progress)
+            self._broadcast_heartbeat()
+        if self.transferee is not None:
+            self._transfer_ticks += 1
+            if self._transfer_ticks >= raft.ticks.election:
+                self.transferee = None
+        elif raft.transfer_backoff.has_elapsed or self._ticks_removed:
+            if raft.is_disk_stalled or self._ticks_removed:
+                target = raft.successor(active)
             else:
-                target = self._hand_over.target(raft.name, heard, self.progress)
+                target = self._transfer_policy.target(raft.name, active, self.progress)
             if target is not None:
-                self.hand_over(target)
+                self.transfer_leadership(target)
 
-    def put_off(self, sender: str, asked: PreVote) -> None:
+    def defer_pre_vote(self, sender: str, request: PreVote) -> None:
         """Ignore the pre-vote. Its sender will soon get a heartbeat."""
 
-    def voted(self) -> None:
+    def on_vote_granted(self) -> None:
         raise AssertionError("a leader has its own vote")
 
-    def loop_was_held(self) -> None:
+    def on_loop_stall(self) -> None:
         """Extend the followers' timeouts, since replies may be waiting unread."""
         for voter in self.raft.others:
             progress = self.progress[voter]
             grace = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
-            progress.ticks_unheard = min(progress.ticks_unheard, max(0, grace))
+            progress.ticks_silent = min(progress.ticks_silent, max(0, grace))
 
-    def leader_crashed(self, leader: str) -> None:
+    def on_leader_crash(self, leader: str) -> None:
         """Ignore the crash of a former leader."""
 
-    def hears(self, name: str) -> bool:
+    def is_active(self, name: str) -> bool:
         """Return whether a peer was heard from within the election timeout."""
-        return self.progress[name].ticks_unheard < self.raft.ticks.election
+        return self.progress[name].ticks_silent < self.raft.ticks.election
 
-    def _heard(self) -> frozenset[str]:
+    def _active_voters(self) -> frozenset[str]:
         """Return the other voters that are active and count towards a quorum."""
         raft = self.raft
         return frozenset(
             voter
             for voter in raft.voters
-            if voter != raft.name and self.hears(voter) and voter not in raft.uncounted
+            if voter != raft.name
+            and self.is_active(voter)
+            and voter not in raft.uncounted
         )
 
     # --- Incoming messages ----------------------------------------------------------
 
     def step(self, sender: str, message: PeerMessage) -> None:
         progress = self.progress[sender]
-        progress.ticks_unheard = 0
+        progress.ticks_silent = 0
         match message:
             case AppendEntriesReply(rejected_index=None):
                 index = message.match_index
-                if progress.matched(index) and index > self.raft.commit_index:
-                    self._commit()
+                if progress.on_acknowledged(index) and index > self.raft.commit_index:
+                    self._maybe_commit()
             case AppendEntriesReply():
-                self._rejected(sender, progress, message)
+                self._handle_rejection(sender, progress, message)
             case HeartbeatReply():
-                progress.hears = frozenset(message.hears)
+                progress.reachable_peers = frozenset(message.hears)
                 progress.acked_round = max(progress.acked_round, message.round)
                 self._confirm_reads()
                 self._compare_digests(sender, message)
             case InstallSnapshotReply():
-                progress.snapshot_goes_on()
+                progress.on_snapshot_progress()
                 self.raft.output.snapshot_replies.append((sender, message))
             case (
                 PreVoteReply()
                 | RequestVoteReply()
                 | TimeoutNow()
-                | Forgotten()
-                | Diverged()
+                | LostEntryNotice()
+                | DivergenceNotice()
             ):
                 pass  # Left over from the election or from an earlier role.
             case AppendEntries() | Heartbeat() | InstallSnapshot():
@@ -222,7 +232,7 @@ class Leader:
             case _:
                 assert_never(message)
 
-    def _commit(self) -> None:
+    def _maybe_commit(self) -> None:
         """Commit the quorum's match index if its entry is of this term (3.6.2)."""
         raft = self.raft
         index = self._reached_by_majority(_MATCH_INDEX)
@@ -236,29 +246,29 @@ class Leader:
             [0 if v in raft.uncounted else value(progress[v]) for v in raft.voters]
         )
 
-    def _rejected(
+    def _handle_rejection(
         self, voter: str, progress: Progress, reply: AppendEntriesReply
     ) -> None:
         """Move the follower's next index back to where the logs may match (3.5)."""
         assert reply.rejected_index is not None
-        if progress.lacks_what_it_had(reply.rejected_index):
+        if progress.has_lost_entry(reply.rejected_index):
             term = self.raft.log.term(reply.rejected_index)
             if term is None:
-                progress.probe()  # The entry has been compacted, so a snapshot follows.
+                progress.become_probe()  # The entry has been compacted, so a snapshot follows.
             else:
-                forgotten = Forgotten(self.raft.term, reply.rejected_index, term)
-                self.raft.send(voter, forgotten)
+                notice = LostEntryNotice(self.raft.term, reply.rejected_index, term)
+                self.raft.send(voter, notice)
             return
         next_index = reply.conflict_index
-        own = self.raft.log.last_index_of_term(reply.conflict_term)
-        if own is not None and own <= reply.rejected_index:
-            next_index = own + 1
-        progress.rejected(reply.rejected_index, next_index)
+        last_of_term = self.raft.log.last_index_of_term(reply.conflict_term)
+        if last_of_term is not None and last_of_term <= reply.rejected_index:
+            next_index = last_of_term + 1
+        progress.on_rejected(reply.rejected_index, next_index)
 
     def _confirm_reads(self) -> None:
         self.progress[self.raft.name].acked_round = self._round
         round_ = self._reached_by_majority(_ACKED_ROUND)
-        self.raft.output.confirmed_reads += self.reads.confirmed(round_)
+        self.raft.output.confirmed_reads += self.reads.confirm(round_)
 
     def _compare_digests(self, sender: str, reply: HeartbeatReply) -> None:
         """Tell replicas whose digest differs from the majority's to rebuild.
@@ -270,24 +280,24 @@ class Leader:
         counts = sender in raft.voters and sender not in raft.uncounted
         if not index or not self.may_read or not counts:
             return
-        digest = raft.digests.heard(index, sender, reply.digest)
+        digest = raft.digests.record_peer(index, sender, reply.digest)
         if digest is None:
             return
         for voter in raft.digests.differing(index, digest):
             if voter == raft.name:
                 raft.has_diverged = True
             else:
-                raft.send(voter, Diverged(raft.term, index, digest))
+                raft.send(voter, DivergenceNotice(raft.term, index, digest))
                 raft.digests.forget(voter)
 
     # --- Outgoing messages ----------------------------------------------------------
 
-    def _heartbeat(self) -> None:
+    def _broadcast_heartbeat(self) -> None:
         raft = self.raft
         self._ticks_to_heartbeat = raft.ticks.heartbeat
         self._round += 1
         if self.may_read:
-            self.reads.ask(self._round, raft.commit_index)
+            self.reads.start_round(self._round, raft.commit_index)
         for voter in raft.others:
             progress = self.progress[voter]
             commit_index = min(raft.commit_index, progress.match_index)
@@ -304,7 +314,7 @@ class Leader:
         if progress.next_index <= log.base_index and progress.may_send:
             if self.raft.digests.in_doubt:
                 return  # Do not copy tables that may be the wrong ones.
-            progress.needs_snapshot()
+            progress.become_snapshot()
             self.raft.output.snapshots.append(voter)
         while progress.next_index <= last_index and progress.may_send:
             count = min(last_index - progress.next_index + 1, APPEND_ENTRIES_MAX)
@@ -313,11 +323,11 @@ class Leader:
                 progress.fetching = True
                 self.raft.output.fetches.append((voter, progress.next_index))
                 return
-            self._append(voter, progress, entries)
-        if self._owes_commit(progress) and progress.may_send:
-            self._append(voter, progress, ())
+            self._send_append(voter, progress, entries)
+        if self._needs_empty_append(progress) and progress.may_send:
+            self._send_append(voter, progress, ())
 
-    def _owes_commit(self, progress: Progress) -> bool:
+    def _needs_empty_append(self, progress: Progress) -> bool:
         """Return whether to send an append without entries.
 
         One is needed as a probe, or to announce a commit index that no entry has
@@ -327,19 +337,19 @@ class Leader:
             return True
         commit_index = self.raft.commit_index
         return (
-            self._tells_commits
+            self._should_announce_commit
             and progress.match_index == self.raft.log.last_index == commit_index
             and progress.commit_sent < commit_index
         )
 
-    def _append(
+    def _send_append(
         self, voter: str, progress: Progress, entries: tuple[Entry, ...]
     ) -> None:
         raft, last = self.raft, self._last_append
         previous_index = progress.next_index - 1
         previous_term = raft.log.term(previous_index)
         assert previous_term is not None, "what is sent follows on what is there"
-        commit_index = self._index_to_tell()
+        commit_index = self._commit_index_to_announce()
         # A leader's log only grows, so the same range always has the same entries.
         # Reuse the message, so that it is encoded only once for all followers.
         if (last.previous_index, last.commit_index, len(last.entries)) != (
@@ -353,13 +363,13 @@ class Leader:
                 previous_term,
                 commit_index,
                 entries,
-                raft.rosters.latest.index > previous_index,
+                raft.configurations.latest.index > previous_index,
             )
         raft.send(voter, last)
-        progress.sent(entries)
+        progress.on_sent(entries)
         progress.commit_sent = max(progress.commit_sent, commit_index)
 
-    def _index_to_tell(self) -> int:
+    def _commit_index_to_announce(self) -> int:
         """Return the commit index to put in an append.
 
         It advances in steps, because a follower applies committed entries before it
@@ -367,16 +377,16 @@ class Leader:
         configuration change is announced at once: acknowledging a later append must
         imply that the follower knows the change is committed.
         """
-        told, commit_index = self._told_index, self.raft.commit_index
+        announced, commit_index = self._announced_index, self.raft.commit_index
         if (
-            told < self.first_index
-            or told < self.changed_index
-            or commit_index - told >= COMMITS_UNTOLD_MAX
+            announced < self.first_index
+            or announced < self.changed_index
+            or commit_index - announced >= COMMITS_UNANNOUNCED_MAX
         ):
-            self._told_index = commit_index
-        return self._told_index
+            self._announced_index = commit_index
+        return self._announced_index
 
-    def _continue_hand_over(self, voter: str) -> None:
+    def _continue_transfer(self, voter: str) -> None:
         progress = self.progress[voter]
         if self._timeout_now_sent or progress.match_index < self.raft.log.last_index:
             return

@@ -12,7 +12,7 @@ ENTRY_BYTES: int = 64
 """The approximate overhead of an entry on the wire and in memory."""
 
 
-def size(entries: Sequence[Entry]) -> int:
+def entries_size(entries: Sequence[Entry]) -> int:
     """Return the approximate size of ``entries`` in bytes."""
     return ENTRY_BYTES * len(entries) + sum([len(each.command) for each in entries])
 
@@ -50,7 +50,7 @@ class Log:
         self._run_terms = [term for _, term in runs]
         self.last_index = last_index
         self._cache: list[Entry] = list(tail)
-        self.cache_bytes = size(tail)
+        self.cache_bytes = entries_size(tail)
         assert self._run_terms == sorted(self._run_terms), "terms never decrease"
         assert (last_index > base_index) == bool(self._run_starts)
         assert not runs or runs[0][0] == base_index + 1
@@ -120,13 +120,13 @@ class Log:
                 terms.append(entry.term)
             self.last_index = entry.index
         self._cache += entries
-        self.cache_bytes += size(entries)
+        self.cache_bytes += entries_size(entries)
 
     def truncate_after(self, index: int) -> None:
         """Drop the entries after ``index``, which conflict with the leader's (3.5)."""
         assert self.base_index <= index <= self.last_index
         keep = max(0, index - self.cached_from + 1)
-        self.cache_bytes -= size(self._cache[keep:])
+        self.cache_bytes -= entries_size(self._cache[keep:])
         del self._cache[keep:]
         while self._run_starts and self._run_starts[-1] > index:
             self._run_starts.pop()
@@ -145,12 +145,12 @@ class Log:
         if start < 0:
             return None
         wanted = self._cache[start : start + entries_max]
-        if self.cache_bytes <= bytes_max or size(wanted) <= bytes_max:
+        if self.cache_bytes <= bytes_max or entries_size(wanted) <= bytes_max:
             return tuple(wanted)
         taken: list[Entry] = []
         room = bytes_max
         for entry in wanted:
-            room -= size([entry])
+            room -= entries_size([entry])
             if room < 0 and taken:
                 break
             taken.append(entry)
@@ -163,7 +163,7 @@ class Log:
         assert term is not None
         gone = through - self.cached_from + 1
         if gone > 0:
-            self.cache_bytes -= size(self._cache[:gone])
+            self.cache_bytes -= entries_size(self._cache[:gone])
             del self._cache[:gone]
         # Drop the runs that end by ``through``, and shorten the one that spans it.
         while self._run_starts and self._run_end(0) <= through:
@@ -181,7 +181,7 @@ class Log:
         self.base_index = self.last_index = base_index
         self.base_term = base_term
 
-    def forget(self, through: int) -> None:
+    def evict(self, through: int) -> None:
         """Evict old entries, up to ``through``, if the cache is over its limits.
 
         Up to half the cache goes at once, because each eviction shifts the rest.
@@ -191,5 +191,5 @@ class Log:
             return
         allowed = min(through - self.cached_from + 1, entries // 2)
         if allowed > 0:
-            self.cache_bytes -= size(self._cache[:allowed])
+            self.cache_bytes -= entries_size(self._cache[:allowed])
             del self._cache[:allowed]

@@ -10,7 +10,7 @@ import msgspec
 from cartnet.base import versions
 
 
-class Life(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class Incarnation(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One run of a replica on one database, from start to stop.
 
     :ivar file: the database's random storage id.
@@ -22,7 +22,7 @@ class Life(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     starts: int
     incarnation: str
 
-    def precedes(self, other: Life) -> bool:
+    def precedes(self, other: Incarnation) -> bool:
         """Return whether this run uses an older copy of ``other``'s database.
 
         A start is synced to disk before peers learn of it. A lower or repeated start
@@ -78,7 +78,7 @@ class Upgrade(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     upgrade: int
 
 
-class Roster(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The group's members. It takes effect as soon as it is in a log (4.1).
 
     :ivar members: the address of each voter and learner, by name; empty if unknown.
@@ -95,27 +95,29 @@ class Roster(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     @property
     def voters(self) -> tuple[str, ...]:
         """The voters in order of preference: by address, unknown ones last (L2)."""
-        at = self.members
-        voters = (name for name in at if name not in self.learners)
-        return tuple(sorted(voters, key=lambda name: (not at[name], at[name])))
+        addresses = self.members
+        voters = (name for name in addresses if name not in self.learners)
+        return tuple(
+            sorted(voters, key=lambda name: (not addresses[name], addresses[name]))
+        )
 
 
-GroupCommand = Admission | Upgrade | Roster
+GroupCommand = Admission | Upgrade | ClusterConfiguration
 """A command for the group itself, as a JSON object. Other commands are JSON arrays."""
 
 _decode_admission = msgspec.json.Decoder(Admission).decode
-_decode_roster = msgspec.json.Decoder(Roster).decode
+_decode_configuration = msgspec.json.Decoder(ClusterConfiguration).decode
 _decode_upgrade = msgspec.json.Decoder(Upgrade).decode
 
 
-def group_command(command: bytes) -> GroupCommand | None:
+def decode_group_command(command: bytes) -> GroupCommand | None:
     """Decode a :data:`GroupCommand`, or return None for any other command."""
     if not command.startswith(b"{"):
         return None
     if command.startswith(b'{"upgrade"'):
         return _decode_upgrade(command)
     if command.startswith(b'{"members"'):
-        return _decode_roster(command)
+        return _decode_configuration(command)
     return _decode_admission(command)
 
 
@@ -253,7 +255,9 @@ class TimeoutNow(Message, frozen=True, forbid_unknown_fields=True, tag="timeout_
     """Tells the target of a leadership transfer to start an election at once (3.10)."""
 
 
-class Forgotten(Message, frozen=True, forbid_unknown_fields=True, tag="forgotten"):
+class LostEntryNotice(
+    Message, frozen=True, forbid_unknown_fields=True, tag="forgotten"
+):
     """Tells a follower that it lacks an entry that it once acknowledged.
 
     Its database must be an old copy, and may have lost votes too. The follower rebuilds
@@ -264,7 +268,9 @@ class Forgotten(Message, frozen=True, forbid_unknown_fields=True, tag="forgotten
     entry_term: int
 
 
-class Diverged(Message, frozen=True, forbid_unknown_fields=True, tag="diverged"):
+class DivergenceNotice(
+    Message, frozen=True, forbid_unknown_fields=True, tag="diverged"
+):
     """Reports the majority's digest. A receiver with another digest rebuilds (S4)."""
 
     index: int
@@ -295,7 +301,7 @@ class InstallSnapshot(
     founders: dict[str, str] = {}
     digest: str = ""
     version: int = versions.FIRST
-    roster: Roster | None = None
+    roster: ClusterConfiguration | None = None
 
 
 class InstallSnapshotReply(
@@ -317,8 +323,8 @@ PeerMessage = (
     | Heartbeat
     | HeartbeatReply
     | TimeoutNow
-    | Forgotten
-    | Diverged
+    | LostEntryNotice
+    | DivergenceNotice
     | InstallSnapshot
     | InstallSnapshotReply
 )

@@ -33,7 +33,7 @@ class Preference:
         random: Random,
         *,
         lexical: bool = True,
-        checked: bool = True,
+        is_verified: bool = True,
     ) -> None:
         """:param lexical: if false, any verified leader keeps its leadership."""
         self._name = name
@@ -41,7 +41,7 @@ class Preference:
         self._ticks = ticks
         self._random = random
         self._lexical = lexical
-        self.checked = checked
+        self.is_verified = is_verified
 
     def rank(self, without: str | None = None) -> int:
         """Return the number of voters, except ``without``, that rank before this one.
@@ -50,12 +50,12 @@ class Preference:
         """
         order = [voter for voter in self.order if voter != without]
         before = [*order, self._name].index(self._name)
-        return before + (0 if self.checked else len(order))
+        return before + (0 if self.is_verified else len(order))
 
     @property
     def preferred(self) -> tuple[str, ...]:
         """The voters to which this replica would transfer its leadership."""
-        if not self.checked:
+        if not self.is_verified:
             return tuple(voter for voter in self.order if voter != self._name)
         return self.order[: self.rank()] if self._lexical else ()
 
@@ -81,7 +81,7 @@ class Preference:
         return self._random.randrange(self._ticks.rank)
 
 
-class HandOver:
+class TransferPolicy:
     """Decides when a leader should transfer leadership to a preferred voter.
 
     The voter must have kept up for ``ticks.caught_up``: at each heartbeat, it had the
@@ -96,45 +96,45 @@ class HandOver:
         self._ticks_caught_up: Counter[str] = Counter()
         self._commits: deque[int] = deque(maxlen=3)
 
-    def heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:
+    def on_heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:
         """Update how long each preferred voter has kept up."""
         self._commits.append(commit_index)
         for voter in self._preference.preferred:
             if (
                 progress[voter].match_index >= self._commits[0]
-                and progress[voter].ticks_unheard < self._ticks.election
+                and progress[voter].ticks_silent < self._ticks.election
             ):
                 self._ticks_caught_up[voter] += self._ticks.heartbeat
             else:
                 self._ticks_caught_up[voter] = 0
 
     def target(
-        self, name: str, heard: frozenset[str], progress: dict[str, Progress]
+        self, name: str, active: frozenset[str], progress: dict[str, Progress]
     ) -> str | None:
         """Return the most preferred voter that is ready to lead, or None."""
         for voter in self._preference.preferred:
-            hears_all = heard - {voter} <= progress[voter].hears | {voter}
+            reaches_all = active - {voter} <= progress[voter].reachable_peers | {voter}
             if (
-                voter in heard
+                voter in active
                 and self._ticks_caught_up[voter] >= self._ticks.caught_up
-                and name in progress[voter].hears
-                and hears_all
+                and name in progress[voter].reachable_peers
+                and reaches_all
             ):
                 return voter
         return None
 
 
-class HandOverPause:
+class TransferBackoff:
     """The pause between leadership transfers, doubled if they recur quickly (L2)."""
 
     def __init__(self, ticks: Ticks) -> None:
-        self._min = ticks.hand_over_pause_min
-        self._max = ticks.hand_over_pause_max
+        self._min = ticks.transfer_backoff_min
+        self._max = ticks.transfer_backoff_max
         self._pause = self._min
         self._ticks_since = self._max
 
     @property
-    def over(self) -> bool:
+    def has_elapsed(self) -> bool:
         return self._ticks_since >= self._pause
 
     def tick(self) -> None:
@@ -142,7 +142,7 @@ class HandOverPause:
         if self._ticks_since > self._max:
             self._pause = self._min
 
-    def handed_over(self) -> None:
+    def on_transfer(self) -> None:
         soon = self._ticks_since <= self._max
         self._pause = min(self._pause * 2, self._max) if soon else self._min
         self._ticks_since = 0

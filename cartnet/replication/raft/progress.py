@@ -11,10 +11,10 @@ from cartnet.base.limits import (
     WINDOW_ENTRIES_MAX,
     WINDOW_MESSAGES_MAX,
 )
-from cartnet.replication.raft.log import size
+from cartnet.replication.raft.log import entries_size
 from cartnet.replication.raft.messages import Entry
 
-SNAPSHOT_PATIENCE: Final = 20
+SNAPSHOT_ELECTION_TIMEOUTS: Final = 20
 """The time, in election timeouts, allowed for sending or installing a snapshot part."""
 
 
@@ -45,10 +45,10 @@ class Progress:
         self.match_index = 0
         self.next_index = next_index
         self.mode: Mode = "probing"
-        self.ticks_unheard = 0
+        self.ticks_silent = 0
         self.commit_sent = 0
         self.acked_round = 0
-        self.hears: frozenset[str] = frozenset()
+        self.reachable_peers: frozenset[str] = frozenset()
         self.fetching = False
         self._probe_sent = False
         self._ticks_unacked = 0
@@ -73,7 +73,7 @@ class Progress:
             and self._window_bytes < WINDOW_BYTES_MAX
         )
 
-    def sent(self, entries: Sequence[Entry]) -> None:
+    def on_sent(self, entries: Sequence[Entry]) -> None:
         """Record that an append with ``entries`` was sent."""
         if self.mode == "probing":
             self._probe_sent = True
@@ -83,21 +83,21 @@ class Progress:
             return
         if not self._window:
             self._ticks_unacked = 0
-        size_bytes = size(entries)
+        size_bytes = entries_size(entries)
         self._window.append((entries[-1].index, len(entries), size_bytes))
         self._window_entries += len(entries)
         self._window_bytes += size_bytes
         self.next_index = entries[-1].index + 1
 
-    def matched(self, match_index: int) -> bool:
+    def on_acknowledged(self, match_index: int) -> bool:
         """Record an acknowledgement, and return whether the match index advanced."""
         while self._window and self._window[0][0] <= match_index:
             _, entries, size_bytes = self._window.popleft()
             self._window_entries -= entries
             self._window_bytes -= size_bytes
         self._ticks_unacked = 0
-        news = match_index > self.match_index
-        if news:
+        advanced = match_index > self.match_index
+        if advanced:
             self.match_index = match_index
         if self.next_index <= self.match_index:
             self.next_index = self.match_index + 1
@@ -105,34 +105,34 @@ class Progress:
             self.mode = "streaming"
             self._probe_sent = False
             self.next_index = self.match_index + 1
-        return news
+        return advanced
 
-    def needs_snapshot(self) -> None:
+    def become_snapshot(self) -> None:
         """Pause appends until a snapshot is installed or times out."""
-        self.probe()
+        self.become_probe()
         self.mode = "snapshot"
         self._ticks_unacked = 0
 
-    def snapshot_goes_on(self) -> None:
+    def on_snapshot_progress(self) -> None:
         """Reset the snapshot timeout, because the follower has stored a part."""
         self._ticks_unacked = 0
 
-    def lacks_what_it_had(self, rejected_index: int) -> bool:
+    def has_lost_entry(self, rejected_index: int) -> bool:
         """Return whether the follower rejected an index that it had acknowledged."""
         return (
             self.mode == "probing"
             and 0 < rejected_index == self.match_index == self.next_index - 1
         )
 
-    def rejected(self, rejected_index: int, next_index: int) -> None:
+    def on_rejected(self, rejected_index: int, next_index: int) -> None:
         """Probe at ``next_index`` after a rejection, unless the rejection is stale."""
         if rejected_index <= self.match_index or self.mode == "snapshot":
             return
         if self.mode == "probing" and rejected_index != self.next_index - 1:
             return
-        self.probe(min(next_index, rejected_index))
+        self.become_probe(min(next_index, rejected_index))
 
-    def probe(self, next_index: int | None = None) -> None:
+    def become_probe(self, next_index: int | None = None) -> None:
         """Forget the appends in flight, and start probing at ``next_index``.
 
         By default a probe in progress keeps its position, so that a new leader does not
@@ -149,13 +149,13 @@ class Progress:
 
     def tick(self, ticks_unacked_max: int) -> None:
         """Advance the timers, and probe again if an acknowledgement is overdue."""
-        self.ticks_unheard += 1
-        patience = 1
+        self.ticks_silent += 1
+        factor = 1
         if self.mode == "snapshot":
-            patience = SNAPSHOT_PATIENCE
+            factor = SNAPSHOT_ELECTION_TIMEOUTS
         elif not (self._window or self._probe_sent):
             return
         self._ticks_unacked += 1
-        if self._ticks_unacked >= patience * ticks_unacked_max:
-            self.probe()
+        if self._ticks_unacked >= factor * ticks_unacked_max:
+            self.become_probe()
             self._ticks_unacked = 0

@@ -23,10 +23,10 @@ from typing import Protocol
 
 import msgspec
 
-from cartnet.base.limits import AHEAD_CACHE_BYTES_MAX, AHEAD_ENTRIES_MAX
+from cartnet.base.limits import APPLY_AHEAD_CACHE_BYTES_MAX, APPLY_AHEAD_ENTRIES_MAX
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
-from cartnet.replication.raft.configurations import Rosters
-from cartnet.replication.raft.digests import Digests
+from cartnet.replication.raft.configurations import ConfigurationHistory
+from cartnet.replication.raft.digests import DigestTracker
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
 from cartnet.replication.raft.log import Log
@@ -34,6 +34,7 @@ from cartnet.replication.raft.messages import (
     Admission,
     AppendEntries,
     AppendEntriesReply,
+    ClusterConfiguration,
     Entry,
     HardState,
     Heartbeat,
@@ -45,14 +46,17 @@ from cartnet.replication.raft.messages import (
     PreVoteReply,
     RequestVote,
     RequestVoteReply,
-    Roster,
 )
-from cartnet.replication.raft.preference import HandOverPause, Preference
+from cartnet.replication.raft.preference import Preference, TransferBackoff
 from cartnet.replication.raft.reads import ConfirmedRead
 from cartnet.replication.raft.timing import Ticks
-from cartnet.replication.raft.voting import consider_pre_vote, consider_vote, ignores
+from cartnet.replication.raft.voting import (
+    handle_pre_vote,
+    handle_vote,
+    should_ignore_vote,
+)
 
-Addressed = tuple[str, PeerMessage]
+AddressedMessage = tuple[str, PeerMessage]
 
 NOBODY = "-"
 """A placeholder vote, which keeps the replica from voting in the current term."""
@@ -74,13 +78,13 @@ class Role(Protocol):
 
     def step(self, sender: str, message: PeerMessage) -> None: ...
 
-    def put_off(self, sender: str, asked: PreVote) -> None: ...
+    def defer_pre_vote(self, sender: str, request: PreVote) -> None: ...
 
-    def voted(self) -> None: ...
+    def on_vote_granted(self) -> None: ...
 
-    def loop_was_held(self) -> None: ...
+    def on_loop_stall(self) -> None: ...
 
-    def leader_crashed(self, leader: str) -> None: ...
+    def on_leader_crash(self, leader: str) -> None: ...
 
 
 class Output(msgspec.Struct):
@@ -94,7 +98,7 @@ class Output(msgspec.Struct):
     :ivar snapshot_parts: the snapshot parts received from the leader.
     """
 
-    messages: list[Addressed] = []
+    messages: list[AddressedMessage] = []
     confirmed_reads: list[ConfirmedRead] = []
     fetches: list[tuple[str, int]] = []
     snapshots: list[str] = []
@@ -114,7 +118,7 @@ class Ready(msgspec.Struct, frozen=True):
     hard_state: HardState | None
     entries: tuple[Entry, ...]
     commit_index: int
-    messages: tuple[Addressed, ...]
+    messages: tuple[AddressedMessage, ...]
 
     @property
     def must_sync(self) -> bool:
@@ -168,21 +172,23 @@ class Raft:
         applied_index: int = 0,
         admitted: bool = True,
         lexical: bool = True,
-        checked: bool = True,
-        rosters: Rosters | None = None,
+        is_verified: bool = True,
+        configurations: ConfigurationHistory | None = None,
     ) -> None:
         assert log.base_index <= applied_index <= commit_index <= log.last_index
         assert hard_state.term >= log.last_term
         self.name = name
-        self.rosters = rosters or Rosters(Roster(dict.fromkeys(voters, ""), (), 0, 0))
-        self.regrouped = False
+        self.configurations = configurations or ConfigurationHistory(
+            ClusterConfiguration(dict.fromkeys(voters, ""), (), 0, 0)
+        )
+        self.configuration_changed = False
         self.voters = voters
         self.others = tuple(voter for voter in voters if voter != name)
         self.ticks = ticks
         self.preference = Preference(
-            name, voters, ticks, random, lexical=lexical, checked=checked
+            name, voters, ticks, random, lexical=lexical, is_verified=is_verified
         )
-        self.hand_over_pause = HandOverPause(ticks)
+        self.transfer_backoff = TransferBackoff(ticks)
         self.log = log
         self.term = hard_state.term
         self.vote = hard_state.vote
@@ -193,32 +199,32 @@ class Raft:
         self.uncounted: set[str] = set()
         self.connected: set[str] = set()
         self.output = Output()
-        self.has_forgotten = False
+        self.has_lost_entries = False
         self.has_diverged = False
         self.contradicted_at: int | None = None
-        self.digests = Digests(name, voters)
+        self.digests = DigestTracker(name, voters)
         self.role: Role = Follower(self, None, self.preference.start_ticks())
         self._written_hard_state = self._synced_hard_state = hard_state
         self.written_index = log.last_index
         self.installing = False
-        self._under_way: Ready | None = None
+        self._pending_ready: Ready | None = None
         self._ticks_writing = 0
-        self._when_synced: list[Addressed] = []
-        self.know(*self.rosters.latest.members)
+        self._messages_after_sync: list[AddressedMessage] = []
+        self.add_peers(*self.configurations.latest.members)
 
     # --- Inputs from the driver -----------------------------------------------------
 
     def tick(self) -> None:
         """Advance the logical clock by one tick."""
-        self.hand_over_pause.tick()
+        self.transfer_backoff.tick()
         self._ticks_writing = self._ticks_writing + 1 if self.is_writing else 0
         # Time spent waiting for the disk does not count towards an election's timeout.
         if self.admitted and (self.leader is not None or self.vote_is_synced):
             self.role.tick()
 
-    def loop_was_held(self) -> None:
+    def on_loop_stall(self) -> None:
         """Allow for an event loop stall, after which messages may be waiting unread."""
-        self.role.loop_was_held()
+        self.role.on_loop_stall()
 
     def admit(self, term: int = 0) -> None:
         """Allow this replica to vote, campaign and count towards a quorum.
@@ -230,33 +236,33 @@ class Raft:
         if self.term <= term and self.vote is None:
             self.vote = NOBODY
 
-    def know(self, *names: str) -> None:
+    def add_peers(self, *names: str) -> None:
         """Start exchanging messages with the named replicas."""
         for name in names:
             if name != self.name and name not in self.others:
                 self.others += (name,)
                 if isinstance(self.role, Leader):
-                    self.role.forget(name)
+                    self.role.reset_progress(name)
 
-    def drop(self, name: str) -> None:
+    def remove_peer(self, name: str) -> None:
         """Stop exchanging messages with a replica that is not a member."""
-        assert name not in self.rosters.latest.members
+        assert name not in self.configurations.latest.members
         self.others = tuple(other for other in self.others if other != name)
         if isinstance(self.role, Leader):
-            self.role.forget(name)
+            self.role.reset_progress(name)
 
-    def count(self, voter: str, *, counts: bool) -> None:
+    def set_counted(self, voter: str, *, counts: bool) -> None:
         """Set whether ``voter`` is admitted and so counts towards a quorum."""
         if counts:
             self.uncounted.discard(voter)
         else:
             self.uncounted.add(voter)
 
-    def has_new_file(self, voter: str) -> None:
+    def on_storage_replaced(self, voter: str) -> None:
         """Forget ``voter``'s progress and digests after its database is replaced."""
         self.digests.forget(voter)
         if isinstance(self.role, Leader):
-            self.role.forget(voter)
+            self.role.reset_progress(voter)
 
     def has_caught_up(self, voter: str) -> bool:
         """Return whether this replica leads and ``voter`` has all committed entries."""
@@ -273,8 +279,12 @@ class Raft:
         """
         assert isinstance(self.role, Leader)
         progress = self.role.progress
-        able = [v for v in self.voters if v in among and self.has_caught_up(v)]
-        return min(able, key=lambda voter: not progress[voter].hears, default=None)
+        candidates = [v for v in self.voters if v in among and self.has_caught_up(v)]
+        return min(
+            candidates,
+            key=lambda voter: not progress[voter].reachable_peers,
+            default=None,
+        )
 
     def match_index(self, voter: str) -> int:
         """Return ``voter``'s match index, or 0 if this replica is not the leader."""
@@ -292,19 +302,19 @@ class Raft:
         """Record a new connection to ``voter``. Earlier messages may have been lost."""
         self.connected.add(voter)
         if isinstance(self.role, Leader):
-            self.role.connected(voter)
+            self.role.on_peer_connected(voter)
 
     def peer_disconnected(self, voter: str) -> None:
         self.connected.discard(voter)
 
-    def leader_crashed(self, leader: str) -> None:
+    def on_leader_crash(self, leader: str) -> None:
         """Handle a hint that ``leader`` has crashed.
 
         The hint comes when its connection has closed and no leader answers at its
         address. It ends only this replica's lease.
         """
         if self.admitted:
-            self.role.leader_crashed(leader)
+            self.role.on_leader_crash(leader)
 
     def step(self, sender: str, message: PeerMessage) -> None:
         """Process a peer's message, unless that peer has been removed."""
@@ -321,16 +331,16 @@ class Raft:
         self.send_when_synced(self.name, own)
         return first
 
-    def change(self, command: Admission | Roster) -> None:
+    def propose_change(self, command: Admission | ClusterConfiguration) -> None:
         """Append an admission or configuration change. Requires :attr:`may_change`."""
         assert isinstance(self.role, Leader)
         assert self.may_change
         index = self.propose([msgspec.Raw(msgspec.json.encode(command))])
         self.role.changed_index = index
-        if isinstance(command, Roster):
+        if isinstance(command, ClusterConfiguration):
             assert command.index == index
-            self.rosters.append(command)
-            self.regroup()
+            self.configurations.append(command)
+            self.switch_configuration()
 
     def read(self, ticket: int) -> None:
         """Start a linearizable read. Only a leader may call this.
@@ -341,15 +351,15 @@ class Raft:
         assert isinstance(self.role, Leader)
         self.role.reads.add(ticket)
 
-    def hand_over(self, voter: str) -> None:
+    def transfer_leadership(self, voter: str) -> None:
         """Transfer leadership to ``voter`` (3.10). Only a leader may call this."""
         assert isinstance(self.role, Leader)
-        self.role.hand_over(voter)
+        self.role.transfer_leadership(voter)
 
-    def fetched(self, voter: str, entries: Sequence[Entry]) -> None:
+    def on_entries_fetched(self, voter: str, entries: Sequence[Entry]) -> None:
         """Supply the entries that the output's ``fetches`` requested."""
         if isinstance(self.role, Leader):
-            self.role.fetched(voter, entries)
+            self.role.on_entries_fetched(voter, entries)
 
     def compact(self, through: int) -> None:
         """Record that entries up to ``through`` were deleted from disk (5.1)."""
@@ -363,7 +373,7 @@ class Raft:
         if isinstance(self.role, Leader) and part.term == self.term:
             self.send(voter, part)
 
-    def begins_install(self, last_index: int, last_term: int) -> bool:
+    def begin_install(self, last_index: int, last_term: int) -> bool:
         """Return whether to install a fully received snapshot, and begin if so.
 
         It is skipped if the log now contains its last entry, because later entries may
@@ -375,22 +385,26 @@ class Raft:
         self.installing = last_index > self.commit_index
         return self.installing
 
-    def install_refused(self) -> None:
+    def abort_install(self) -> None:
         """Cancel the installation of an invalid snapshot. Nothing was changed."""
         assert self.installing
         self.installing = False
 
-    def installed(
-        self, leader: str, last_index: int, last_term: int, roster: Roster | None = None
+    def finish_install(
+        self,
+        leader: str,
+        last_index: int,
+        last_term: int,
+        configuration: ClusterConfiguration | None = None,
     ) -> None:
         """Record that a snapshot was installed, and continue the log after it."""
-        assert self._under_way is None
+        assert self._pending_ready is None
         assert self.installing
         self.installing = False
         assert last_index > self.commit_index
         self.log.replace(last_index, last_term)
-        self.rosters.replace(roster)
-        self.regroup()
+        self.configurations.replace(configuration)
+        self.switch_configuration()
         self.commit_index = self.applied_index = last_index
         self.synced_index = self.written_index = last_index
         reply = AppendEntriesReply(self.term, match_index=last_index)
@@ -404,18 +418,18 @@ class Raft:
         return self.role.leader
 
     @property
-    def leads(self) -> bool:
+    def is_leader(self) -> bool:
         return type(self.role) is Leader
 
     @property
-    def disk_stalls(self) -> bool:
+    def is_disk_stalled(self) -> bool:
         """Whether the pending write is so slow that another should lead (L3)."""
         return self._ticks_writing >= self.ticks.disk_stall
 
     @property
     def is_writing(self) -> bool:
         """Whether a Ready is waiting for :meth:`advance`."""
-        return self._under_way is not None
+        return self._pending_ready is not None
 
     @property
     def vote_is_synced(self) -> bool:
@@ -448,7 +462,7 @@ class Raft:
             and self.may_serve
             and self.applied_index >= self.role.changed_index
             and self.name in self.voters
-            and not self.handing_over
+            and not self.is_transferring
         )
 
     @property
@@ -458,17 +472,19 @@ class Raft:
         A removed replica may until its removal is committed, because its log may be the
         only one that can win (4.2.2).
         """
-        committed = self.rosters.at(self.commit_index)
+        committed = self.configurations.at(self.commit_index)
         return self.admitted and self.name in (*self.voters, *committed.voters)
 
     @property
-    def applied_roster(self) -> Roster:
-        return self.rosters.at(self.applied_index)
+    def applied_configuration(self) -> ClusterConfiguration:
+        return self.configurations.at(self.applied_index)
 
     @property
     def is_busy(self) -> bool:
         """Whether to batch proposals, as both the disk and the quorum are busy."""
-        return self._under_way is not None and self.commit_index < self.log.last_index
+        return (
+            self._pending_ready is not None and self.commit_index < self.log.last_index
+        )
 
     @property
     def applicable_index(self) -> int:
@@ -479,14 +495,14 @@ class Raft:
         """
         has_term = self._written_hard_state.term == self.term
         last_index = self.synced_index
-        if has_term and self.log.cache_bytes <= AHEAD_CACHE_BYTES_MAX:
-            last_index += AHEAD_ENTRIES_MAX
+        if has_term and self.log.cache_bytes <= APPLY_AHEAD_CACHE_BYTES_MAX:
+            last_index += APPLY_AHEAD_ENTRIES_MAX
         return min(self.commit_index, last_index)
 
     @property
-    def handing_over(self) -> bool:
+    def is_transferring(self) -> bool:
         """Whether a leadership transfer is in progress, during which proposals wait."""
-        return type(self.role) is Leader and self.role.handing_over_to is not None
+        return type(self.role) is Leader and self.role.transferee is not None
 
     def flush(self) -> None:
         """Turn accumulated proposals, commits and reads into messages."""
@@ -503,44 +519,46 @@ class Raft:
 
         Only one Ready is pending at a time. Call :meth:`advance` before the next.
         """
-        if self._under_way is not None:
+        if self._pending_ready is not None:
             return None
         hard_state = HardState(self.term, self.vote)
         changed = hard_state != self._written_hard_state
         unwritten = self.log.last_index - self.written_index
         applies = self.commit_index > self.applied_index
-        if not (changed or unwritten or applies or self._when_synced):
+        if not (changed or unwritten or applies or self._messages_after_sync):
             return None
         entries = self.log.slice(self.written_index + 1, unwritten, 2**63)
         assert entries is not None, "what is not written yet is in memory"
-        self._under_way = Ready(
+        self._pending_ready = Ready(
             hard_state if changed else None,
             entries,
             self.commit_index,
-            tuple(self._when_synced),
+            tuple(self._messages_after_sync),
         )
         self._written_hard_state = hard_state
         self.written_index = self.log.last_index
-        self._when_synced = []
-        return self._under_way
+        self._messages_after_sync = []
+        return self._pending_ready
 
-    def applied(self, index: int) -> None:
+    def mark_applied(self, index: int) -> None:
         """Record that the entries up to ``index`` are applied."""
         assert self.applied_index <= index <= self.commit_index
         self.applied_index = index
 
     def advance(self, applied_index: int) -> None:
         """Record that the pending Ready is written, and how far it is applied."""
-        ready = self._under_way
+        ready = self._pending_ready
         assert ready is not None
-        self._under_way = None
+        self._pending_ready = None
         self._ticks_writing = 0
         self._synced_hard_state = self._written_hard_state
         # A truncation during the write has already lowered written_index.
         self.synced_index = self.written_index
-        self.regrouped |= self.applied_index < self.rosters.latest.index
-        self.applied(applied_index)
-        self.log.forget(min(applied_index, self.written_index))
+        self.configuration_changed |= (
+            self.applied_index < self.configurations.latest.index
+        )
+        self.mark_applied(applied_index)
+        self.log.evict(min(applied_index, self.written_index))
         for receiver, message in ready.messages:
             if receiver == self.name:
                 self._step(self.name, message)
@@ -556,16 +574,16 @@ class Raft:
 
         An acknowledgement replaces the previous one of the same term and receiver.
         """
-        if isinstance(message, AppendEntriesReply) and self._when_synced:
-            receiver, last = self._when_synced[-1]
+        if isinstance(message, AppendEntriesReply) and self._messages_after_sync:
+            receiver, last = self._messages_after_sync[-1]
             if (
                 receiver == voter
                 and isinstance(last, AppendEntriesReply)
                 and last.term == message.term
                 and last.match_index <= message.match_index
             ):
-                self._when_synced.pop()
-        self._when_synced.append((voter, message))
+                self._messages_after_sync.pop()
+        self._messages_after_sync.append((voter, message))
 
     def commit_through(self, index: int) -> None:
         assert index <= self.log.last_index
@@ -577,16 +595,16 @@ class Raft:
         self.log.truncate_after(index)
         self.written_index = min(self.written_index, index)
         self.synced_index = min(self.synced_index, index)
-        if index < self.rosters.latest.index:
-            self.rosters.truncate_after(index)
-            self.regroup()
+        if index < self.configurations.latest.index:
+            self.configurations.truncate_after(index)
+            self.switch_configuration()
 
-    def regroup(self) -> None:
+    def switch_configuration(self) -> None:
         """Switch to the latest cluster configuration."""
-        self.regrouped = True
-        self.voters = self.preference.order = self.rosters.latest.voters
-        self.digests.regroup(self.voters)
-        self.know(*self.rosters.latest.members)
+        self.configuration_changed = True
+        self.voters = self.preference.order = self.configurations.latest.voters
+        self.digests.set_voters(self.voters)
+        self.add_peers(*self.configurations.latest.members)
 
     def become_follower(self, leader: str | None) -> Follower:
         follower = Follower(self, leader, self.preference.election_ticks())
@@ -621,18 +639,18 @@ class Raft:
     def _step(self, sender: str, message: PeerMessage) -> None:
         match message:
             case PreVote():
-                consider_pre_vote(self, sender, message)
+                handle_pre_vote(self, sender, message)
                 return
-            case RequestVote() if ignores(self, message):
+            case RequestVote() if should_ignore_vote(self, message):
                 return
             case PreVoteReply(granted=True):
                 pass  # This carries the requested term, not the voter's.
             case _ if message.term > self.term:
                 self._raise_term(sender, message)
         if message.term < self.term:
-            self._answer_old_term(sender, message)
+            self._reply_to_stale_term(sender, message)
         elif isinstance(message, RequestVote):
-            consider_vote(self, sender, message)
+            handle_vote(self, sender, message)
         else:
             self.role.step(sender, message)
 
@@ -643,7 +661,7 @@ class Raft:
         leads = isinstance(message, AppendEntries | Heartbeat | InstallSnapshot)
         self.become_follower(leader=sender if leads else None)
 
-    def _answer_old_term(self, sender: str, message: PeerMessage) -> None:
+    def _reply_to_stale_term(self, sender: str, message: PeerMessage) -> None:
         """Send the current term to a leader or candidate of an older one (3.3)."""
         match message:
             case AppendEntries() | Heartbeat() | InstallSnapshot():

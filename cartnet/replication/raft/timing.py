@@ -11,8 +11,8 @@ CAUGHT_UP_SECONDS: Final = 2.0
 DISK_STALL_SECONDS: Final = 2.0
 """A leader transfers its leadership if one transaction takes longer than this (L3)."""
 
-HAND_OVER_PAUSE_SECONDS_MIN: Final = 3.0
-HAND_OVER_PAUSE_SECONDS_MAX: Final = 60.0
+TRANSFER_BACKOFF_SECONDS_MIN: Final = 3.0
+TRANSFER_BACKOFF_SECONDS_MAX: Final = 60.0
 """The bounds of the exponential backoff between a replica's leadership transfers."""
 
 RANK_SECONDS: Final = 0.1
@@ -42,8 +42,8 @@ class Ticks:
     pre_vote: int
     caught_up: int
     disk_stall: int
-    hand_over_pause_min: int
-    hand_over_pause_max: int
+    transfer_backoff_min: int
+    transfer_backoff_max: int
 
     @classmethod
     def of(cls, heartbeat: float, election_timeout: float, tick: float) -> Ticks:
@@ -52,7 +52,7 @@ class Ticks:
         def ticks(seconds: float) -> int:
             return max(1, round(seconds / tick))
 
-        made = cls(
+        durations = cls(
             heartbeat=ticks(heartbeat),
             election=ticks(election_timeout),
             rank=ticks(RANK_SECONDS),
@@ -60,8 +60,10 @@ class Ticks:
             pre_vote=ticks(PRE_VOTE_SECONDS),
             caught_up=ticks(CAUGHT_UP_SECONDS),
             disk_stall=ticks(DISK_STALL_SECONDS),
-            hand_over_pause_min=ticks(HAND_OVER_PAUSE_SECONDS_MIN),
-            hand_over_pause_max=ticks(HAND_OVER_PAUSE_SECONDS_MAX),
+            transfer_backoff_min=ticks(TRANSFER_BACKOFF_SECONDS_MIN),
+            transfer_backoff_max=ticks(TRANSFER_BACKOFF_SECONDS_MAX),
         )
-        assert made.election > made.heartbeat, "a heartbeat must keep its followers"
-        return made
+        assert durations.election > durations.heartbeat, (
+            "a heartbeat must keep its followers"
+        )
+        return durations

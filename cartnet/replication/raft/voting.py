@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.replication.raft.raft import Raft
 
 
-def consider_pre_vote(raft: Raft, sender: str, asked: PreVote) -> None:
+def handle_pre_vote(raft: Raft, sender: str, request: PreVote) -> None:
     """Reply whether ``sender`` would get this replica's vote, without voting (9.6).
 
     A vote that is still being synced may decide the current election. Granting a
@@ -24,36 +24,36 @@ def consider_pre_vote(raft: Raft, sender: str, asked: PreVote) -> None:
     grantable = (
         raft.admitted
         and raft.vote_is_synced
-        and asked.term > raft.term
-        and raft.log.is_up_to_date(asked.last_index, asked.last_term)
+        and request.term > raft.term
+        and raft.log.is_up_to_date(request.last_index, request.last_term)
     )
     if grantable and raft.role.in_lease:
-        raft.role.put_off(sender, asked)
+        raft.role.defer_pre_vote(sender, request)
     granted = grantable and not raft.role.in_lease
-    term = asked.term if granted else raft.term
+    term = request.term if granted else raft.term
     raft.send(sender, PreVoteReply(term=term, granted=granted))
 
 
-def ignores(raft: Raft, asked: RequestVote) -> bool:
+def should_ignore_vote(raft: Raft, request: RequestVote) -> bool:
     """Return whether to ignore a vote request because of the leader's lease (4.2.3).
 
     Its term is not adopted, so a replica that was partitioned cannot depose a leader
     that a majority still follows.
     """
-    return raft.role.in_lease and not asked.handed_over and asked.term > raft.term
+    return raft.role.in_lease and not request.handed_over and request.term > raft.term
 
 
-def consider_vote(raft: Raft, sender: str, asked: RequestVote) -> None:
+def handle_vote(raft: Raft, sender: str, request: RequestVote) -> None:
     """Grant at most one vote per term, and only to an up-to-date log (3.6.1)."""
-    assert asked.term <= raft.term, "the term rule comes first"
+    assert request.term <= raft.term, "the term rule comes first"
     granted = (
         raft.admitted
-        and asked.term == raft.term
+        and request.term == raft.term
         and raft.vote in (None, sender)
-        and raft.log.is_up_to_date(asked.last_index, asked.last_term)
+        and raft.log.is_up_to_date(request.last_index, request.last_term)
     )
     if granted:
         raft.vote = sender
-        raft.role.voted()
+        raft.role.on_vote_granted()
     reply = RequestVoteReply(term=raft.term, granted=granted)
     raft.send_when_synced(sender, reply)

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.storage import Storage
 
 
-class Taken(msgspec.Struct, frozen=True):
+class CopyInfo(msgspec.Struct, frozen=True):
     """Describes a finished copy of a group's tables.
 
     :ivar index: the last log index that the copy includes.
@@ -31,97 +31,99 @@ class Taken(msgspec.Struct, frozen=True):
     parts: int
 
 
-class Copy(msgspec.Struct, frozen=True):
+class CopyStatus(msgspec.Struct, frozen=True):
     """The state of a copy. ``taken`` is null until the copy is ready."""
 
     copy: str
-    taken: Taken | None
+    taken: CopyInfo | None
 
 
-class Rows(msgspec.Struct, frozen=True):
+class CopyPart(msgspec.Struct, frozen=True):
     """One part of a :class:`~cartnet.replication.storage.snapshot.Snapshot`."""
 
     rows: msgspec.Raw
 
 
-class Copies:
+class BackupSource:
     """Holds at most one copy of a replica's tables, and discards it when idle."""
 
     def __init__(self, storage: Storage, clock: IReactorTime) -> None:
         self._storage = storage
         self._clock = clock
-        self._copy = ""
+        self._copy_id = ""
         self._snapshot: Snapshot | None = None
         self._failure: Failure | None = None
-        self._forgetting: IDelayedCall | None = None
+        self._expiry_timer: IDelayedCall | None = None
 
-    def take(self, copy: str) -> Copy:
+    def take(self, copy: str) -> CopyStatus:
         """Start a copy, or report the state of the one already started.
 
         :param copy: the id that the reader chose for the copy.
         """
-        if copy != self._copy:
-            if self._copy:
-                raise Refused("unavailable", "another copy is being read here")
-            self._copy = copy
+        if copy != self._copy_id:
+            if self._copy_id:
+                raise ApiError("unavailable", "another copy is being read here")
+            self._copy_id = copy
             # Flush first: recent changes are only in memory and in the log.
-            taking: Deferred[Snapshot] = self._storage.flush().addCallback(
+            copied: Deferred[Snapshot] = self._storage.flush().addCallback(
                 lambda _: self._storage.snapshot()
             )
-            taking.addCallbacks(self._taken, self._failed, (copy,), {}, (copy,))
-        self._rest()
+            copied.addCallbacks(
+                self._on_snapshot, self._on_failure, (copy,), {}, (copy,)
+            )
+        self._reset_expiry()
         if self._failure is not None:
-            why = self._failure.getErrorMessage()
+            reason = self._failure.getErrorMessage()
             self.stop()
-            raise Refused("unavailable", f"the tables cannot be copied: {why}")
+            raise ApiError("unavailable", f"the tables cannot be copied: {reason}")
         snapshot = self._snapshot
         if snapshot is None:
-            return Copy(copy, None)
-        taken = Taken(
+            return CopyStatus(copy, None)
+        info = CopyInfo(
             snapshot.last_index, snapshot.version, snapshot.digest, snapshot.parts
         )
-        return Copy(copy, taken)
+        return CopyStatus(copy, info)
 
-    def read(self, copy: str, part: int) -> Rows:
+    def read(self, copy: str, part: int) -> CopyPart:
         """Return one part of a copy.
 
         :raises Refused: ``not_found`` if the copy has expired or is on another replica.
         """
         snapshot = self._snapshot
-        if copy != self._copy or snapshot is None or part >= snapshot.parts:
-            raise Refused("not_found", "there is no such copy here: begin anew")
+        if copy != self._copy_id or snapshot is None or part >= snapshot.parts:
+            raise ApiError("not_found", "there is no such copy here: begin anew")
         # Keep the copy briefly after the last part, in case that read is retried.
         is_last = part == snapshot.parts - 1
-        self._rest(COPY_DONE_SECONDS if is_last else COPY_IDLE_SECONDS_MAX)
-        return Rows(msgspec.Raw(snapshot.part(part)))
+        self._reset_expiry(COPY_DONE_SECONDS if is_last else COPY_IDLE_SECONDS_MAX)
+        return CopyPart(msgspec.Raw(snapshot.part(part)))
 
     def stop(self) -> None:
         """Discard the current copy."""
-        self._copy = ""
+        self._copy_id = ""
         self._failure = None
         if self._snapshot is not None:
             self._snapshot.close()
             self._snapshot = None
-        if self._forgetting is not None:
-            self._forgetting.cancel()
-            self._forgetting = None
+        if self._expiry_timer is not None:
+            self._expiry_timer.cancel()
+            self._expiry_timer = None
 
-    def _taken(self, snapshot: Snapshot, copy: str) -> None:
-        if copy == self._copy:
+    def _on_snapshot(self, snapshot: Snapshot, copy: str) -> None:
+        if copy == self._copy_id:
             self._snapshot = snapshot
         else:
             snapshot.close()
 
-    def _failed(self, failure: Failure, copy: str) -> None:
-        if copy == self._copy:
+    def _on_failure(self, failure: Failure, copy: str) -> None:
+        if copy == self._copy_id:
             self._failure = failure
 
-    def _rest(self, seconds: float = COPY_IDLE_SECONDS_MAX) -> None:
+    def _reset_expiry(self, seconds: float = COPY_IDLE_SECONDS_MAX) -> None:
         """Discard the copy after ``seconds``, unless it is read again."""
-        if self._forgetting is not None:
-            self._forgetting.cancel()
-        self._forgetting = self._clock.callLater(seconds, self._forget)
+        if self._expiry_timer is not None:
+            self._expiry_timer.cancel()
+        self._expiry_timer = self._clock.callLater(seconds, self._expire)
 
-    def _forget(self) -> None:
-        self._forgetting = None
+    def _expire(self) -> None:
+        self._expiry_timer = None
         self.stop()

@@ -43,11 +43,11 @@ from typing import TYPE_CHECKING
 from cartnet.replication.raft.quorum import majority
 
 if TYPE_CHECKING:
-    from cartnet.replication.raft.messages import Life
+    from cartnet.replication.raft.messages import Incarnation
     from cartnet.replication.rpc.handshake import Identity
 
 
-class Formation:
+class Bootstrap:
     """One replica's knowledge of which database files in its group are admitted.
 
     :ivar founders: the admitted file ids by replica name; empty before bootstrap.
@@ -60,11 +60,11 @@ class Formation:
         self,
         name: str,
         members: tuple[str, ...],
-        life: Life,
+        incarnation: Incarnation,
         founders: dict[str, str],
-        lives: dict[str, Life],
+        incarnations: dict[str, Incarnation],
         epoch: int = 0,
-        joins: int | None = None,
+        join_epoch: int | None = None,
     ) -> None:
         """:param members: the names in the configuration file.
         :param join_epoch: if set, never bootstrap, and only join a group whose epoch is
@@ -73,20 +73,20 @@ class Formation:
         assert name in members
         self.voters = members
         self.epoch = epoch
-        self._joins = joins
+        self._join_epoch = join_epoch
         self._name = name
         self._others = tuple(member for member in members if member != name)
-        self.life = life
-        self.file_id = life.file
+        self.incarnation = incarnation
+        self.file_id = incarnation.file
         self.founders = founders
-        self.lives = lives
-        self._founders_kept = bool(founders)
-        self._met: dict[str, Identity] = {}
-        self._lost: set[str] = set()
-        self._answers: dict[str, Identity] = {}
-        self._files: dict[str, str] = {}
+        self.incarnations = incarnations
+        self._founders_persisted = bool(founders)
+        self._identities: dict[str, Identity] = {}
+        self._disconnected: set[str] = set()
+        self._bootstrap_replies: dict[str, Identity] = {}
+        self._last_file_ids: dict[str, str] = {}
 
-    def met(self, identity: Identity, *, answered: bool) -> bool:
+    def record_handshake(self, identity: Identity, *, is_outbound: bool) -> bool:
         """Record the identity that a member presented in a completed handshake.
 
         :param is_outbound: this replica made the connection. Outbound connections to a
@@ -95,46 +95,52 @@ class Formation:
             incarnation that the last outbound one reached.
         :return: whether the member's file id differs from the one seen before.
         """
-        self._met[identity.replica] = identity
-        self._lost.discard(identity.replica)
+        self._identities[identity.replica] = identity
+        self._disconnected.discard(identity.replica)
         if identity.address or identity.epoch:
-            self._joins = max(self._joins or 0, identity.epoch)
-        if not self.founders and self._is_news(identity, answered=answered):
-            self._answers[identity.replica] = identity
-        former = self._files.get(identity.replica)
+            self._join_epoch = max(self._join_epoch or 0, identity.epoch)
+        if not self.founders and self._is_newer_reply(
+            identity, is_outbound=is_outbound
+        ):
+            self._bootstrap_replies[identity.replica] = identity
+        previous = self._last_file_ids.get(identity.replica)
         if identity.file:
-            self._files[identity.replica] = identity.file
-        return former not in (None, identity.file)
+            self._last_file_ids[identity.replica] = identity.file
+        return previous not in (None, identity.file)
 
-    def _is_news(self, identity: Identity, *, answered: bool) -> bool:
-        known = self._answers.get(identity.replica)
+    def _is_newer_reply(self, identity: Identity, *, is_outbound: bool) -> bool:
+        known = self._bootstrap_replies.get(identity.replica)
         if known is None or known.life != identity.life:
-            return answered
+            return is_outbound
         # Two concurrent handshakes can complete out of order, so keep the newer
         # content.
         return bool(identity.founders) or len(identity.met) >= len(known.met)
 
-    def lost(self, member: str) -> None:
+    def record_disconnect(self, member: str) -> None:
         """Record that the outbound connection to a member was lost.
 
         Its identity is kept until the next handshake, because its messages may still
         arrive on the inbound connection.
         """
-        self._lost.add(member)
+        self._disconnected.add(member)
 
-    def speaks(self, member: str) -> int | None:
+    def peer_version(self, member: str) -> int | None:
         """Return a member's newest format version, or None if disconnected."""
-        identity = self._met.get(member)
-        return None if identity is None or member in self._lost else identity.speaks
+        identity = self._identities.get(member)
+        return (
+            None
+            if identity is None or member in self._disconnected
+            else identity.speaks
+        )
 
     @property
     def admitted(self) -> bool:
         """Whether this replica's own file is admitted."""
         return self.founders.get(self._name) == self.file_id
 
-    def counts(self, member: str) -> bool:
+    def is_admitted(self, member: str) -> bool:
         """Return whether a member's file is admitted, as far as this replica knows."""
-        identity = self._met.get(member)
+        identity = self._identities.get(member)
         if not self.founders:
             return True
         if identity is None:
@@ -143,37 +149,41 @@ class Formation:
         return is_known and not self._has_old_copy(identity)
 
     def _has_old_copy(self, identity: Identity) -> bool:
-        life, known = identity.life, self.lives.get(identity.replica)
-        return life is not None and known is not None and life.precedes(known)
+        incarnation, known = identity.life, self.incarnations.get(identity.replica)
+        return (
+            incarnation is not None
+            and known is not None
+            and incarnation.precedes(known)
+        )
 
-    def knows_newer(self, identity: Identity) -> bool:
+    def has_seen_newer_file(self, identity: Identity) -> bool:
         """Return whether a member has seen a later incarnation of this replica."""
         known = identity.lives.get(self._name)
-        return known is not None and self.life.precedes(known)
+        return known is not None and self.incarnation.precedes(known)
 
-    def note_lives(self) -> bool:
+    def update_incarnations(self) -> bool:
         """Record the incarnations of admitted peers. Return whether any has changed."""
         if not self.founders:
             return False
-        met = {
-            name: life
-            for name, identity in self._met.items()
-            if (life := identity.life) is not None and self.counts(name)
+        current = {
+            name: incarnation
+            for name, identity in self._identities.items()
+            if (incarnation := identity.life) is not None and self.is_admitted(name)
         }
-        noted = {**self.lives, **met}
-        is_new, self.lives = noted != self.lives, noted
+        merged = {**self.incarnations, **current}
+        is_new, self.incarnations = merged != self.incarnations, merged
         return is_new
 
     @property
-    def stopped(self) -> str | None:
+    def stopped_reason(self) -> str | None:
         """The reason why the group can never reach a majority again, or None.
 
         If most files are lost or replaced, no majority is left to admit the new ones.
         """
-        if self._joins is not None and not self.admitted:
+        if self._join_epoch is not None and not self.admitted:
             return None  # A joining replica's list of voters may be out of date.
         others = [voter for voter in self.voters if voter != self._name]
-        lost = [voter for voter in others if not self.counts(voter)]
+        lost = [voter for voter in others if not self.is_admitted(voter)]
         if self.founders and not self.admitted and self._name in self.voters:
             lost.append(self._name)
         members = len(self.voters)
@@ -187,53 +197,55 @@ class Formation:
             f" knows, and without {them} there is no majority that could admit {them}"
         )
 
-    def new_file(self, member: str) -> str | None:
+    def unadmitted_file(self, member: str) -> str | None:
         """Return the id of a member's file if it is new and needs to be admitted."""
-        identity = self._met.get(member)
-        if identity is None or self.counts(member) or self._has_old_copy(identity):
+        identity = self._identities.get(member)
+        if identity is None or self.is_admitted(member) or self._has_old_copy(identity):
             return None
         return identity.file
 
     # --- before the group has formed --------------------------------------------------
 
     @property
-    def said_founders(self) -> dict[str, str]:
+    def announced_founders(self) -> dict[str, str]:
         """The admitted file ids to announce to peers; empty until they are on disk."""
-        return dict(self.founders) if self._founders_kept else {}
+        return dict(self.founders) if self._founders_persisted else {}
 
     @property
-    def files_met(self) -> dict[str, str]:
+    def seen_files(self) -> dict[str, str]:
         """The peers' file ids to announce during bootstrap; empty afterwards."""
-        if self._founders_kept or self._joins is not None:
+        if self._founders_persisted or self._join_epoch is not None:
             return {}
         return {
             name: identity.file
-            for name, identity in self._answers.items()
+            for name, identity in self._bootstrap_replies.items()
             if identity.file is not None
         }
 
     @property
-    def has_met_all(self) -> bool:
+    def has_all_replies(self) -> bool:
         """Whether bootstrap is still in progress and every peer has replied."""
-        return not self._founders_kept and self._answers.keys() == set(self._others)
+        return not self._founders_persisted and self._bootstrap_replies.keys() == set(
+            self._others
+        )
 
     @property
-    def missing(self) -> str:
+    def waiting_for(self) -> str:
         """A description of what bootstrap is still waiting for."""
-        if self._joins is not None:
+        if self._join_epoch is not None:
             return (
                 "its members have changed (a `-` among its replicas, the mark"
                 f" {self._name}.joined or a member says so), so this replica waits for"
                 " one that has the group's data"
             )
-        silent = [name for name in self._others if name not in self._answers]
+        silent = [name for name in self._others if name not in self._bootstrap_replies]
         if silent:
             return f"no answer from {' and '.join(silent)}"
-        answers = self._answers.items()
-        behind = [name for name, answer in answers if self._differs(answer)]
-        return f"not all the same files were met by {' and '.join(behind)}"
+        replies = self._bootstrap_replies.items()
+        disagreeing = [name for name, reply in replies if self._disagrees(reply)]
+        return f"not all the same files were met by {' and '.join(disagreeing)}"
 
-    def found(self) -> dict[str, str] | None:
+    def decide_founders(self) -> dict[str, str] | None:
         """Decide on the admitted file ids if possible, and return them the first time.
 
         The caller must write them to disk before anything else, and then call
@@ -241,25 +253,27 @@ class Formation:
         """
         if self.founders:
             return None
-        for identity in self._answers.values():
-            if identity.founders and identity.epoch >= (self._joins or 0):
+        for identity in self._bootstrap_replies.values():
+            if identity.founders and identity.epoch >= (self._join_epoch or 0):
                 self.epoch = identity.epoch
                 self.founders = dict(identity.founders)
                 return self.founders
-        if self._joins is None and self._all_have_met_the_same():
-            self.founders = {self._name: self.file_id, **self.files_met}
+        if self._join_epoch is None and self._all_agree():
+            self.founders = {self._name: self.file_id, **self.seen_files}
             return self.founders
         return None
 
-    def _all_have_met_the_same(self) -> bool:
-        return self.has_met_all and not any(map(self._differs, self._answers.values()))
+    def _all_agree(self) -> bool:
+        return self.has_all_replies and not any(
+            map(self._disagrees, self._bootstrap_replies.values())
+        )
 
-    def _differs(self, answer: Identity) -> bool:
+    def _disagrees(self, reply: Identity) -> bool:
         """Return whether a member has seen other file ids than this replica has."""
-        files = {self._name: self.file_id, **self.files_met}
-        return {answer.replica: answer.file, **answer.met} != files
+        files = {self._name: self.file_id, **self.seen_files}
+        return {reply.replica: reply.file, **reply.met} != files
 
-    def kept(self, founders: dict[str, str]) -> None:
+    def mark_persisted(self, founders: dict[str, str]) -> None:
         """Set the admitted file ids, which the caller has written to disk."""
         self.founders = founders
-        self._founders_kept = True
+        self._founders_persisted = True

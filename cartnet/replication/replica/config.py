@@ -5,21 +5,21 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from cartnet.replication.cluster.topology import VACANT, place_of, places_of
-from cartnet.replication.raft.messages import Roster
+from cartnet.replication.cluster.topology import VACANT, count_slots, slot_of
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.rpc.handshake import Identity
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
     from collections.abc import Collection
 
-    from cartnet.replication.cluster.membership_view import Book
+    from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.raft.timing import Ticks
 
 
 @dataclass(frozen=True)
-class Membership:
+class ReplicaConfig:
     """A replica's name, its group, and the settings that the members share.
 
     :ivar group: the group as the configuration file lists it. The log may have other
@@ -40,21 +40,21 @@ class Membership:
     lexical: bool
     request_timeout: float
     log_kept: int
-    book: Book | None = None
+    book: MembershipView | None = None
 
     @property
     def address(self) -> str:
         return self.group.member(self.name).address
 
-    def was_removed(self, name: str, roster: Roster) -> bool:
+    def was_removed(self, name: str, roster: ClusterConfiguration) -> bool:
         """Return whether ``name`` was once assigned, but is no longer a member."""
         return (
             name not in roster.members
-            and self.group.could_name(name)
-            and place_of(name) < roster.places
+            and self.group.is_replica_name(name)
+            and slot_of(name) < roster.places
         )
 
-    def check_place(self, roster: Roster) -> None:
+    def check_position(self, roster: ClusterConfiguration) -> None:
         """Detect a ``replicas`` line that lacks the ``-`` of a removed replica.
 
         Names depend on the position in that line, so the later replicas would be
@@ -63,7 +63,7 @@ class Membership:
         :raises StartError: the message includes the correct line.
         """
         group, logged = self.group, roster.members.get(self.name)
-        if group.places >= roster.places:
+        if group.slot_count >= roster.places:
             return
         for earlier in group.members[: group.names.index(self.name)]:
             if earlier.address == logged:
@@ -75,7 +75,7 @@ class Membership:
                     f" [{group.section}] replicas = {line}"
                 )
 
-    def first_roster(self, founders: Collection[str]) -> Roster:
+    def initial_membership(self, founders: Collection[str]) -> ClusterConfiguration:
         """Return the cluster configuration that applies until the log changes it.
 
         After bootstrap its voters are the founders, so that editing the configuration
@@ -83,7 +83,9 @@ class Membership:
         """
         addresses = {member.name: member.address for member in self.group.members}
         members = {name: addresses.get(name, "") for name in founders or addresses}
-        return Roster(members, (), places_of([*members, *self.group.vacant]), 0)
+        return ClusterConfiguration(
+            members, (), count_slots([*members, *self.group.vacant]), 0
+        )
 
     def identity(self, incarnation: str) -> Identity:
         """Return the identity that a replica presents before its database is open."""

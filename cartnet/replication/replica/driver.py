@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     APPEND_BYTES_MAX,
     APPEND_ENTRIES_MAX,
@@ -28,9 +28,9 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
-from cartnet.replication.replica.flush_schedule import Flushing
-from cartnet.replication.replica.pending import Proposals, Reads
-from cartnet.replication.replica.snapshots import Snapshots
+from cartnet.replication.replica.flush_schedule import FlushSchedule
+from cartnet.replication.replica.pending import PendingProposals, PendingReads
+from cartnet.replication.replica.snapshots import SnapshotTransfers
 from cartnet.replication.storage.transaction import Write
 
 if TYPE_CHECKING:
@@ -38,58 +38,67 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.replication.raft.messages import Dispute, Entry, PeerMessage, Roster
+    from cartnet.replication.raft.messages import (
+        ClusterConfiguration,
+        Dispute,
+        Entry,
+        PeerMessage,
+    )
     from cartnet.replication.raft.raft import Raft, Ready
     from cartnet.replication.raft.reads import ConfirmedRead
     from cartnet.replication.storage.storage import Storage
-    from cartnet.replication.storage.transaction import Admitted, Applied, Written
+    from cartnet.replication.storage.transaction import (
+        AppliedAdmission,
+        AppliedEntry,
+        WriteResult,
+    )
 
 T = TypeVar("T")
 
 
-class Outdated(Exception):
+class OutdatedDatabase(Exception):
     """The database is stale or has diverged, so it must be quarantined and rebuilt."""
 
 
-class Surroundings(Protocol):
+class DriverCallbacks(Protocol):
     """The callbacks from a driver to its replica."""
 
     def send(self, voter: str, message: PeerMessage) -> None:
         """Send a message to a peer. It may be lost, because Raft retransmits."""
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Handle the state machine having applied all entries up to ``index``."""
 
-    def installed(self, last_index: int, founders: dict[str, str]) -> None:
+    def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
         """Handle an installed snapshot, which carried the admitted file ids
         ``founders``.
         """
 
-    def speaks(self, version: int) -> None:
+    def on_version(self, version: int) -> None:
         """Handle a report of the group's format version, which may be unchanged."""
 
-    def file_admitted(self, admitted: Admitted) -> None:
+    def on_file_admitted(self, admitted: AppliedAdmission) -> None:
         """Handle the admission of a replica's new file."""
 
-    def regrouped(self) -> None:
+    def on_membership_changed(self) -> None:
         """Handle a possible change of the latest or applied membership."""
 
-    def standing(self) -> None:
+    def on_role_changed(self) -> None:
         """Handle a change of the term, the role or the known leader."""
 
-    def may_serve(self, may: bool) -> None:
+    def on_serving_changed(self, may_serve: bool) -> None:
         """Handle this replica starting or ceasing to serve as the leader.
 
         A leader may serve once it has applied an entry of its own term.
         """
 
-    def disputed(self, dispute: Dispute | None) -> None:
+    def on_dispute_changed(self, dispute: Dispute | None) -> None:
         """Handle the start or end of a digest mismatch with no majority (S4)."""
 
-    def not_leader(self) -> Refused:
+    def not_leader_error(self) -> ApiError:
         """Return the ``not_leader`` error that redirects a client to the leader."""
 
-    def failed_by(self, reason: Failure) -> None:
+    def on_failure(self, reason: Failure) -> None:
         """Stop the replica, because an invariant was violated or the disk failed."""
 
 
@@ -104,7 +113,7 @@ class Driver:
         raft: Raft,
         storage: Storage,
         clock: IReactorTime,
-        surroundings: Surroundings,
+        callbacks: DriverCallbacks,
         request_timeout: float,
         log_kept: int,
         logger: Logger,
@@ -115,23 +124,25 @@ class Driver:
         self.raft = raft
         self._storage = storage
         self._clock = clock
-        self._surroundings = surroundings
-        self._proposals = Proposals(clock, request_timeout)
-        self._reads = Reads(clock, request_timeout, storage.glance)
-        self._snapshots = Snapshots(raft, storage, self.tell, self._fail, logger)
+        self._callbacks = callbacks
+        self._proposals = PendingProposals(clock, request_timeout)
+        self._reads = PendingReads(clock, request_timeout, storage.read_cached)
+        self._snapshots = SnapshotTransfers(
+            raft, storage, self.with_raft, self._fail, logger
+        )
         self._log_kept = log_kept
-        self._drain_soon: IDelayedCall | None = None
+        self._scheduled_drain: IDelayedCall | None = None
         self._may_serve = False
         self._dispute: Dispute | None = None
-        self._standing = (raft.term, type(raft.role), raft.leader)
-        self._flushing = Flushing(raft, storage)
+        self._role_state = (raft.term, type(raft.role), raft.leader)
+        self._flush_schedule = FlushSchedule(raft, storage)
         self.stopped = False
 
     # --- inputs ---------------------------------------------------------------------
 
     def resume(self) -> None:
         """Schedule a first round, to apply the entries read from disk."""
-        self._wake()
+        self._schedule_drain()
 
     def receive(self, sender: str, message: PeerMessage) -> None:
         """Process a message from an authenticated peer."""
@@ -141,7 +152,7 @@ class Driver:
             self.raft.step(sender, message)
         except Exception:
             self._fail(Failure())
-        if self._drain_soon is None:
+        if self._scheduled_drain is None:
             self._drain()
 
     def tick(self, count: int) -> None:
@@ -155,7 +166,7 @@ class Driver:
         role = self.raft.role
         try:
             if count > TICKS_CAUGHT_UP_MAX:
-                self.raft.loop_was_held()
+                self.raft.on_loop_stall()
             for _ in range(min(count, TICKS_CAUGHT_UP_MAX)):
                 self.raft.tick()
                 self._snapshots.tick()
@@ -164,32 +175,32 @@ class Driver:
         except Exception:
             self._fail(Failure())
             return
-        self._flushing.tick()
+        self._flush_schedule.tick()
         if not isinstance(role, Follower) or self.raft.role is not role:
             self._drain()  # A tick alone never gives a follower any work.
         if self.stopped or self.raft.is_writing or self.raft.installing:
             return
-        if self._flushing.due:
-            self._flushing.begun()
+        if self._flush_schedule.due:
+            self._flush_schedule.reset()
             self._storage.flush().addErrback(self._fail)
         elif self._storage.may_read_ahead:
             self._storage.read_ahead().addErrback(self._fail)
 
-    def tell(self, inform: Callable[[Raft], object]) -> None:
+    def with_raft(self, action: Callable[[Raft], object]) -> None:
         """Run ``action`` on the Raft node, then schedule a round."""
         if self.stopped:
             return
         try:
-            inform(self.raft)
+            action(self.raft)
         except Exception:
             self._fail(Failure())
             return
-        self._wake()
+        self._schedule_drain()
 
     def propose(self, payload: Raw) -> Deferred[Any]:
         """Replicate and apply a command, and fire with the state machine's result.
 
-        The Deferred fails with :class:`~cartnet.base.errors.Refused`. After
+        The Deferred fails with :class:`~cartnet.base.errors.ApiError`. After
         ``not_leader`` or ``unavailable`` the command had no effect. After ``timeout``
         it may have had one.
 
@@ -197,17 +208,17 @@ class Driver:
             ``overloaded``.
         """
         self.check_undisputed()
-        if not self.raft.leads:
-            raise self._surroundings.not_leader()
-        answered = self._proposals.add(payload)
-        if self._drain_soon is None and not self.raft.is_busy:
-            self._wake()
-        return answered
+        if not self.raft.is_leader:
+            raise self._callbacks.not_leader_error()
+        deferred = self._proposals.add(payload)
+        if self._scheduled_drain is None and not self.raft.is_busy:
+            self._schedule_drain()
+        return deferred
 
-    def change(self, roster: Roster) -> Deferred[Any]:
+    def propose_membership(self, roster: ClusterConfiguration) -> Deferred[Any]:
         """Append a membership change at once, and fire like :meth:`propose`."""
-        self.tell(lambda raft: raft.change(roster))
-        return self._proposals.appended(roster.index, self.raft.term)
+        self.with_raft(lambda raft: raft.propose_change(roster))
+        return self._proposals.track_entry(roster.index, self.raft.term)
 
     def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a linearizable read, once leadership is confirmed.
@@ -218,12 +229,12 @@ class Driver:
             ``overloaded``.
         """
         self.check_undisputed()
-        if not self.raft.leads:
-            raise self._surroundings.not_leader()
-        ticket, answered = self._reads.add(query)
+        if not self.raft.is_leader:
+            raise self._callbacks.not_leader_error()
+        ticket, deferred = self._reads.add(query)
         self.raft.read(ticket)
-        self._wake()
-        return answered
+        self._schedule_drain()
+        return deferred
 
     def read_applied(self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a stale read of the applied state, in any role.
@@ -232,21 +243,21 @@ class Driver:
         """
         self.check_undisputed()
         try:
-            return succeed(self._storage.glance(query))
+            return succeed(self._storage.read_cached(query))
         except NotInMemory:
             pass
         except Exception:
             return fail()
         # Use a separate Deferred, so that a caller who cancels does not cancel the
         # flush.
-        answered: Deferred[T] = Deferred()
+        deferred: Deferred[T] = Deferred()
 
-        def answer(result: Any) -> None:
-            if not answered.called:
-                answered.callback(result)
+        def deliver(result: Any) -> None:
+            if not deferred.called:
+                deferred.callback(result)
 
-        self._storage.read_objects(query, self._fail).addBoth(answer)
-        return answered
+        self._storage.read_objects(query, self._fail).addBoth(deliver)
+        return deferred
 
     def check_undisputed(self) -> None:
         """Reject a request while the replicas' digests differ without a majority (S4).
@@ -256,38 +267,38 @@ class Driver:
         :raises Refused: ``unavailable``.
         """
         if self.raft.digests.dispute is not None:
-            raise _in_dispute()
+            raise _dispute_error()
 
     def stop(self) -> None:
         """Stop processing. Pending requests never get a result."""
         self.stopped = True
         self._snapshots.stop()
-        if self._drain_soon is not None:
-            self._drain_soon.cancel()
-            self._drain_soon = None
+        if self._scheduled_drain is not None:
+            self._scheduled_drain.cancel()
+            self._scheduled_drain = None
 
     @property
-    def in_hand(self) -> int:
+    def pending_count(self) -> int:
         """The number of proposals and reads that await a result."""
         return len(self._proposals) + len(self._reads)
 
     @property
-    def writes(self) -> int:
+    def write_count(self) -> int:
         """The number of proposals that have been applied and answered."""
-        return self._proposals.answered
+        return self._proposals.completed_count
 
-    def write_seconds(self, share: float) -> float | None:
+    def write_latency(self, quantile: float) -> float | None:
         """Return the given quantile of recent proposal latencies, in seconds."""
-        return self._proposals.latencies.quantile(self._clock.seconds(), share)
+        return self._proposals.latencies.quantile(self._clock.seconds(), quantile)
 
     # --- the loop -------------------------------------------------------------------
 
-    def _wake(self) -> None:
-        if self._drain_soon is None and not self.stopped:
-            self._drain_soon = self._clock.callLater(0, self._drained_soon)
+    def _schedule_drain(self) -> None:
+        if self._scheduled_drain is None and not self.stopped:
+            self._scheduled_drain = self._clock.callLater(0, self._run_scheduled_drain)
 
-    def _drained_soon(self) -> None:
-        self._drain_soon = None
+    def _run_scheduled_drain(self) -> None:
+        self._scheduled_drain = None
         self._drain()
 
     def _drain(self) -> None:
@@ -302,21 +313,21 @@ class Driver:
             self._fail(Failure())
 
     def _check_file(self) -> None:
-        """Raise :class:`Outdated` if peers show that the file is wrong."""
-        if self.raft.has_forgotten:
-            raise Outdated(
+        """Raise :class:`OutdatedDatabase` if peers show that the file is wrong."""
+        if self.raft.has_lost_entries:
+            raise OutdatedDatabase(
                 "the database lacks what this replica has acknowledged: it is an old"
                 " copy, or its disk lies about what is synced"
             )
         if (first := self.raft.contradicted_at) is not None:
-            raise Outdated(
+            raise OutdatedDatabase(
                 f"the entries {first} to {self.raft.commit_index} of its log were"
                 " committed, and the other replicas have lost them: their files are"
                 " older copies. They go on without these; to go on from here instead"
                 " see `Backups` in docs/operations.md"
             )
         if self.raft.has_diverged:
-            raise Outdated("the tables differ from those of the other replicas")
+            raise OutdatedDatabase("the tables differ from those of the other replicas")
 
     def _advance(self) -> bool:
         """Run one round. Return whether another can follow without waiting for the
@@ -324,37 +335,37 @@ class Driver:
         """
         raft = self.raft
         if raft.digests.dispute is not None or self._dispute is not None:
-            self._notice_dispute()
+            self._check_dispute()
         if (
             self._proposals.waiting
-            and raft.leads
-            and not (raft.is_busy or raft.handing_over)
+            and raft.is_leader
+            and not (raft.is_busy or raft.is_transferring)
         ):
-            self._proposals.proposed(
+            self._proposals.mark_proposed(
                 raft.propose(self._proposals.payloads()), raft.term
             )
         raft.flush()
         output = raft.take_output()
         for voter, message in output.messages:
-            self._surroundings.send(voter, message)
+            self._callbacks.send(voter, message)
         if raft.commit_index > raft.applied_index:
             self._apply()
-        self._notice_office()
+        self._check_role()
         if self._reads:
-            self._read(output.confirmed_reads)
+            self._run_reads(output.confirmed_reads)
         if output.fetches:
             self._fetch(output.fetches)
-        self._snapshots.go_on(output)
-        if raft.regrouped:
-            raft.regrouped = False
-            self._surroundings.regrouped()
-        if self._snapshots.installs(self._installed):
+        self._snapshots.handle_output(output)
+        if raft.configuration_changed:
+            raft.configuration_changed = False
+            self._callbacks.on_membership_changed()
+        if self._snapshots.install_if_ready(self._on_snapshot_installed):
             return False
         ready = raft.ready()
         if ready is None:
             return False
         if not ready.must_sync and ready.commit_index <= raft.applied_index:
-            self._finish(ready, raft.applied_index)
+            self._finish_ready(ready, raft.applied_index)
             return True
         compact_through = self._compact_through()
         write = Write(
@@ -366,12 +377,13 @@ class Driver:
             ready.must_sync,
             compact_through=compact_through,
             # Entries must be flushed to the tables before they are compacted away.
-            flush=self._flushing.due or compact_through > self._storage.flushed_index,
+            flush=self._flush_schedule.due
+            or compact_through > self._storage.flushed_index,
         )
         if write.flush:
-            self._flushing.begun()
+            self._flush_schedule.reset()
         written = self._storage.write(write)
-        written.addCallback(partial(self._written, ready, write.compact_through))
+        written.addCallback(partial(self._on_written, ready, write.compact_through))
         written.addErrback(self._fail)
         return False
 
@@ -381,35 +393,35 @@ class Driver:
         kept_after = applied_index - self._log_kept
         needed_after = self._snapshots.log_needed_after
         if needed_after is not None:
-            most = applied_index - LOG_HELD_ENTRIES_MAX
-            kept_after = min(kept_after, max(needed_after, most))
-        too_many = kept_after - base_index
-        if too_many < min(self._log_kept, COMPACT_ENTRIES_MAX):
+            oldest_allowed = applied_index - LOG_HELD_ENTRIES_MAX
+            kept_after = min(kept_after, max(needed_after, oldest_allowed))
+        excess = kept_after - base_index
+        if excess < min(self._log_kept, COMPACT_ENTRIES_MAX):
             return 0
-        return base_index + min(too_many, COMPACT_ENTRIES_MAX)
+        return base_index + min(excess, COMPACT_ENTRIES_MAX)
 
-    def _installed(
+    def _on_snapshot_installed(
         self, last_index: int, founders: dict[str, str], version: int
     ) -> None:
         """Handle an installed snapshot. Its proposals' results are unknown."""
-        self._proposals.passed(last_index)
-        self._surroundings.speaks(version)
-        self._surroundings.installed(last_index, founders)
-        self._surroundings.applied(last_index)
+        self._proposals.fail_as_unknown(last_index)
+        self._callbacks.on_version(version)
+        self._callbacks.on_snapshot_installed(last_index, founders)
+        self._callbacks.on_applied(last_index)
         self._drain()
 
-    def _written(self, ready: Ready, compacted: int, written: Written) -> None:
+    def _on_written(self, ready: Ready, compacted: int, written: WriteResult) -> None:
         if self.stopped:
             return
-        self._finish(ready, max(written.applied_index, self.raft.applied_index))
+        self._finish_ready(ready, max(written.applied_index, self.raft.applied_index))
         if compacted:
             self.raft.compact(compacted)
-        self._recorded(written)
+        self._record_digests(written)
         if written.version is not None:
-            self._surroundings.speaks(written.version)
+            self._callbacks.on_version(written.version)
         for admitted in written.admitted:
-            self._surroundings.file_admitted(admitted)
-        self._answer(written.answers)
+            self._callbacks.on_file_admitted(admitted)
+        self._complete_requests(written.answers)
         self._drain()
 
     def _apply(self) -> None:
@@ -420,74 +432,74 @@ class Driver:
             return
         entries = raft.log.slice(raft.applied_index + 1, count, APPLY_BYTES_MAX) or ()
         while entries and (applied := storage.apply(entries, raft.written_index)):
-            raft.applied(applied[-1].index)
-            if storage.owes_digest:
-                self._flushing.record().addCallback(self._recorded).addErrback(
-                    self._fail
-                )
-            self._answer(applied)
+            raft.mark_applied(applied[-1].index)
+            if storage.is_digest_due:
+                self._flush_schedule.record_digest().addCallback(
+                    self._record_digests
+                ).addErrback(self._fail)
+            self._complete_requests(applied)
             entries = entries[len(applied) :]
 
-    def _recorded(self, written: Written) -> None:
+    def _record_digests(self, written: WriteResult) -> None:
         for index, digest in written.digests:
-            self.raft.digests.recorded(index, digest)
+            self.raft.digests.record_own(index, digest)
 
-    def _answer(self, answers: tuple[Applied, ...]) -> None:
+    def _complete_requests(self, answers: tuple[AppliedEntry, ...]) -> None:
         """Complete the proposals and reads that were waiting for these entries."""
         if answers:
-            self._proposals.applied(answers)
-            self._reads.applied(answers[-1].index)
-            self._surroundings.applied(answers[-1].index)
+            self._proposals.on_applied(answers)
+            self._reads.on_applied(answers[-1].index)
+            self._callbacks.on_applied(answers[-1].index)
 
-    def _finish(self, ready: Ready, applied_index: int) -> None:
+    def _finish_ready(self, ready: Ready, applied_index: int) -> None:
         for voter, message in ready.messages:
             if voter != self.raft.name:
-                self._surroundings.send(voter, message)
+                self._callbacks.send(voter, message)
         self.raft.advance(applied_index)
 
-    def _notice_dispute(self) -> None:
+    def _check_dispute(self) -> None:
         """Report changes in the digest dispute, and fail requests during one."""
         dispute = self.raft.digests.dispute
         if dispute is not None:
-            self._proposals.refuse_waiting(_in_dispute)
-            self._proposals.passed(self.raft.log.last_index)
-            self._reads.refuse_all(_in_dispute)
+            self._proposals.fail_queued(_dispute_error)
+            self._proposals.fail_as_unknown(self.raft.log.last_index)
+            self._reads.fail_all(_dispute_error)
         if dispute != self._dispute:
             self._dispute = dispute
-            self._surroundings.disputed(dispute)
+            self._callbacks.on_dispute_changed(dispute)
 
-    def _notice_office(self) -> None:
+    def _check_role(self) -> None:
         """Report changes of role, and fail waiting requests if leadership was lost."""
-        standing = (self.raft.term, type(self.raft.role), self.raft.leader)
-        if standing != self._standing:
-            self._standing = standing
-            self._surroundings.standing()
-            if not self.raft.leads:
-                self._proposals.refuse_waiting(self._surroundings.not_leader)
-                self._reads.refuse_unconfirmed(self._surroundings.not_leader)
+        role_state = (self.raft.term, type(self.raft.role), self.raft.leader)
+        if role_state != self._role_state:
+            self._role_state = role_state
+            self._callbacks.on_role_changed()
+            if not self.raft.is_leader:
+                self._proposals.fail_queued(self._callbacks.not_leader_error)
+                self._reads.fail_unconfirmed(self._callbacks.not_leader_error)
         if self.raft.may_serve != self._may_serve:
             self._may_serve = self.raft.may_serve
-            self._surroundings.may_serve(self._may_serve)
+            self._callbacks.on_serving_changed(self._may_serve)
 
-    def _read(self, confirmed: list[ConfirmedRead]) -> None:
+    def _run_reads(self, confirmed: list[ConfirmedRead]) -> None:
         for read in confirmed:
-            self._reads.confirmed(read.ticket, read.read_index)
-        self._reads.applied(self.raft.applied_index)
+            self._reads.on_confirmed(read.ticket, read.read_index)
+        self._reads.on_applied(self.raft.applied_index)
         queries = self._reads.take_runnable()
         if queries is not None:
             done = self._storage.read_objects(queries.run, self._fail)
-            done.addCallback(queries.answer).addCallback(self._read_more)
+            done.addCallback(queries.deliver).addCallback(self._on_reads_done)
             done.addErrback(self._fail)
 
-    def _read_more(self, _: None) -> None:
-        self._reads.finished()
-        self._wake()
+    def _on_reads_done(self, _: None) -> None:
+        self._reads.on_batch_done()
+        self._schedule_drain()
 
     def _fetch(self, fetches: list[tuple[str, int]]) -> None:
         """Read entries that are no longer cached from disk, for slow followers."""
         for voter, first_index in fetches:
             if first_index <= self.raft.log.base_index:
-                self.raft.fetched(voter, ())
+                self.raft.on_entries_fetched(voter, ())
                 continue
             last_index = first_index + APPEND_ENTRIES_MAX - 1
             fetched = self._storage.read_entries(
@@ -495,20 +507,20 @@ class Driver:
                 min(last_index, self.raft.log.cached_from - 1),
                 APPEND_BYTES_MAX,
             )
-            fetched.addCallback(partial(self._fetched, voter)).addErrback(self._fail)
+            fetched.addCallback(partial(self._on_fetched, voter)).addErrback(self._fail)
 
-    def _fetched(self, voter: str, entries: tuple[Entry, ...]) -> None:
-        self.tell(lambda raft: raft.fetched(voter, entries))
+    def _on_fetched(self, voter: str, entries: tuple[Entry, ...]) -> None:
+        self.with_raft(lambda raft: raft.on_entries_fetched(voter, entries))
 
     def _fail(self, reason: Failure) -> None:
         """Fail-stop: after an unexpected error, the replica must send nothing more."""
         if not self.stopped:
             self.stop()
-            self._surroundings.failed_by(reason)
+            self._callbacks.on_failure(reason)
 
 
-def _in_dispute() -> Refused:
-    return Refused(
+def _dispute_error() -> ApiError:
+    return ApiError(
         "unavailable",
         "the replicas of this group have different tables, and no majority says whose"
         " are right: an operator must repair it",

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import FAULT_SECONDS_MAX
 
 if TYPE_CHECKING:
@@ -30,21 +30,21 @@ Fault = Literal["pause", "resume", "isolate", "heal"]
 
 FAULTS: Final[tuple[Fault, ...]] = ("pause", "resume", "isolate", "heal")
 
-CHAOTIC: Final = frozenset({"pause", "isolate", "heal"})
+CHAOS_COMMANDS: Final = frozenset({"pause", "isolate", "heal"})
 """The commands that need ``chaos = yes`` in the configuration."""
 
 
 def require_chaos(allowed: bool, fault: str) -> None:
     """Raise ``forbidden`` if ``fault`` needs the chaos setting and that is off."""
-    if fault in CHAOTIC and not allowed:
-        raise Refused(
+    if fault in CHAOS_COMMANDS and not allowed:
+        raise ApiError(
             "forbidden",
             f"{fault} is switched off; to switch it on put `chaos = yes` into [admin]"
             " of the configuration, and start again",
         )
 
 
-class Gate:
+class FaultGate:
     """Delays or drops one replica's events while a fault is injected.
 
     :ivar frozen: the replica is paused, and its timers do not fire.
@@ -59,15 +59,15 @@ class Gate:
         self.frozen = False
         self.paused = False
         self.isolated = False
-        self.shut = False
+        self.is_closed = False
         self._name = name
         self._clock = clock
         self._logger = logger
-        self._waiting: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
-        self._going_on: IDelayedCall | None = None
-        self._expiring: dict[Fault, IDelayedCall] = {}
-        self._on_resume: list[Callable[[], None]] = []
-        self._on_heal: list[Callable[[], None]] = []
+        self._queue: deque[tuple[Callable[..., Any], tuple[Any, ...]]] = deque()
+        self._replay_timer: IDelayedCall | None = None
+        self._expiry_timers: dict[Fault, IDelayedCall] = {}
+        self._resume_callbacks: list[Callable[[], None]] = []
+        self._heal_callbacks: list[Callable[[], None]] = []
 
     @property
     def state(self) -> State:
@@ -87,119 +87,119 @@ class Gate:
         match fault:
             case "pause":
                 if self.frozen:
-                    raise Refused("conflict", f"{name} is paused already")
+                    raise ApiError("conflict", f"{name} is paused already")
                 self._pause()
             case "resume":
                 if not self.frozen:
-                    raise Refused("conflict", f"{name} is not paused")
+                    raise ApiError("conflict", f"{name} is not paused")
                 self._resume("goes on")
             case "isolate":
                 if self.isolated:
-                    raise Refused("conflict", f"{name} is isolated already")
+                    raise ApiError("conflict", f"{name} is isolated already")
                 self._isolate()
             case "heal":
                 if not self.isolated:
-                    raise Refused("conflict", f"{name} is not isolated")
+                    raise ApiError("conflict", f"{name} is not isolated")
                 self._heal("is reachable again")
 
     def open(self) -> None:
         """End all faults synchronously, so that they cannot delay a shutdown."""
-        for expiring in self._expiring.values():
-            expiring.cancel()
-        self._expiring.clear()
+        for timer in self._expiry_timers.values():
+            timer.cancel()
+        self._expiry_timers.clear()
         self.isolated = False
         if self.frozen:
-            self._rearm()
-        if self._going_on is not None:
-            self._going_on.cancel()
+            self._unfreeze()
+        if self._replay_timer is not None:
+            self._replay_timer.cancel()
         if self.paused:
-            self._go_on()
-        self.shut = False
+            self._replay_queue()
+        self.is_closed = False
 
-    def on_resume(self, rearm: Callable[[], None]) -> None:
+    def on_resume(self, callback: Callable[[], None]) -> None:
         """Register a callback for the end of a pause. It runs before queued events."""
-        self._on_resume.append(rearm)
+        self._resume_callbacks.append(callback)
 
-    def on_heal(self, mend: Callable[[], None]) -> None:
+    def on_heal(self, callback: Callable[[], None]) -> None:
         """Register a callback for the end of an isolation."""
-        self._on_heal.append(mend)
+        self._heal_callbacks.append(callback)
 
     # --- passing events through -------------------------------------------------------
 
-    def enter(self, act: Callable[..., Any], *args: Any) -> None:
+    def run_or_queue(self, action: Callable[..., Any], *args: Any) -> None:
         """Call ``action`` now, or queue it in order if the replica is paused."""
         if self.paused:
-            self._waiting.append((act, args))
+            self._queue.append((action, args))
         else:
-            act(*args)
+            action(*args)
 
-    def held(self, result: T) -> T | Deferred[T]:
+    def delay_result(self, result: T) -> T | Deferred[T]:
         """Delay a Deferred's result during a pause. Use with ``addBoth``."""
         if not self.paused:
             return result
-        later: Deferred[T] = Deferred()
-        self._waiting.append((later.callback, (result,)))
-        return later
+        delayed: Deferred[T] = Deferred()
+        self._queue.append((delayed.callback, (result,)))
+        return delayed
 
     # --- internals ------------------------------------------------------------------
 
     def _pause(self) -> None:
-        if self._going_on is not None:
+        if self._replay_timer is not None:
             # Paused again before the queue was replayed, so extend the earlier pause.
-            self._going_on.cancel()
-            self._going_on = None
-        self.frozen = self.paused = self.shut = True
+            self._replay_timer.cancel()
+            self._replay_timer = None
+        self.frozen = self.paused = self.is_closed = True
         self._logger.warn("is paused, on purpose")
         self._expire_later("pause", self._resume)
 
-    def _resume(self, how: str) -> None:
-        self._stop_expiring("pause")
-        self._logger.warn(how)
+    def _resume(self, message: str) -> None:
+        self._cancel_expiry("pause")
+        self._logger.warn(message)
         # As after SIGCONT, overdue timers fire before the sockets are read.
-        self._rearm()
-        self._going_on = self._clock.callLater(0, self._go_on)
+        self._unfreeze()
+        self._replay_timer = self._clock.callLater(0, self._replay_queue)
 
-    def _rearm(self) -> None:
+    def _unfreeze(self) -> None:
         self.frozen = False
-        for rearm in self._on_resume:
-            rearm()
+        for callback in self._resume_callbacks:
+            callback()
 
-    def _go_on(self) -> None:
-        self._going_on = None
+    def _replay_queue(self) -> None:
+        self._replay_timer = None
         # Events that these actions cause, such as writes, join the end of the queue, so
         # they run before any new event.
-        while self._waiting:
-            act, args = self._waiting.popleft()
+        while self._queue:
+            action, args = self._queue.popleft()
             try:
-                act(*args)
+                action(*args)
             except Exception:
                 self._logger.failure("what waited for this replica has failed")
         self.paused = False
-        self.shut = self.isolated
+        self.is_closed = self.isolated
 
     def _isolate(self) -> None:
-        self.isolated = self.shut = True
+        self.isolated = self.is_closed = True
         self._logger.warn("is isolated, on purpose")
         self._expire_later("isolate", self._heal)
 
-    def _heal(self, how: str) -> None:
-        self._stop_expiring("isolate")
+    def _heal(self, message: str) -> None:
+        self._cancel_expiry("isolate")
         self.isolated = False
-        self.shut = self.paused
-        self._logger.warn(how)
-        for mend in self._on_heal:
-            self.enter(mend)
+        self.is_closed = self.paused
+        self._logger.warn(message)
+        for callback in self._heal_callbacks:
+            self.run_or_queue(callback)
 
     def _expire_later(self, fault: Fault, end: Callable[[str], None]) -> None:
         """End the fault after ``FAULT_SECONDS_MAX``, in case nobody else does."""
 
         def expired() -> None:
-            del self._expiring[fault]
+            del self._expiry_timers[fault]
             end(f"has been so for {FAULT_SECONDS_MAX:g} s: that ends by itself")
 
-        self._expiring[fault] = self._clock.callLater(FAULT_SECONDS_MAX, expired)
+        self._expiry_timers[fault] = self._clock.callLater(FAULT_SECONDS_MAX, expired)
 
-    def _stop_expiring(self, fault: Fault) -> None:
-        expiring = self._expiring.pop(fault, None)
-        if expiring is not None:
-            expiring.cancel()
+    def _cancel_expiry(self, fault: Fault) -> None:
+        timer = self._expiry_timers.pop(fault, None)
+        if timer is not None:
+            timer.cancel()

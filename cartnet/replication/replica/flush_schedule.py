@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.storage.storage import Storage, Written
+    from cartnet.replication.storage.storage import Storage, WriteResult
 
 
-class Flushing:
+class FlushSchedule:
     """Counts how long the tables have been out of date, and decides when to flush.
 
     :ivar due: whether the next write should include a flush. The caller that starts the
@@ -55,11 +55,11 @@ class Flushing:
         storage, applied_index = self._storage, self._raft.applied_index
         if storage.flushed or storage.flushed_index != self._flushed_index:
             self._flushed_index = storage.flushed_index
-            self.begun()
+            self.reset()
             return
         self._turn_ticks -= 1
         if self._turn_ticks <= 0:
-            storage.write_cut()
+            storage.write_captured()
         if applied_index != self._applied_index:
             self._applied_index, self._ticks_quiet = applied_index, 0
         self._ticks_behind += 1
@@ -69,18 +69,18 @@ class Flushing:
             or self._ticks_quiet >= UNFLUSHED_QUIET_TICKS_MAX
         )
 
-    def begun(self) -> None:
+    def reset(self) -> None:
         """Restart the interval, because a flush has started."""
         self.due = False
         self._ticks_behind = self._ticks_quiet = 0
 
-    def record(self) -> Deferred[Written]:
+    def record_digest(self) -> Deferred[WriteResult]:
         """Record the digest at the applied index when this member's turn comes."""
         turn, index = self._turn, self._raft.applied_index
         ticks = (index - self._storage.flushed_index) // FLUSH_TURN_ENTRIES_PER_TICK
         self._turn_ticks = turn * min(ticks, self._turn_ticks_max)
-        self.begun()
-        written = self._storage.cut()
+        self.reset()
+        written = self._storage.capture_flush()
         if not self._turn_ticks:
-            self._storage.write_cut()
+            self._storage.write_captured()
         return written

@@ -25,28 +25,28 @@ from twisted.protocols.policies import ProtocolWrapper, WrappingFactory
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.replication.rpc.direct_write import Outbox, Outlet
+from cartnet.replication.rpc.direct_write import DirectWriter, WriteBatcher
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
     from twisted.internet.interfaces import IProtocolFactory, IStreamServerEndpoint
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Disk, Network, Seams, Worker
-    from cartnet.replication.replica.fault_gate import Gate
+    from cartnet.base.environment import Disk, Environment, Network, Worker
+    from cartnet.replication.replica.fault_gate import FaultGate
 
 
-def gated(seams: Seams, gate: Gate) -> Seams:
+def apply_gate(environment: Environment, gate: FaultGate) -> Environment:
     """Return a copy of the environment whose events all pass through ``gate``."""
 
     def in_thread(function: Callable[..., Any], *args: Any) -> Deferred[Any]:
-        return seams.in_thread(function, *args).addBoth(gate.held)
+        return environment.in_thread(function, *args).addBoth(gate.delay_result)
 
     return replace(
-        seams,
-        clock=GatedClock(seams.clock, gate),
-        network=GatedNetwork(seams.network, gate),
-        disk=GatedDisk(seams.disk, gate),
+        environment,
+        clock=GatedClock(environment.clock, gate),
+        network=GatedNetwork(environment.network, gate),
+        disk=GatedDisk(environment.disk, gate),
         in_thread=in_thread,
     )
 
@@ -55,37 +55,37 @@ def gated(seams: Seams, gate: Gate) -> Seams:
 
 
 @implementer(IDelayedCall)
-class _Timer:
+class _GatedTimer:
     """A delayed call that does not fire while the replica is paused."""
 
-    __slots__ = ("_act", "_clock", "_due", "_inner", "_over")
+    __slots__ = ("_action", "_clock", "_due", "_inactive_error", "_inner")
 
     def __init__(
-        self, clock: GatedClock, delay: float, act: Callable[[], object]
+        self, clock: GatedClock, delay: float, action: Callable[[], object]
     ) -> None:
         self._clock = clock
-        self._act = act
-        self._over: type[AlreadyCalled] | type[AlreadyCancelled] | None = None
+        self._action = action
+        self._inactive_error: type[AlreadyCalled] | type[AlreadyCancelled] | None = None
         self._schedule(delay)
 
     def _schedule(self, delay: float) -> None:
         inner = self._clock.inner
         self._due = inner.seconds() + delay
-        self._inner: IDelayedCall | None = inner.callLater(delay, self._is_due)
+        self._inner: IDelayedCall | None = inner.callLater(delay, self._fire)
 
-    def _is_due(self) -> None:
+    def _fire(self) -> None:
         if self._clock.gate.frozen:
             self._inner = None
-            self._clock.held.append(self)
+            self._clock.overdue.append(self)
             return
-        self._over = AlreadyCalled
-        self._act()
+        self._inactive_error = AlreadyCalled
+        self._action()
 
     def rearm(self) -> None:
         """Reschedule the call after a pause. If it is overdue, it fires at once."""
         if self.active():
             self._inner = self._clock.inner.callLater(
-                max(0.0, self._due - self._clock.inner.seconds()), self._is_due
+                max(0.0, self._due - self._clock.inner.seconds()), self._fire
             )
 
     def getTime(self) -> float:
@@ -93,7 +93,7 @@ class _Timer:
 
     def cancel(self) -> None:
         self._require_active()
-        self._over = AlreadyCancelled
+        self._inactive_error = AlreadyCancelled
         if self._inner is not None:
             self._inner.cancel()
 
@@ -109,11 +109,11 @@ class _Timer:
             self._schedule(secondsFromNow)
 
     def active(self) -> bool:
-        return self._over is None
+        return self._inactive_error is None
 
     def _require_active(self) -> None:
-        if self._over is not None:
-            raise self._over
+        if self._inactive_error is not None:
+            raise self._inactive_error
 
 
 @implementer(IReactorTime)
@@ -123,10 +123,10 @@ class GatedClock:
     :ivar overdue: the timers that became due during the pause.
     """
 
-    def __init__(self, inner: IReactorTime, gate: Gate) -> None:
+    def __init__(self, inner: IReactorTime, gate: FaultGate) -> None:
         self.inner = inner
         self.gate = gate
-        self.held: list[_Timer] = []
+        self.overdue: list[_GatedTimer] = []
         self.seconds = inner.seconds
         gate.on_resume(self._rearm)
 
@@ -134,15 +134,15 @@ class GatedClock:
         self, delay: float, callable: Callable[..., object], *args: object, **kw: object
     ) -> IDelayedCall:
         if args or kw:
-            return _Timer(self, delay, lambda: callable(*args, **kw))
-        return _Timer(self, delay, callable)
+            return _GatedTimer(self, delay, lambda: callable(*args, **kw))
+        return _GatedTimer(self, delay, callable)
 
     def getDelayedCalls(self) -> Sequence[IDelayedCall]:
         raise NotImplementedError("nobody here asks for other people's timers")
 
     def _rearm(self) -> None:
-        held, self.held = self.held, []
-        for timer in sorted(held, key=_Timer.getTime):
+        overdue, self.overdue = self.overdue, []
+        for timer in sorted(overdue, key=_GatedTimer.getTime):
             timer.rearm()
 
 
@@ -155,30 +155,30 @@ class GatedDisk:
     A job that has started runs to its end, as a system call would after SIGSTOP.
     """
 
-    def __init__(self, disk: Disk, gate: Gate) -> None:
+    def __init__(self, disk: Disk, gate: FaultGate) -> None:
         self._disk = disk
         self._gate = gate
 
     def open(self, path: Path, *, read_only: bool) -> Worker:
         return _GatedWorker(self._disk.open(path, read_only=read_only), self._gate)
 
-    def mark(self, path: Path, epoch: int) -> None:
-        self._disk.mark(path, epoch)
+    def write_join_marker(self, path: Path, epoch: int) -> None:
+        self._disk.write_join_marker(path, epoch)
 
-    def marked(self, path: Path) -> int | None:
-        return self._disk.marked(path)
+    def read_join_marker(self, path: Path) -> int | None:
+        return self._disk.read_join_marker(path)
 
-    def rest(self) -> None:
-        self._disk.rest()
+    def yield_to_threads(self) -> None:
+        self._disk.yield_to_threads()
 
 
 class _GatedWorker:
-    def __init__(self, worker: Worker, gate: Gate) -> None:
+    def __init__(self, worker: Worker, gate: FaultGate) -> None:
         self._worker = worker
         self._gate = gate
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
-        return self._worker.run(job).addBoth(self._gate.held)
+        return self._worker.run(job).addBoth(self._gate.delay_result)
 
     def interrupt(self) -> None:
         self._worker.interrupt()
@@ -197,41 +197,41 @@ class GatedNetwork:
     the isolation ends. Its owner then reconnects.
     """
 
-    def __init__(self, network: Network, gate: Gate) -> None:
+    def __init__(self, network: Network, gate: FaultGate) -> None:
         self._network = network
         self.gate = gate
         # An ordered set: aborting in a fixed order keeps simulations deterministic.
-        self.connections: dict[_Connection, None] = {}
-        self.outbox = Outbox()
-        gate.on_heal(self._cut_lossy)
+        self.connections: dict[_GatedConnection, None] = {}
+        self.outbox = WriteBatcher()
+        gate.on_heal(self._abort_lossy)
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        return _Endpoint(self._network.client(address), self)
+        return _GatedEndpoint(self._network.client(address), self)
 
     def server(self, address: str) -> IStreamServerEndpoint:
         return self._network.server(address)
 
-    def _cut_lossy(self) -> None:
+    def _abort_lossy(self) -> None:
         for connection in list(self.connections):
             if connection.lossy:
                 connection.abortConnection()
 
 
 @implementer(IStreamClientEndpoint)
-class _Endpoint:
+class _GatedEndpoint:
     def __init__(self, endpoint: IStreamClientEndpoint, network: GatedNetwork) -> None:
         self._endpoint = endpoint
         self._network = network
 
     def connect(self, protocolFactory: IProtocolFactory) -> Deferred[Any]:
         gate = self._network.gate
-        factory = _Wrapping(protocolFactory, self._network)
+        factory = _GatedFactory(protocolFactory, self._network)
         connecting: Deferred[Any] = self._endpoint.connect(factory)
-        connecting.addBoth(gate.held)
+        connecting.addBoth(gate.delay_result)
         return connecting.addCallback(lambda connection: connection.wrappedProtocol)
 
 
-class _Wrapping(WrappingFactory):
+class _GatedFactory(WrappingFactory):
     noisy = False
 
     def __init__(self, factory: IProtocolFactory, network: GatedNetwork) -> None:
@@ -239,13 +239,13 @@ class _Wrapping(WrappingFactory):
         self.network = network
 
     @override
-    def buildProtocol(self, addr: Any) -> _Connection:
+    def buildProtocol(self, addr: Any) -> _GatedConnection:
         protocol = self.wrappedFactory.buildProtocol(addr)
         assert protocol is not None, "who dials wants the connection"
-        return _Connection(self, protocol)
+        return _GatedConnection(self, protocol)
 
 
-class _Connection(ProtocolWrapper):
+class _GatedConnection(ProtocolWrapper):
     """An outbound connection, with the gate between its transport and protocol."""
 
     def __init__(self, factory: Any, protocol: Any) -> None:
@@ -268,12 +268,12 @@ class _Connection(ProtocolWrapper):
     def makeConnection(self, transport: Any) -> None:
         self._stream = transport
         eager = getattr(self.wrappedProtocol, "eager", False)
-        outlet = self._outlet = Outlet(transport)
+        outlet = self._outlet = DirectWriter(transport)
         self._send = (
             outlet.write if eager else partial(self._network.outbox.write, outlet)
         )
         self._network.connections[self] = None
-        self._gate.enter(super().makeConnection, transport)
+        self._gate.run_or_queue(super().makeConnection, transport)
 
     def setTcpNoDelay(self, enabled: bool) -> None:
         # A connection made and lost during a pause has no socket when it is reported.
@@ -287,16 +287,16 @@ class _Connection(ProtocolWrapper):
     @override
     def dataReceived(self, data: bytes) -> None:
         gate = self._gate
-        if not gate.shut:
+        if not gate.is_closed:
             self.wrappedProtocol.dataReceived(data)
         elif gate.paused:
             # Stop reading while the replica is paused.
             self._stream.pauseProducing()
-            gate.enter(self._read_on, data)
+            gate.run_or_queue(self._resume_reading, data)
         else:
             self.lossy = True
 
-    def _read_on(self, data: bytes) -> None:
+    def _resume_reading(self, data: bytes) -> None:
         if self in self._network.connections:
             self._stream.resumeProducing()
         if self._gate.isolated:
@@ -306,10 +306,10 @@ class _Connection(ProtocolWrapper):
 
     @override
     def write(self, data: bytes) -> None:
-        if not self._gate.shut:
+        if not self._gate.is_closed:
             self._send(data)
         else:
-            self._gate.enter(self._write, data)
+            self._gate.run_or_queue(self._write, data)
 
     def _write(self, data: bytes) -> None:
         if self._gate.isolated:
@@ -320,4 +320,4 @@ class _Connection(ProtocolWrapper):
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
         self._network.connections.pop(self, None)
-        self._gate.enter(super().connectionLost, reason)
+        self._gate.run_or_queue(super().connectionLost, reason)

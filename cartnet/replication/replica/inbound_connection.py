@@ -21,7 +21,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CHALLENGE_BYTES,
     CLOSE_SECONDS_MAX,
@@ -31,38 +31,44 @@ from cartnet.base.limits import (
     REQUESTS_PER_CONNECTION_MAX,
     SEND_BUFFER_BYTES_MAX,
     SEND_BUFFER_TRUSTED_BYTES_MAX,
-    STRANGER_LINE_BYTES_MAX,
+    UNAUTHENTICATED_LINE_BYTES_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
     WATCHES_PER_CONNECTION_MAX,
     WATCHES_PER_TRUSTED_CONNECTION_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.replication.replica.request_dispatcher import Bounds, Service, Serving
-from cartnet.replication.rpc.direct_write import Outbox, Outlet
+from cartnet.replication.replica.request_dispatcher import (
+    ConnectionLimits,
+    RequestDispatcher,
+    RequestService,
+)
+from cartnet.replication.rpc.direct_write import DirectWriter, WriteBatcher
 from cartnet.replication.rpc.framing import LineSplitter, LineTooLong, is_http, is_text
 from cartnet.replication.rpc.handshake import (
     Handshake,
-    HelloRefused,
-    NotYet,
+    HandshakeError,
+    PeerNotReady,
     is_hello,
-    is_supervisors_hello,
+    is_supervisor_hello,
 )
 from cartnet.replication.rpc.raft_messages import BadMessage, decode_message
 from cartnet.replication.rpc.replies import encode_error
 from cartnet.replication.rpc.tls.peer_identity import (
     TLS_FIRST_BYTE,
-    is_replicas,
-    names_in,
+    is_replica_name,
+    peer_dns_names,
 )
 
 if TYPE_CHECKING:
-    from cartnet.base.environment import Edge
-    from cartnet.replication.replica.fault_gate import Gate
+    from cartnet.base.environment import ServerTls
+    from cartnet.replication.replica.fault_gate import FaultGate
     from cartnet.replication.replica.interfaces import Responder
     from cartnet.replication.rpc.handshake import Identity
 
-_BOUNDS: Final = Bounds(REQUESTS_PER_CONNECTION_MAX, WATCHES_PER_CONNECTION_MAX)
-_BOUNDS_OF_TRUSTED: Final = Bounds(
+_CLIENT_LIMITS: Final = ConnectionLimits(
+    REQUESTS_PER_CONNECTION_MAX, WATCHES_PER_CONNECTION_MAX
+)
+_TRUSTED_LIMITS: Final = ConnectionLimits(
     REQUESTS_PER_CONNECTION_MAX, WATCHES_PER_TRUSTED_CONNECTION_MAX
 )
 
@@ -70,26 +76,28 @@ _TOO_LONG: Final = b"\n"
 """A sentinel that is queued in place of an overlong line. No real line equals it."""
 
 
-class Acceptor(Service, Protocol):
+class ConnectionOwner(RequestService, Protocol):
     """The listener, as seen by the connections that it has accepted."""
 
     responder: Responder
-    gate: Gate
-    outbox: Outbox
-    edge: Edge | None
+    gate: FaultGate
+    outbox: WriteBatcher
+    edge: ServerTls | None
     token_bytes: Callable[[int], bytes]
 
-    def peer_proven(self, conversation: Conversation, identity: Identity) -> None: ...
+    def on_peer_authenticated(
+        self, connection: InboundConnection, identity: Identity
+    ) -> None: ...
 
-    def unfinished(self, host: str, more: int) -> None: ...
+    def add_partial_bytes(self, host: str, delta: int) -> None: ...
 
-    def refused(self, who: str, reason: str) -> None: ...
+    def log_rejection(self, source: str, reason: str) -> None: ...
 
-    def left(self, conversation: Conversation) -> None: ...
+    def on_connection_lost(self, connection: InboundConnection) -> None: ...
 
 
 @implementer(IPushProducer, IHalfCloseableProtocol)
-class Conversation(protocol.Protocol):
+class InboundConnection(protocol.Protocol):
     """Reads lines from one connection, and writes the replies in any order.
 
     :ivar trusted: the remote side has proved that it knows the cluster's secret.
@@ -101,33 +109,33 @@ class Conversation(protocol.Protocol):
         nothing else, and it bypasses the fault gate.
     """
 
-    def __init__(self, listener: Acceptor, address: str) -> None:
+    def __init__(self, listener: ConnectionOwner, address: str) -> None:
         self.trusted = False
         self.address = address
         self.peer: str | None = None
-        self.supervises = False
-        self.unfinished_bytes = 0
+        self.is_supervisor = False
+        self.partial_line_bytes = 0
         self._listener = listener
         self._gate = listener.gate
-        self._lost_its_hello = False
-        self._lost_a_line = False
-        self._splitter = LineSplitter(STRANGER_LINE_BYTES_MAX)
-        self._take: Callable[[bytes], None] | None = None
+        self._dropped_hello = False
+        self._dropped_line = False
+        self._splitter = LineSplitter(UNAUTHENTICATED_LINE_BYTES_MAX)
+        self._line_handler: Callable[[bytes], None] | None = None
         self._handshake: Handshake | None = None
-        self._serving: Serving | None = None
+        self._dispatcher: RequestDispatcher | None = None
         # Lines that wait until the client has read its replies, or earlier requests
         # finish.
-        self._held: deque[bytes] = deque()
-        self._holding = False
-        self._taking = False
-        self._paused = False
+        self._queued_lines: deque[bytes] = deque()
+        self._reading_paused = False
+        self._processing = False
+        self._writing_paused = False
         self._bytes_while_paused = 0
-        self._said_its_last = False
+        self._half_closed = False
         self._ended = False
-        self._is_over = False  # The connection has ended or is closing.
-        self._heard_at = listener.clock.seconds()
+        self._closing = False  # The connection has ended or is closing.
+        self._last_received_at = listener.clock.seconds()
         self._hello_since: float | None = None
-        self._unfinished_since: float | None = None
+        self._partial_line_since: float | None = None
         self._closing_since: float | None = None
         self._is_secure = False
 
@@ -147,51 +155,53 @@ class Conversation(protocol.Protocol):
     def writable(self) -> bool:
         """Whether the remote side is keeping up with the data sent to it."""
         # Events must not be lost during isolation, so they are merged and sent later.
-        isolated = self._gate.isolated and not self.supervises
-        return not self._paused and not self._is_over and not isolated
+        isolated = self._gate.isolated and not self.is_supervisor
+        return not self._writing_paused and not self._closing and not isolated
 
     def write(self, line: bytes) -> None:
         """Send a line and its terminator. Abort if too much data is left unread."""
-        if self._gate.shut and not self.supervises:
-            self._gate.enter(self._write_if_reachable, line)
+        if self._gate.is_closed and not self.is_supervisor:
+            self._gate.run_or_queue(self._write_if_reachable, line)
         else:
             self._send(line)
 
     def _write_if_reachable(self, line: bytes) -> None:
         if self._gate.isolated:
-            self._lost_a_line = True
-            self._take_held()
+            self._dropped_line = True
+            self._process_queue()
         else:
             self._send(line)
 
     def _send(self, line: bytes) -> None:
-        if self._is_over:
+        if self._closing:
             return
         self._listener.outbox.write(self._outlet, line + b"\n")
-        if self._paused:
+        if self._writing_paused:
             self._bytes_while_paused += len(line) + 1
             bytes_max = (
                 SEND_BUFFER_TRUSTED_BYTES_MAX if self.trusted else SEND_BUFFER_BYTES_MAX
             )
             if self._bytes_while_paused > bytes_max:
-                self._listener.refused(self.address, "it does not read its answers")
+                self._listener.log_rejection(
+                    self.address, "it does not read its answers"
+                )
                 self.abort()
-        if self._held:
+        if self._queued_lines:
             # This reply may have made room for the queued lines.
-            self._take_held()
+            self._process_queue()
 
-    def idle(self) -> None:
+    def on_idle(self) -> None:
         """Close the connection if the remote side has finished sending."""
-        if self._said_its_last and not self._held:
+        if self._half_closed and not self._queued_lines:
             self.close()
 
     def close(self) -> None:
         """Close the connection after sending all buffered data."""
-        if self._is_over:
+        if self._closing:
             return
-        self._is_over = True
+        self._closing = True
         self._closing_since = self._listener.clock.seconds()
-        self._end_serving()
+        self._stop_dispatching()
         self._listener.outbox.flush()
         # With a paused producer, Twisted would resume it instead of closing.
         self._stream.unregisterProducer()
@@ -212,14 +222,14 @@ class Conversation(protocol.Protocol):
             if now - self._closing_since > CLOSE_SECONDS_MAX:
                 self.abort()
             return
-        if self._serving is not None:
-            self._serving.expire(now)
-        hello, line = self._hello_since, self._unfinished_since
+        if self._dispatcher is not None:
+            self._dispatcher.expire(now)
+        hello, line = self._hello_since, self._partial_line_since
         if hello is not None and now - hello > HELLO_SECONDS_MAX:
-            self.turn_away("its handshake was not finished in time")
+            self.reject("its handshake was not finished in time")
         elif line is not None and now - line > UNFINISHED_LINE_SECONDS_MAX:
-            self.turn_away("its line was not finished in time")
-        elif now - self._heard_at > IDLE_SECONDS_MAX and self._may_idle_out:
+            self.reject("its line was not finished in time")
+        elif now - self._last_received_at > IDLE_SECONDS_MAX and self._may_idle_out:
             self.close()
 
     @property
@@ -231,20 +241,24 @@ class Conversation(protocol.Protocol):
         """
         if self.trusted:
             return False
-        return self._paused or self._serving is None or not self._serving.busy
+        return (
+            self._writing_paused
+            or self._dispatcher is None
+            or not self._dispatcher.is_busy
+        )
 
-    def mend(self) -> None:
+    def on_healed(self) -> None:
         """Resume after an isolation, or abort if data that matters was dropped."""
-        if self.supervises:
+        if self.is_supervisor:
             return
         # A process retries its requests, and a leader restarts a snapshot, only when
         # the connection ends. So a trusted connection that dropped a line must be
         # aborted.
-        owes = self._lost_a_line and self.trusted
-        if owes or self._lost_its_hello or self._hello_since is not None:
+        lost_reply = self._dropped_line and self.trusted
+        if lost_reply or self._dropped_hello or self._hello_since is not None:
             self.abort()
-        elif self._serving is not None and not self._is_over:
-            self._serving.wake()
+        elif self._dispatcher is not None and not self._closing:
+            self._dispatcher.wake()
 
     # --- transport events -------------------------------------------------------------
 
@@ -256,60 +270,64 @@ class Conversation(protocol.Protocol):
             # hosts.
             self._stream.setTcpKeepAlive(True)
         self._stream.registerProducer(self, True)
-        self._outlet = Outlet(self._stream)
+        self._outlet = DirectWriter(self._stream)
 
     @override
     def dataReceived(self, data: bytes) -> None:
-        if self._gate.paused and not self._may_pass(data.partition(b"\n")[0]):
+        if self._gate.paused and not self._bypasses_gate(data.partition(b"\n")[0]):
             # Stop reading while the replica is paused.
             self._stream.pauseProducing()
-            self._gate.enter(self._read_on, data)
+            self._gate.run_or_queue(self._resume_after_pause, data)
         else:
-            self._received(data)
+            self._process_data(data)
 
-    def _read_on(self, data: bytes) -> None:
-        if not self._ended and not self._holding:
+    def _resume_after_pause(self, data: bytes) -> None:
+        if not self._ended and not self._reading_paused:
             self._stream.resumeProducing()
-        self._received(data)
+        self._process_data(data)
 
-    def _received(self, data: bytes) -> None:
-        if self._is_over:
+    def _process_data(self, data: bytes) -> None:
+        if self._closing:
             return
-        self._heard_at = self._listener.clock.seconds()
+        self._last_received_at = self._listener.clock.seconds()
         edge = self._listener.edge
         if edge is not None and not self._is_secure and data[0] == TLS_FIRST_BYTE:
             self._begin_tls(edge, data)
             return
-        if self._take is None and not (self._splitter.unfinished or is_text(data)):
-            self.turn_away("this port takes lines of JSON, not TLS or the like")
+        if self._line_handler is None and not (
+            self._splitter.partial_bytes or is_text(data)
+        ):
+            self.reject("this port takes lines of JSON, not TLS or the like")
             return
-        if self.trusted or (self._serving and self._serving.session):
+        if self.trusted or (self._dispatcher and self._dispatcher.session):
             self._splitter.bytes_max = LINE_BYTES_MAX
         try:
             lines = self._splitter.feed(data)
         except LineTooLong as error:
             lines = [*error.lines, _TOO_LONG]
-        unfinished = self._splitter.unfinished
+        unfinished = self._splitter.partial_bytes
         if not unfinished:
-            self._unfinished_since = None
-        elif lines or self._unfinished_since is None:
-            self._unfinished_since = self._heard_at
-        self._held.extend(lines)
-        self._take_held()
-        if unfinished != self.unfinished_bytes and not (self.trusted or self._is_over):
-            self._count_unfinished(self._splitter.unfinished)
+            self._partial_line_since = None
+        elif lines or self._partial_line_since is None:
+            self._partial_line_since = self._last_received_at
+        self._queued_lines.extend(lines)
+        self._process_queue()
+        if unfinished != self.partial_line_bytes and not (
+            self.trusted or self._closing
+        ):
+            self._set_partial_bytes(self._splitter.partial_bytes)
 
-    def _begin_tls(self, edge: Edge, data: bytes) -> None:
+    def _begin_tls(self, edge: ServerTls, data: bytes) -> None:
         """Switch to TLS, passing it ``data`` as the start of its handshake."""
         self._is_secure = True
         self._listener.outbox.flush()
-        self._stream.startTLS(edge.of_port())
+        self._stream.startTLS(edge.server_options())
         self._stream.protocol.dataReceived(data)
 
-    def _count_unfinished(self, size: int) -> None:
-        if size != self.unfinished_bytes:
-            more, self.unfinished_bytes = size - self.unfinished_bytes, size
-            self._listener.unfinished(self.address, more)
+    def _set_partial_bytes(self, size: int) -> None:
+        if size != self.partial_line_bytes:
+            delta, self.partial_line_bytes = size - self.partial_line_bytes, size
+            self._listener.add_partial_bytes(self.address, delta)
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
@@ -317,78 +335,80 @@ class Conversation(protocol.Protocol):
             # Imported here because it is slow to import, and few clusters have TLS.
             from cartnet.replication.rpc.tls.negotiation import describe_failure
 
-            if (why := describe_failure(reason.value)) is not None:
-                self._listener.refused(self.address, f"TLS: {why}")
-        self._happens(self._lost)
+            if (description := describe_failure(reason.value)) is not None:
+                self._listener.log_rejection(self.address, f"TLS: {description}")
+        self._through_gate(self._on_lost)
 
-    def _lost(self) -> None:
+    def _on_lost(self) -> None:
         self._end()
-        self._listener.left(self)
+        self._listener.on_connection_lost(self)
 
-    def _happens(self, what: Callable[[], None]) -> None:
-        if self.supervises:
-            what()
+    def _through_gate(self, action: Callable[[], None]) -> None:
+        if self.is_supervisor:
+            action()
         else:
-            self._gate.enter(what)
+            self._gate.run_or_queue(action)
 
     def readConnectionLost(self) -> None:  # noqa: N802 # Twisted's name
         """Handle a half-close. The remote side may still be waiting for replies."""
-        self._happens(self._has_said_its_last)
+        self._through_gate(self._on_half_closed)
 
-    def _has_said_its_last(self) -> None:
-        self._said_its_last = True
-        if self._splitter.unfinished and self._handshake is None:
+    def _on_half_closed(self) -> None:
+        self._half_closed = True
+        if self._splitter.partial_bytes and self._handshake is None:
             # Serve a client's last line even if it has no terminator.
-            self._received(b"\n")
-        if not self._held and (self._serving is None or not self._serving.in_hand):
+            self._process_data(b"\n")
+        if not self._queued_lines and (
+            self._dispatcher is None or not self._dispatcher.in_flight
+        ):
             self.close()
 
     def writeConnectionLost(self) -> None:  # noqa: N802 # Twisted's name
         """Abort the connection, because no reply can be sent any more."""
-        self._happens(self.abort)
+        self._through_gate(self.abort)
 
     # --- IPushProducer: backpressure --------------------------------------------------
 
     def pauseProducing(self) -> None:  # noqa: N802 # Twisted's name
         """Stop processing requests until the remote side has read its replies."""
-        self._paused = True
+        self._writing_paused = True
 
     def resumeProducing(self) -> None:  # noqa: N802 # Twisted's name
         """Continue with the queued lines, now that the send buffer has drained."""
-        self._happens(self._go_on)
+        self._through_gate(self._on_writable)
 
-    def _go_on(self) -> None:
-        self._paused = False
+    def _on_writable(self) -> None:
+        self._writing_paused = False
         self._bytes_while_paused = 0
-        if self._serving is not None:
-            self._serving.wake()
-        self._take_held()
+        if self._dispatcher is not None:
+            self._dispatcher.wake()
+        self._process_queue()
 
     def stopProducing(self) -> None:  # noqa: N802 # Twisted's name
         """Do nothing, because :meth:`connectionLost` follows."""
 
     # --- lines ------------------------------------------------------------------------
 
-    def _take_held(self) -> None:
+    def _process_queue(self) -> None:
         """Process as many queued lines as possible, then pause or resume reading."""
-        if self._taking:
+        if self._processing:
             return  # A synchronous reply has re-entered this method.
-        self._taking = True
+        self._processing = True
         try:
-            while self._held and not self._paused:
+            while self._queued_lines and not self._writing_paused:
                 # A trusted connection carries many users' requests, so it is not
                 # throttled.
-                if not self.trusted and self._serving and self._serving.full:
+                if not self.trusted and self._dispatcher and self._dispatcher.is_full:
                     break
-                self._take_line(self._held.popleft())
+                self._process_line(self._queued_lines.popleft())
         finally:
-            self._taking = False
-        if self._is_over:
+            self._processing = False
+        if self._closing:
             return
-        if self._held:
-            self._hold()
-        elif self._holding:
-            self._read_again()
+        if self._queued_lines:
+            self._pause_reading()
+        elif self._reading_paused:
+            self._resume_reading()
 
     @property
     def _lacks_tls(self) -> bool:
@@ -396,150 +416,154 @@ class Conversation(protocol.Protocol):
         if edge is None or not edge.required or self._is_secure:
             return False
         # A local client that connects to this machine's own address comes from it too.
-        own = self.address == self._stream.getHost().host
-        return not (own or is_loopback(self.address))
+        is_own_address = self.address == self._stream.getHost().host
+        return not (is_own_address or is_loopback(self.address))
 
-    def _take_line(self, line: bytes) -> None:
+    def _process_line(self, line: bytes) -> None:
         if line is _TOO_LONG:
             bytes_max = self._splitter.bytes_max
             before = "" if bytes_max == LINE_BYTES_MAX else ", before a login,"
-            self.turn_away(f"a line may have{before} at most {bytes_max} bytes")
+            self.reject(f"a line may have{before} at most {bytes_max} bytes")
         elif is_http(line):
             # A web page must not be able to make a browser post requests here.
-            self.turn_away("this port takes lines of JSON, not HTTP")
-        elif self._gate.isolated and not self._may_pass(line):
-            self._lost_a_line = True
-            self._lost_its_hello |= self._take is None and is_hello(line)
-        elif self._take is None and self._lacks_tls:
-            self.turn_away("this port takes TLS alone from other machines")
-        elif self._take is None:
-            self._begin(line)
+            self.reject("this port takes lines of JSON, not HTTP")
+        elif self._gate.isolated and not self._bypasses_gate(line):
+            self._dropped_line = True
+            self._dropped_hello |= self._line_handler is None and is_hello(line)
+        elif self._line_handler is None and self._lacks_tls:
+            self.reject("this port takes TLS alone from other machines")
+        elif self._line_handler is None:
+            self._handle_first_line(line)
         else:
-            self._take(line)
+            self._line_handler(line)
 
-    def _may_pass(self, line: bytes) -> bool:
+    def _bypasses_gate(self, line: bytes) -> bool:
         """Return whether a line is a supervisor's, and so bypasses the gate."""
-        if self._take is None and is_supervisors_hello(line):
-            self.supervises = True
-        return self.supervises
+        if self._line_handler is None and is_supervisor_hello(line):
+            self.is_supervisor = True
+        return self.is_supervisor
 
-    def _hold(self) -> None:
+    def _pause_reading(self) -> None:
         # Suspend the timeout for incomplete lines while reading is paused.
-        self._unfinished_since = None
-        if not self._holding:
-            self._holding = True
+        self._partial_line_since = None
+        if not self._reading_paused:
+            self._reading_paused = True
             self._stream.pauseProducing()
 
-    def _read_again(self) -> None:
-        self._holding = False
-        if self._said_its_last:
-            self._has_said_its_last()
+    def _resume_reading(self) -> None:
+        self._reading_paused = False
+        if self._half_closed:
+            self._on_half_closed()
             return
-        if self._splitter.unfinished:
-            self._unfinished_since = self._listener.clock.seconds()
+        if self._splitter.partial_bytes:
+            self._partial_line_since = self._listener.clock.seconds()
         self._stream.resumeProducing()
 
-    def _begin(self, line: bytes) -> None:
+    def _handle_first_line(self, line: bytes) -> None:
         """Handle the first line: start a handshake, or serve a client's request."""
         if not is_hello(line):
-            serving = Serving(self._listener, self, _BOUNDS)
-            self._serve(serving)
-            serving.take(line)
+            dispatcher = RequestDispatcher(self._listener, self, _CLIENT_LIMITS)
+            self._set_dispatcher(dispatcher)
+            dispatcher.handle_line(line)
             return
         responder = self._listener.responder
-        self.supervises = is_supervisors_hello(line)
+        self.is_supervisor = is_supervisor_hello(line)
         self._hello_since = self._listener.clock.seconds()
         self._handshake = Handshake(
             "listener",
             responder.identity,
             self._listener.token_bytes(CHALLENGE_BYTES).hex(),
             responder.secrets,
-            responder.unwelcome,
+            responder.rejection_reason,
         )
-        self._take = self._shake
-        self._shake(line)
+        self._line_handler = self._handle_handshake_line
+        self._handle_handshake_line(line)
 
-    def _serve(self, serving: Serving) -> None:
-        self._serving = serving
-        self._take = serving.take
+    def _set_dispatcher(self, dispatcher: RequestDispatcher) -> None:
+        self._dispatcher = dispatcher
+        self._line_handler = dispatcher.handle_line
 
-    def _shake(self, line: bytes) -> None:
+    def _handle_handshake_line(self, line: bytes) -> None:
         handshake = self._handshake
         assert handshake is not None
         try:
-            answer = handshake.receive(line)
-        except NotYet as refused:
+            reply = handshake.receive(line)
+        except PeerNotReady as error:
             # The remote side will retry, so this is not worth logging.
-            self.write(encode_error(None, Refused("unavailable", str(refused))))
+            self.write(encode_error(None, ApiError("unavailable", str(error))))
             self.close()
             return
-        except HelloRefused as refused:
-            self.turn_away(str(refused))
+        except HandshakeError as error:
+            self.reject(str(error))
             return
-        proven = handshake.peer if handshake.done else None
-        fault = proven and self._fault_of_certificate(proven)
-        if fault:
-            self.turn_away(fault)
+        authenticated = handshake.peer if handshake.done else None
+        problem = authenticated and self._certificate_problem(authenticated)
+        if problem:
+            self.reject(problem)
             return
-        if answer is not None:
-            self.write(answer)
-        if proven is not None:
-            self._proven(proven)
+        if reply is not None:
+            self.write(reply)
+        if authenticated is not None:
+            self._on_authenticated(authenticated)
 
-    def _fault_of_certificate(self, identity: Identity) -> str | None:
+    def _certificate_problem(self, identity: Identity) -> str | None:
         """Return why the TLS certificate does not match ``identity``, or None."""
-        names = names_in(self.transport)
+        names = peer_dns_names(self.transport)
         if names is None:
             return None
         if not names:
             return "it shows no certificate, or one without a DNS subjectAltName"
-        as_replica = identity.purpose == "peer" or is_replicas(identity.replica)
+        as_replica = identity.purpose == "peer" or is_replica_name(identity.replica)
         if as_replica and identity.replica not in names:
             return f"its certificate is for {', '.join(sorted(names))}"
         return None
 
-    def _proven(self, identity: Identity) -> None:
+    def _on_authenticated(self, identity: Identity) -> None:
         self._hello_since = None
         self.trusted = True
-        self._count_unfinished(0)
+        self._set_partial_bytes(0)
         if identity.purpose == "peer":
             self.peer = identity.replica
-            self._take = self._take_message
-            self._listener.peer_proven(self, identity)
+            self._line_handler = self._handle_raft_message
+            self._listener.on_peer_authenticated(self, identity)
         else:
-            bounds, speaks = _BOUNDS_OF_TRUSTED, identity.speaks
-            self._serve(Serving(self._listener, self, bounds, speaks=speaks))
+            limits, peer_version = _TRUSTED_LIMITS, identity.speaks
+            self._set_dispatcher(
+                RequestDispatcher(
+                    self._listener, self, limits, peer_version=peer_version
+                )
+            )
 
-    def _take_message(self, line: bytes) -> None:
+    def _handle_raft_message(self, line: bytes) -> None:
         assert self.peer is not None
         try:
             message = decode_message(line)
         except BadMessage as error:
-            self.turn_away(f"a bad message: {error}")
+            self.reject(f"a bad message: {error}")
             return
-        self._listener.responder.peer_message(self.peer, message)
+        self._listener.responder.on_peer_message(self.peer, message)
 
-    def turn_away(self, reason: str) -> None:
+    def reject(self, reason: str) -> None:
         """Log the reason, send it as an error reply, and close the connection."""
         if self._handshake is None:
-            self._listener.refused(self.address, reason)
-            refused = Refused("bad_request", reason)
+            self._listener.log_rejection(self.address, reason)
+            error = ApiError("bad_request", reason)
         else:
-            theirs = self._handshake.peer
-            who = theirs.replica if theirs is not None else self.address
-            self._listener.refused(who, reason)
-            refused = Refused("forbidden", reason)
-        self.write(encode_error(None, refused))
+            remote = self._handshake.peer
+            source = remote.replica if remote is not None else self.address
+            self._listener.log_rejection(source, reason)
+            error = ApiError("forbidden", reason)
+        self.write(encode_error(None, error))
         self.close()
 
     # --- shutdown ---------------------------------------------------------------------
 
     def _end(self) -> None:
-        self._ended = self._is_over = True
-        self._end_serving()
+        self._ended = self._closing = True
+        self._stop_dispatching()
 
-    def _end_serving(self) -> None:
-        self._held.clear()
-        self._count_unfinished(0)
-        if self._serving is not None:
-            self._serving.end()
+    def _stop_dispatching(self) -> None:
+        self._queued_lines.clear()
+        self._set_partial_bytes(0)
+        if self._dispatcher is not None:
+            self._dispatcher.end()

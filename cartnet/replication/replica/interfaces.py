@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Protocol
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
@@ -29,7 +29,7 @@ class Sink(Protocol):
     def send(self, event: bytes) -> None:
         """Send one event: a JSON object, encoded once for all subscribers."""
 
-    def end(self, refused: Refused) -> None:
+    def end(self, error: ApiError) -> None:
         """End the watch with an error, and cancel its subscription."""
 
 
@@ -41,7 +41,7 @@ class Subscription(Protocol):
         """Stop sending events."""
 
 
-class Watching:
+class WatchResult:
     """A result that starts a watch. The dispatcher replies ``{}``, then subscribes."""
 
     def __init__(self, subscribe: Callable[[Sink], Subscription]) -> None:
@@ -62,7 +62,7 @@ class Caller(Protocol):
         """
 
 
-class Calls(Protocol):
+class RequestHandler(Protocol):
     """Handles the application's requests for one kind of group."""
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
@@ -70,16 +70,16 @@ class Calls(Protocol):
         :class:`WatchResult`.
 
         A missing ``request.session`` has been filled in from the connection's last
-        login. The Deferred fails with :class:`~cartnet.base.errors.Refused`.
+        login. The Deferred fails with :class:`~cartnet.base.errors.ApiError`.
         """
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Handle this replica becoming a leader that may serve requests."""
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Handle this replica losing its leadership."""
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Handle the state machine having applied all entries up to ``index``."""
 
     def stop(self) -> None:
@@ -95,16 +95,16 @@ class Responder(Protocol):
     def identity(self) -> Identity:
         """Return the identity that this replica currently presents in handshakes."""
 
-    def unwelcome(self, identity: Identity) -> str | None:
+    def rejection_reason(self, identity: Identity) -> str | None:
         """Return the reason to reject a connection that claims ``identity``, or None.
 
         :raises cartnet.replication.rpc.handshake.NotYet: the remote side should retry.
         """
 
-    def peer_connected(self, identity: Identity) -> None:
+    def on_inbound_peer(self, identity: Identity) -> None:
         """Handle an authenticated inbound connection from a member."""
 
-    def peer_message(self, sender: str, message: PeerMessage) -> None: ...
+    def on_peer_message(self, sender: str, message: PeerMessage) -> None: ...
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle a request. Raise or fail with :class:`cartnet.base.errors.Refused`."""
+        """Handle a request. Raise or fail with :class:`cartnet.base.errors.ApiError`."""

@@ -14,21 +14,21 @@ from twisted.internet.protocol import Factory
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    ANSWER_BACKSTOP_SECONDS,
     CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     LISTENER_SWEEP_SECONDS,
+    PARTIAL_LINE_BYTES_PER_ADDRESS_MAX,
     REQUESTS_PER_REPLICA_MAX,
-    STRANGERS_WHEN_CROWDED,
-    UNFINISHED_BYTES_PER_ADDRESS_MAX,
+    RESPONSE_BACKSTOP_SECONDS,
+    UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.replication.replica.fault_gate import Gate
-from cartnet.replication.replica.inbound_connection import Conversation
-from cartnet.replication.replica.refusals import Refusals
-from cartnet.replication.rpc.direct_write import Outbox
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.inbound_connection import InboundConnection
+from cartnet.replication.replica.rejection_log import RejectionLog
+from cartnet.replication.rpc.direct_write import WriteBatcher
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
@@ -40,13 +40,13 @@ if TYPE_CHECKING:
     )
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Network, Seams
+    from cartnet.base.environment import Environment, Network
     from cartnet.replication.replica.interfaces import Caller, Responder
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
 
 
-def take_port(
+def listen_on(
     network: Network, name: str, address: str, factory: IProtocolFactory
 ) -> IListeningPort:
     """Listen on a replica's address. These endpoints bind synchronously.
@@ -77,58 +77,60 @@ class Listener:
     def __init__(
         self,
         responder: Responder,
-        seams: Seams,
+        environment: Environment,
         logger: Logger,
         request_timeout: float,
-        gate: Gate | None = None,
+        gate: FaultGate | None = None,
     ) -> None:
         """:param request_timeout: a request with no result after this many seconds,
             plus a grace period, gets a ``timeout`` error.
         :param gate: the replica's fault gate. By default no faults are injected.
         """
-        self.gate = gate if gate is not None else Gate("", seams.clock, logger)
-        self.gate.on_heal(self._mend)
+        self.gate = (
+            gate if gate is not None else FaultGate("", environment.clock, logger)
+        )
+        self.gate.on_heal(self._on_healed)
         self.responder = responder
-        self.clock = seams.clock
-        self.token_bytes = seams.token_bytes
-        self.edge = seams.edge
-        self._crowded = seams.crowded
+        self.clock = environment.clock
+        self.token_bytes = environment.token_bytes
+        self.edge = environment.server_tls
+        self._crowded = environment.is_low_on_descriptors
         self.logger = logger
-        self.answer_seconds_max = request_timeout + ANSWER_BACKSTOP_SECONDS
-        self.outbox = Outbox()
+        self.request_seconds_max = request_timeout + RESPONSE_BACKSTOP_SECONDS
+        self.outbox = WriteBatcher()
         self.in_flight = 0
         self.draining = False
         # Ordered by arrival, which is also the order in which they are closed.
-        self._connections: dict[Conversation, str] = {}
-        self._peers: dict[str, Conversation] = {}
-        self._refusals = Refusals(logger, seams.clock)
+        self._connections: dict[InboundConnection, str] = {}
+        self._peers: dict[str, InboundConnection] = {}
+        self._rejection_log = RejectionLog(logger, environment.clock)
         self._aborted = False
         self._per_address: dict[str, int] = {}
-        self._unfinished: Counter[str] = Counter()
-        self._drained: list[Deferred[None]] = []
-        self._ended: list[Deferred[None]] = []
-        self._sweeping: IDelayedCall | None = None
-        self.factory = _Factory(self)
+        self._partial_bytes: Counter[str] = Counter()
+        self._drain_waiters: list[Deferred[None]] = []
+        self._close_waiters: list[Deferred[None]] = []
+        self._sweep_timer: IDelayedCall | None = None
+        self.factory = _ListenerFactory(self)
 
     @property
-    def connections(self) -> int:
+    def connection_count(self) -> int:
         return len(self._connections)
 
-    def refusal(self, *, trusted: bool) -> Refused | None:
+    def admission_error(self, *, trusted: bool) -> ApiError | None:
         """Return the error with which to reject new requests now, or None."""
         if self.draining and not trusted:
-            return Refused("unavailable", "this replica is stopping; ask another")
+            return ApiError("unavailable", "this replica is stopping; ask another")
         if self.in_flight >= REQUESTS_PER_REPLICA_MAX:
-            many = f"{REQUESTS_PER_REPLICA_MAX} requests are in flight here already"
-            return Refused("overloaded", many)
+            message = f"{REQUESTS_PER_REPLICA_MAX} requests are in flight here already"
+            return ApiError("overloaded", message)
         return None
 
-    def begin(self, request: Request, caller: Caller) -> Deferred[object]:
+    def start_request(self, request: Request, caller: Caller) -> Deferred[object]:
         """Pass a request to the responder, and count it as in flight."""
         self.in_flight += 1
         return self.responder.call(request, caller)
 
-    def admit(self, address: IAddress) -> Conversation | None:
+    def accept(self, address: IAddress) -> InboundConnection | None:
         """Create the protocol for a new connection, or return None if there are too
         many.
         """
@@ -136,16 +138,16 @@ class Listener:
             return None
         host = str(getattr(address, "host", "local socket"))
         count = self._per_address.get(host, 0)
-        crowded = count >= CONNECTIONS_PER_ADDRESS_MAX and not is_loopback(host)
-        if crowded or not self._make_room():
-            self.refused(host, "there are too many connections already")
+        host_at_limit = count >= CONNECTIONS_PER_ADDRESS_MAX and not is_loopback(host)
+        if host_at_limit or not self._make_room():
+            self.log_rejection(host, "there are too many connections already")
             return None
         self._per_address[host] = count + 1
-        conversation = Conversation(self, host)
-        self._connections[conversation] = host
-        if self._sweeping is None:
+        connection = InboundConnection(self, host)
+        self._connections[connection] = host
+        if self._sweep_timer is None:
             self._sweep()
-        return conversation
+        return connection
 
     def _make_room(self) -> bool:
         """Make room for a connection, so that untrusted clients cannot lock members
@@ -157,64 +159,70 @@ class Listener:
         if not full and not self._crowded():
             return True
         # A connection aborted in this reactor turn is still listed, so skip it.
-        strangers = [
-            conversation
-            for conversation in self._connections
-            if not conversation.trusted and not conversation.ended
+        untrusted = [
+            connection
+            for connection in self._connections
+            if not connection.trusted and not connection.ended
         ]
-        if not full and len(strangers) < STRANGERS_WHEN_CROWDED:
+        if not full and len(untrusted) < UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX:
             return True
-        if strangers:
+        if untrusted:
             # Evict the oldest. The newcomer may be a member that has not sent its hello
             # yet.
-            strangers[0].abort()
-        return bool(strangers)
+            untrusted[0].abort()
+        return bool(untrusted)
 
-    def left(self, conversation: Conversation) -> None:
+    def on_connection_lost(self, connection: InboundConnection) -> None:
         """Forget a connection that has ended."""
-        host = self._connections.pop(conversation)
-        peer = conversation.peer
-        if peer is not None and self._peers.get(peer) is conversation:
+        host = self._connections.pop(connection)
+        peer = connection.peer
+        if peer is not None and self._peers.get(peer) is connection:
             del self._peers[peer]
         self._per_address[host] -= 1
         if not self._per_address[host]:
-            del self._per_address[host], self._unfinished[host]
+            del self._per_address[host], self._partial_bytes[host]
         if not self._connections:
             self._stop_sweeping()
-            ended, self._ended = self._ended, []
+            ended, self._close_waiters = self._close_waiters, []
             for waiting in ended:
                 waiting.callback(None)
 
-    def unfinished(self, host: str, more: int) -> None:
+    def add_partial_bytes(self, host: str, delta: int) -> None:
         """Adjust a host's total of buffered incomplete lines, and enforce its limit."""
-        self._unfinished[host] += more
-        if self._unfinished[host] > UNFINISHED_BYTES_PER_ADDRESS_MAX:
+        self._partial_bytes[host] += delta
+        if self._partial_bytes[host] > PARTIAL_LINE_BYTES_PER_ADDRESS_MAX:
             # Reject the largest, not the latest: a member may share an attacker's
             # address.
             longest = max(
-                (each for each, at in self._connections.items() if at == host),
-                key=lambda conversation: conversation.unfinished_bytes,
+                (
+                    each
+                    for each, its_host in self._connections.items()
+                    if its_host == host
+                ),
+                key=lambda connection: connection.partial_line_bytes,
             )
-            longest.turn_away("the unfinished lines of its address are too long")
+            longest.reject("the unfinished lines of its address are too long")
 
-    def peer_proven(self, conversation: Conversation, identity: Identity) -> None:
+    def on_peer_authenticated(
+        self, connection: InboundConnection, identity: Identity
+    ) -> None:
         """Register a member's connection, and abort its previous one."""
-        former = self._peers.get(identity.replica)
-        self._peers[identity.replica] = conversation
-        if former is not None:
-            former.abort()
-        self._refusals.forget(identity.replica)
-        self.responder.peer_connected(identity)
+        previous = self._peers.get(identity.replica)
+        self._peers[identity.replica] = connection
+        if previous is not None:
+            previous.abort()
+        self._rejection_log.forget(identity.replica)
+        self.responder.on_inbound_peer(identity)
 
-    def refused(self, who: str, reason: str) -> None:
+    def log_rejection(self, source: str, reason: str) -> None:
         """Log a rejected connection, unless it repeats the last one from ``source``."""
-        self._refusals.note(who, reason)
+        self._rejection_log.log(source, reason)
 
-    def answered(self) -> None:
+    def finish_request(self) -> None:
         """Count a request as finished, whether or not its client still waits."""
         self.in_flight -= 1
-        if self._drained and not self.in_flight:
-            drained, self._drained = self._drained, []
+        if self._drain_waiters and not self.in_flight:
+            drained, self._drain_waiters = self._drain_waiters, []
             for waiting in drained:
                 waiting.callback(None)
 
@@ -224,7 +232,7 @@ class Listener:
         if not self.in_flight:
             return succeed(None)
         waiting: Deferred[None] = Deferred()
-        self._drained.append(waiting)
+        self._drain_waiters.append(waiting)
         return waiting
 
     def close(self) -> Deferred[None]:
@@ -235,37 +243,37 @@ class Listener:
         if not self._connections:
             return succeed(None)
         waiting: Deferred[None] = Deferred()
-        self._ended.append(waiting)
-        for conversation in list(self._connections):
-            conversation.close()
+        self._close_waiters.append(waiting)
+        for connection in list(self._connections):
+            connection.close()
         return waiting
 
     def abort(self) -> None:
         """Abort every connection, as a crash would, and accept no more."""
         self._aborted = True
         self._stop_sweeping()
-        for conversation in list(self._connections):
-            conversation.abort()
+        for connection in list(self._connections):
+            connection.abort()
 
-    def _mend(self) -> None:
+    def _on_healed(self) -> None:
         """Notify every connection that the isolation has ended."""
-        for conversation in list(self._connections):
-            conversation.mend()
+        for connection in list(self._connections):
+            connection.on_healed()
 
     def _sweep(self) -> None:
         """Check all connections for timeouts, instead of a timer for each."""
-        self._sweeping = self.clock.callLater(LISTENER_SWEEP_SECONDS, self._sweep)
+        self._sweep_timer = self.clock.callLater(LISTENER_SWEEP_SECONDS, self._sweep)
         now = self.clock.seconds()
-        for conversation in list(self._connections):
-            conversation.sweep(now)
+        for connection in list(self._connections):
+            connection.sweep(now)
 
     def _stop_sweeping(self) -> None:
-        if self._sweeping is not None:
-            self._sweeping.cancel()
-            self._sweeping = None
+        if self._sweep_timer is not None:
+            self._sweep_timer.cancel()
+            self._sweep_timer = None
 
 
-class _Factory(Factory):
+class _ListenerFactory(Factory):
     noisy = False
 
     def __init__(self, listener: Listener) -> None:
@@ -277,5 +285,5 @@ class _Factory(Factory):
         return "replica port"
 
     @override
-    def buildProtocol(self, addr: Any) -> Conversation | None:
-        return self._listener.admit(addr)
+    def buildProtocol(self, addr: Any) -> InboundConnection | None:
+        return self._listener.accept(addr)

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Stopwatch
 
-STRAY_SECONDS_MAX: Final = 60.0
+SKEW_SECONDS_MAX: Final = 60.0
 """Log a warning if the local wall clock differs from the group's by more than this."""
 
 JUMP_SECONDS_MAX: Final = KEY_SECONDS_MAX / 2
@@ -44,12 +44,14 @@ class LogTime:
         self._clock = clock
         self._wall = wall
         self._logger = logger
-        self._own = self._latest = self._offset = wall() - clock.seconds()
+        self._local_offset = self._largest_offset = self._offset = (
+            wall() - clock.seconds()
+        )
         self._offsets: dict[str, float] = {}
         self._agreed = False
-        self._stray = False
+        self._is_skewed = False
 
-    def regroup(self, voters: tuple[str, ...]) -> None:
+    def set_voters(self, voters: tuple[str, ...]) -> None:
         """Use only the clocks of these voters from now on."""
         self._majority = majority(len(voters))
         self._offsets = {v: self._offsets[v] for v in voters if v in self._offsets}
@@ -66,50 +68,50 @@ class LogTime:
     @property
     def wall_ms(self) -> int:
         """The local wall clock without implausible jumps, for the leader."""
-        return int((self._clock.seconds() + self._own_offset) * 1000)
+        return int((self._clock.seconds() + self._plausible_offset) * 1000)
 
-    def heard(self, member: str, wall_ms: int) -> None:
+    def on_follower_clock(self, member: str, wall_ms: int) -> None:
         """Record a follower's wall clock, and update the median."""
         self._offsets[member] = wall_ms / 1000 - self._clock.seconds()
-        offsets = sorted([self._own_offset, *self._offsets.values()])
+        offsets = sorted([self._plausible_offset, *self._offsets.values()])
         if len(offsets) >= self._majority:
             # Take the lower median, because time in the log can never be set back.
-            self._agree(offsets[(len(offsets) - 1) // 2])
+            self._adopt(offsets[(len(offsets) - 1) // 2])
 
-    def told(self, now_ms: int) -> None:
+    def on_leader_clock(self, now_ms: int) -> None:
         """Adopt the time that the leader sent."""
-        self._agree(now_ms / 1000 - self._clock.seconds())
+        self._adopt(now_ms / 1000 - self._clock.seconds())
 
     @property
-    def _own_offset(self) -> float:
+    def _plausible_offset(self) -> float:
         """The wall clock minus the monotonic clock, ignoring implausible jumps."""
         offset = self._wall() - self._clock.seconds()
-        if offset <= self._latest + JUMP_SECONDS_MAX:
-            self._own = offset
-            self._latest = max(self._latest, offset)
-        return self._own
+        if offset <= self._largest_offset + JUMP_SECONDS_MAX:
+            self._local_offset = offset
+            self._largest_offset = max(self._largest_offset, offset)
+        return self._local_offset
 
-    def _agree(self, offset: float) -> None:
+    def _adopt(self, offset: float) -> None:
         self._agreed = True
         self._offset = offset
-        self._note("the group's clocks")
+        self._warn_if_skewed("the group's clocks")
 
     def _seconds(self) -> float:
         if not self._agreed:
-            self._offset = self._own_offset
-            self._note("what it was")
+            self._offset = self._plausible_offset
+            self._warn_if_skewed("what it was")
         return self._clock.seconds() + self._offset
 
-    def _note(self, than: str) -> None:
+    def _warn_if_skewed(self, reference: str) -> None:
         """Warn once each time that the local wall clock strays from ``reference``."""
-        strays = self._wall() - self._clock.seconds() - self._offset
-        stray = abs(strays) > STRAY_SECONDS_MAX
-        if stray and not self._stray:
+        skew = self._wall() - self._clock.seconds() - self._offset
+        is_skewed = abs(skew) > SKEW_SECONDS_MAX
+        if is_skewed and not self._is_skewed:
             self._logger.warn(
                 "this machine's clock is {seconds} s {where} {than}, and is not"
                 " believed",
-                seconds=round(abs(strays)),
-                where="ahead of" if strays > 0 else "behind",
-                than=than,
+                seconds=round(abs(skew)),
+                where="ahead of" if skew > 0 else "behind",
+                than=reference,
             )
-        self._stray = stray
+        self._is_skewed = is_skewed

@@ -10,28 +10,28 @@ import msgspec
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
-from cartnet.base.limits import HELLO_AGAIN_SECONDS, TICK_SECONDS
-from cartnet.replication.objects.group import founding_id
+from cartnet.base.limits import HELLO_RETRY_SECONDS, TICK_SECONDS
+from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.tables import NotInMemory
-from cartnet.replication.replica.driver import Outdated
-from cartnet.replication.replica.peer_set import Contacts
+from cartnet.replication.replica.driver import OutdatedDatabase
+from cartnet.replication.replica.peer_set import PeerSet
 from cartnet.replication.rpc.handshake import Identity, peer_mismatch
 from cartnet.replication.storage.transaction import Write
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.raft.messages import PeerMessage
-    from cartnet.replication.replica.bootstrap import Formation
-    from cartnet.replication.replica.config import Membership
+    from cartnet.replication.replica.bootstrap import Bootstrap
+    from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.replica.version_upgrade import Upgrading
+    from cartnet.replication.replica.version_upgrade import VersionUpgrader
     from cartnet.replication.storage.storage import Storage
-    from cartnet.replication.storage.transaction import Admitted
+    from cartnet.replication.storage.transaction import AppliedAdmission
 
 
-class Meeting:
+class PeerSessions:
     """Manages one replica's relations with its peers, once its database is open.
 
     It checks each peer's identity, drives the bootstrap, and tells Raft which peers are
@@ -43,64 +43,66 @@ class Meeting:
 
     def __init__(
         self,
-        membership: Membership,
-        seams: Seams,
+        config: ReplicaConfig,
+        environment: Environment,
         storage: Storage,
         driver: Driver,
-        formation: Formation,
-        upgrading: Upgrading,
+        bootstrap: Bootstrap,
+        upgrader: VersionUpgrader,
         identity: Identity,
         logger: Logger,
-        failed: Callable[[Failure], None],
+        on_failure: Callable[[Failure], None],
     ) -> None:
         """:param identity: the constant part of this replica's identity.
         :param on_failure: called when the disk fails or the database proves outdated.
         """
-        self._membership = membership
+        self._config = config
         self._storage = storage
         self._driver = driver
-        self._formation = formation
-        self._upgrading = upgrading
+        self._bootstrap = bootstrap
+        self._upgrader = upgrader
         self._identity = identity
         self._logger = logger
-        self._failed = failed
-        self._ticks_unfounded = 0
-        self._files_told: dict[str, str] = {}
-        self._missing = ""
+        self._on_failure = on_failure
+        self._ticks_since_hello = 0
+        self._announced_files: dict[str, str] = {}
+        self._logged_wait_reason = ""
         # Each peer's epoch, from the handshake of its inbound connection.
         self._epochs: dict[str, int] = {}
-        self.contacts = Contacts(self, membership, driver.raft, seams, logger)
-        self.peers = self.contacts.peers
+        self.peer_set = PeerSet(self, config, driver.raft, environment, logger)
+        self.peers = self.peer_set.peers
 
     # --- life cycle -----------------------------------------------------------------
 
     def start(self) -> None:
         """Connect to the peers. A group of one member bootstraps at once."""
         self.peers.start()
-        self._found()
+        self._try_bootstrap()
 
     def tick(self) -> None:
         """Advance the bootstrap and any version upgrade, and look up the group id."""
         if self._identity.group_id is None:
             with suppress(NotInMemory):
-                known = self._storage.glance(founding_id)
+                known = self._storage.read_cached(original_id)
                 self._identity = msgspec.structs.replace(self._identity, group_id=known)
-        self._upgrading.tick()
-        if not self._formation.founders:
-            self._ask_for_founders()
+        self._upgrader.tick()
+        if not self._bootstrap.founders:
+            self._retry_bootstrap()
 
-    def regrouped(self) -> None:
+    def on_membership_changed(self) -> None:
         """Adapt to a new cluster configuration, which may not be on disk yet."""
         raft = self._driver.raft
-        if raft.rosters.latest.index:
-            self._storage.mark(self._formation.epoch).addErrback(self._failed)
-        self._formation.voters = raft.voters
-        self.contacts.regrouped()
-        self._recount()
+        if raft.configurations.latest.index:
+            self._storage.write_join_marker(self._bootstrap.epoch).addErrback(
+                self._on_failure
+            )
+        self._bootstrap.voters = raft.voters
+        self.peer_set.on_membership_changed()
+        self._update_quorum()
 
-    def speaks(self, voter: str) -> int:
+    def peer_version(self, voter: str) -> int:
         """Return a member's newest known format version, or else the first version."""
-        return self._formation.speaks(voter) or versions.FIRST
+        return self._bootstrap.peer_version(voter) or versions.FIRST
 
     def abort(self) -> None:
         """Abort the outbound connections."""
@@ -114,36 +116,38 @@ class Meeting:
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
-        return self._membership.secrets
+        return self._config.secrets
 
     def identity(self) -> Identity:
         """Return the identity that this replica currently presents in handshakes."""
         raft = self._driver.raft
         # Send the address only if needed: releases without membership changes reject
         # it.
-        may_be_unknown = raft.rosters.latest.index > 0 or raft.name not in raft.voters
+        may_be_unknown = (
+            raft.configurations.latest.index > 0 or raft.name not in raft.voters
+        )
         return msgspec.structs.replace(
             self._identity,
-            founders=self._formation.said_founders,
-            met=self._formation.files_met,
-            lives=dict(self._formation.lives),
-            leads=raft.leads,
-            address=self._membership.address if may_be_unknown else "",
-            epoch=self._formation.epoch,
+            founders=self._bootstrap.announced_founders,
+            met=self._bootstrap.seen_files,
+            lives=dict(self._bootstrap.incarnations),
+            leads=raft.is_leader,
+            address=self._config.address if may_be_unknown else "",
+            epoch=self._bootstrap.epoch,
         )
 
-    def unwelcome(self, identity: Identity) -> str | None:
+    def rejection_reason(self, identity: Identity) -> str | None:
         """Return the reason to reject an inbound peer, or None to accept it."""
-        name, membership = identity.replica, self._membership
-        mine = self.identity()
-        if mine.supersedes(identity) and identity.speaks >= versions.ROSTERS:
+        name, config = identity.replica, self._config
+        local = self.identity()
+        if local.supersedes(identity) and identity.speaks >= versions.V6_MEMBERSHIP:
             return None  # Our reply will fence it, whatever its name and release.
-        if identity.supersedes(mine):
+        if identity.supersedes(local):
             return self.mismatch(identity, None)
-        known = self.contacts.address(name) or name in self._formation.founders
-        if not (known or (identity.address and membership.group.could_name(name))):
+        known = self.peer_set.address(name) or name in self._bootstrap.founders
+        if not (known or (identity.address and config.group.is_replica_name(name))):
             return (
-                f"{name} is no member of group {membership.group.name}: add-replica"
+                f"{name} is no member of group {config.group.name}: add-replica"
                 " makes it one"
             )
         return self.mismatch(identity, None)
@@ -153,26 +157,32 @@ class Meeting:
 
         :param name: the member that was dialled, or None for an inbound connection.
         """
-        mine = self.identity()
-        if identity.supersedes(mine):
-            return self._distrust(identity, name) or self._upgrading.too_old(identity)
-        is_namesake = name is None and self.contacts.has_namesake(identity)
-        if (identity.founders or mine.founders) and not is_namesake:
+        local = self.identity()
+        if identity.supersedes(local):
+            return self._foreign_epoch_reason(
+                identity, name
+            ) or self._upgrader.too_old_reason(identity)
+        has_name_conflict = name is None and self.peer_set.has_name_conflict(identity)
+        if (identity.founders or local.founders) and not has_name_conflict:
             # After bootstrap, file ids identify the members, and addresses may change.
-            identity = msgspec.structs.replace(identity, members=mine.members)
-        differs = peer_mismatch(mine, identity, name)
-        if name not in (None, identity.replica) and identity.group == mine.group:
+            identity = msgspec.structs.replace(identity, members=local.members)
+        difference = peer_mismatch(local, identity, name)
+        if name not in (None, identity.replica) and identity.group == local.group:
             return (
-                f"{differs}: names go by the place in `replicas`, so see that no"
+                f"{difference}: names go by the place in `replicas`, so see that no"
                 " host's line lacks the `-` of a removed replica"
             )
-        if mine.epoch and identity.life is None and identity.speaks >= versions.ROSTERS:
+        if (
+            local.epoch
+            and identity.life is None
+            and identity.speaks >= versions.V6_MEMBERSHIP
+        ):
             # This is a brief hello. Go on, so that our proof can fence the peer. Its
             # full hello is checked next.
-            return differs
-        return differs or self._upgrading.too_old(identity)
+            return difference
+        return difference or self._upgrader.too_old_reason(identity)
 
-    def _distrust(self, identity: Identity, name: str | None) -> str | None:
+    def _foreign_epoch_reason(self, identity: Identity, name: str | None) -> str | None:
         """Return why a peer's greater epoch must not fence this replica, or None.
 
         Epochs come from clocks, so the hosts that a restore replaced may have the
@@ -181,10 +191,10 @@ class Meeting:
 
         :param name: the member that was dialled, or None for an inbound connection.
         """
-        formation = self._formation
-        if not formation.epoch or name in self._membership.group.names:
+        bootstrap = self._bootstrap
+        if not bootstrap.epoch or name in self._config.group.names:
             return None
-        if {*formation.founders.values()} & {*identity.founders.values()}:
+        if {*bootstrap.founders.values()} & {*identity.founders.values()}:
             return None
         if name is not None and identity.life is None:
             return None  # A brief hello lists no files. The full one is checked next.
@@ -193,48 +203,48 @@ class Meeting:
             f" {identity.group}, with a later date: stop the outdated cluster"
         )
 
-    def peer_connected(self, identity: Identity) -> None:
+    def on_inbound_peer(self, identity: Identity) -> None:
         """Handle an authenticated inbound connection from a member."""
         self._epochs[identity.replica] = identity.epoch
         if not self._passes_fence(identity):
             return
-        self.contacts.called(identity.replica, identity.address)
-        self._meet(identity, answered=False)
-        self.peers.peer_called(identity.replica)
+        self.peer_set.on_contact(identity.replica, identity.address)
+        self._record_handshake(identity, is_outbound=False)
+        self.peers.connect_now(identity.replica)
 
-    def peer_up(self, name: str, identity: Identity) -> None:
+    def on_peer_up(self, name: str, identity: Identity) -> None:
         """Handle an authenticated outbound connection to a member."""
         if not self._passes_fence(identity):
             return
-        self._meet(identity, answered=True)
-        self._driver.tell(lambda raft: raft.peer_connected(name))
-        self._tell_whom_it_met()
+        self._record_handshake(identity, is_outbound=True)
+        self._driver.with_raft(lambda raft: raft.peer_connected(name))
+        self._announce_seen_files()
 
-    def peer_lost(self, name: str) -> None:
+    def on_peer_lost(self, name: str) -> None:
         """Handle the loss of the outbound connection to a member."""
-        self._formation.lost(name)
-        self._driver.tell(lambda raft: raft.peer_disconnected(name))
+        self._bootstrap.record_disconnect(name)
+        self._driver.with_raft(lambda raft: raft.peer_disconnected(name))
 
-    def peer_absent(self, name: str) -> None:
+    def on_peer_crashed(self, name: str) -> None:
         """Handle signs that a member has crashed, which speed up the next election."""
         if self._driver.raft.leader == name:
             self._logger.info("the leader {name} has crashed", name=name)
-        self._driver.tell(lambda raft: raft.leader_crashed(name))
+        self._driver.with_raft(lambda raft: raft.on_leader_crash(name))
 
-    def peer_message(self, sender: str, message: PeerMessage) -> None:
+    def on_peer_message(self, sender: str, message: PeerMessage) -> None:
         """Pass a Raft message from a member to the driver.
 
         If this replica does not know the admitted files yet, it drops the message and
         reconnects to the sender, whose handshake will list them. Raft retransmits the
         message.
         """
-        if not self._formation.founders:
-            self.contacts.called(sender)
-            self.peers.dial_anew(sender)
-        elif self._epochs[sender] == self._formation.epoch:
+        if not self._bootstrap.founders:
+            self.peer_set.on_contact(sender)
+            self.peers.reconnect(sender)
+        elif self._epochs[sender] == self._bootstrap.epoch:
             if sender not in self._driver.raft.others:
-                self.contacts.called(sender)
-                self._recount()
+                self.peer_set.on_contact(sender)
+                self._update_quorum()
             self._driver.receive(sender, message)
 
     def _passes_fence(self, identity: Identity) -> bool:
@@ -243,98 +253,102 @@ class Meeting:
         If the peer has the greater epoch and this replica has data, this replica is
         fenced: it stops, so that it can start again with an empty file.
         """
-        formation = self._formation
+        bootstrap = self._bootstrap
         if self._driver.stopped:
             return False
-        if formation.founders and identity.epoch > formation.epoch:
-            why = Outdated(
+        if bootstrap.founders and identity.epoch > bootstrap.epoch:
+            error = OutdatedDatabase(
                 "the group was recovered from another file, or restored from a backup,"
                 f" as {identity.replica} says"
             )
             self._driver.stop()
-            marked = self._storage.mark(identity.epoch)
-            marked.addCallback(lambda _: Failure(why)).addErrback(self._failed)
+            marked = self._storage.write_join_marker(identity.epoch)
+            marked.addCallback(lambda _: Failure(error)).addErrback(self._on_failure)
             return False
-        return identity.epoch >= formation.epoch or not identity.founders
+        return identity.epoch >= bootstrap.epoch or not identity.founders
 
-    def _meet(self, identity: Identity, *, answered: bool) -> None:
-        if self._formation.knows_newer(identity):
-            older = (
+    def _record_handshake(self, identity: Identity, *, is_outbound: bool) -> None:
+        if self._bootstrap.has_seen_newer_file(identity):
+            message = (
                 f"the database is an old copy: {identity.replica} has met this replica"
                 " with a newer one"
             )
             self._driver.stop()
-            self._failed(Failure(Outdated(older)))
+            self._on_failure(Failure(OutdatedDatabase(message)))
             return
-        has_new_file = self._formation.met(identity, answered=answered)
-        self._found()
-        self._recount()
+        has_new_file = self._bootstrap.record_handshake(
+            identity, is_outbound=is_outbound
+        )
+        self._try_bootstrap()
+        self._update_quorum()
         if has_new_file:
-            self._driver.tell(lambda raft: raft.has_new_file(identity.replica))
+            self._driver.with_raft(
+                lambda raft: raft.on_storage_replaced(identity.replica)
+            )
 
-    def upgraded(self, version: int) -> None:
+    def on_version(self, version: int) -> None:
         """Handle the format version that this replica's applied log has reached.
 
         A peer that is too old for it may have connected earlier. Reconnecting makes the
         handshake reject that peer, so it is sent nothing that it cannot read.
         """
-        self._upgrading.speaks(version)
+        self._upgrader.set_version(version)
         for name in self._driver.raft.others:
-            speaks = self._formation.speaks(name)
-            if speaks is not None and speaks < version:
-                self.peers.dial_anew(name)
+            peer_version = self._bootstrap.peer_version(name)
+            if peer_version is not None and peer_version < version:
+                self.peers.reconnect(name)
 
     # --- bootstrap ------------------------------------------------------------------
 
-    def _ask_for_founders(self) -> None:
+    def _retry_bootstrap(self) -> None:
         """Repeat the handshakes periodically, because the peers' state may change."""
-        self._ticks_unfounded += 1
-        if self._ticks_unfounded * TICK_SECONDS >= HELLO_AGAIN_SECONDS:
-            self._ticks_unfounded = 0
-            self._note_missing()
-            self.peers.dial_anew()
+        self._ticks_since_hello += 1
+        if self._ticks_since_hello * TICK_SECONDS >= HELLO_RETRY_SECONDS:
+            self._ticks_since_hello = 0
+            self._log_bootstrap_wait()
+            self.peers.reconnect()
 
-    def _note_missing(self) -> None:
-        missing = self._formation.missing
-        if missing != self._missing:
-            self._missing = missing
+    def _log_bootstrap_wait(self) -> None:
+        missing = self._bootstrap.waiting_for
+        if missing != self._logged_wait_reason:
+            self._logged_wait_reason = missing
             self._logger.info(
                 "the group has not formed yet: {missing}", missing=missing
             )
 
-    def _tell_whom_it_met(self) -> None:
+    def _announce_seen_files(self) -> None:
         """Repeat the handshakes once all peers have replied, to announce their ids."""
-        formation = self._formation
-        if formation.has_met_all and formation.files_met != self._files_told:
-            self._files_told = formation.files_met
-            self.peers.dial_anew()
+        bootstrap = self._bootstrap
+        if bootstrap.has_all_replies and bootstrap.seen_files != self._announced_files:
+            self._announced_files = bootstrap.seen_files
+            self.peers.reconnect()
 
-    def _found(self) -> None:
+    def _try_bootstrap(self) -> None:
         """Store the admitted file ids, if the bootstrap can decide on them now."""
-        founders = self._formation.found()
+        founders = self._bootstrap.decide_founders()
         if founders is None:
             return
         raft = self._driver.raft
-        if not raft.rosters.latest.index:
-            raft.rosters.replace(self._membership.first_roster(founders))
-            raft.regroup()
-        kept = self._storage.write(
-            Write(founders=founders, epoch=self._formation.epoch)
+        if not raft.configurations.latest.index:
+            raft.configurations.replace(self._config.initial_membership(founders))
+            raft.switch_configuration()
+        written = self._storage.write(
+            Write(founders=founders, epoch=self._bootstrap.epoch)
         )
-        kept.addCallback(self._founded).addErrback(self._failed)
+        written.addCallback(self._on_bootstrapped).addErrback(self._on_failure)
 
-    def _founded(self, _: object) -> None:
+    def _on_bootstrapped(self, _: object) -> None:
         """Complete the bootstrap, now that the admitted file ids are on disk."""
         if self._driver.stopped:
             return
-        self._formation.kept(self._formation.founders)
-        self.regrouped()
-        if self._formation.epoch:
+        self._bootstrap.mark_persisted(self._bootstrap.founders)
+        self.on_membership_changed()
+        if self._bootstrap.epoch:
             # Peers ignore connections made under another epoch.
-            self.peers.begin_anew()
-        if self._formation.admitted:
+            self.peers.restart_all()
+        if self._bootstrap.admitted:
             self._logger.info("the group has formed: all its members have met")
-            self._driver.tell(lambda raft: raft.admit())
+            self._driver.with_raft(lambda raft: raft.admit())
         else:
             self._logger.warn(
                 "this file is new in an old group: it does not vote or count until the"
@@ -343,32 +357,34 @@ class Meeting:
 
     # --- admission of new files -----------------------------------------------------
 
-    def _recount(self) -> None:
+    def _update_quorum(self) -> None:
         """Tell Raft which peers count towards a majority."""
         raft = self._driver.raft
         for name in raft.others:
-            raft.count(name, counts=self._formation.counts(name))
-        if self._formation.note_lives():
+            raft.set_counted(name, counts=self._bootstrap.is_admitted(name))
+        if self._bootstrap.update_incarnations():
             # Writes are ordered, so this reaches the disk before anything relies on it.
-            kept = self._storage.write(Write(lives=self._formation.lives))
-            kept.addErrback(self._failed)
+            written = self._storage.write(Write(lives=self._bootstrap.incarnations))
+            written.addErrback(self._on_failure)
 
-    def file_admitted(self, admitted: Admitted) -> None:
+    def on_file_admitted(self, admitted: AppliedAdmission) -> None:
         """Handle the admission of a member's new file."""
-        formation = self._formation
-        formation.kept({**formation.founders, admitted.name: admitted.file_id})
+        bootstrap = self._bootstrap
+        bootstrap.mark_persisted(
+            {**bootstrap.founders, admitted.name: admitted.file_id}
+        )
         self._logger.info("the new file of {name} is admitted", name=admitted.name)
-        self._recount()
-        if admitted.name == self._membership.name and formation.admitted:
-            self._driver.tell(lambda raft: raft.admit(admitted.term))
+        self._update_quorum()
+        if admitted.name == self._config.name and bootstrap.admitted:
+            self._driver.with_raft(lambda raft: raft.admit(admitted.term))
 
-    def installed(self, last_index: int, founders: dict[str, str]) -> None:
+    def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
         """Adopt the admitted file ids that came with an installed snapshot."""
-        formation = self._formation
+        bootstrap = self._bootstrap
         self._logger.info("installed a snapshot at {index}", index=last_index)
         if founders:
-            was_admitted = formation.admitted
-            formation.kept(founders)
-            self._recount()
-            if formation.admitted and not was_admitted:
-                self._driver.tell(lambda raft: raft.admit(raft.term))
+            was_admitted = bootstrap.admitted
+            bootstrap.mark_persisted(founders)
+            self._update_quorum()
+            if bootstrap.admitted and not was_admitted:
+                self._driver.with_raft(lambda raft: raft.admit(raft.term))

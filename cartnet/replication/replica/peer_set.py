@@ -16,14 +16,14 @@ from cartnet.replication.replica.peers import Peers
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.config import Membership
+    from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.peers import PeerEvents
     from cartnet.replication.rpc.handshake import Identity
 
 
-class Contacts:
+class PeerSet:
     """Keeps a replica's outbound connections in step with ``Raft.others``.
 
     :ivar peers: the outbound connections.
@@ -32,65 +32,72 @@ class Contacts:
     def __init__(
         self,
         events: PeerEvents,
-        membership: Membership,
+        config: ReplicaConfig,
         raft: Raft,
-        seams: Seams,
+        environment: Environment,
         logger: Logger,
     ) -> None:
-        group = membership.group
+        group = config.group
         self._raft = raft
-        self._book = membership.book
+        self._book = config.book
         self._configured = {each.name: each.address for each in group.members}
-        self._said: dict[str, str] = {}
-        self._logged: dict[str, str] = {}
-        self.peers = Peers(events, group, raft.name, seams, logger, self._unreached)
-        raft.know(*group.names)
+        self._announced: dict[str, str] = {}
+        self._from_log: dict[str, str] = {}
+        self.peers = Peers(
+            events, group, raft.name, environment, logger, self._on_unreachable
+        )
+        raft.add_peers(*group.names)
 
     def address(self, name: str) -> str:
         """Return a replica's address, or an empty string if it is unknown."""
         return (
             self._configured.get(name)
-            or self._said.get(name)
-            or self._logged.get(name, "")
+            or self._announced.get(name)
+            or self._from_log.get(name, "")
         )
 
-    def has_namesake(self, identity: Identity) -> bool:
+    def has_name_conflict(self, identity: Identity) -> bool:
         """Return whether another file answers at this name's configured address."""
         file = self.peers.file_of(identity.replica)
         is_other = file not in (None, identity.file)
         return is_other and identity.replica in self._configured
 
-    def called(self, name: str, address: str = "") -> None:
+    def on_contact(self, name: str, address: str = "") -> None:
         """Connect back to an authenticated replica, at ``address`` if it gave one."""
         if address:
-            self._said[name] = address
-        self._reach(name)
+            self._announced[name] = address
+        self._connect(name)
 
-    def regrouped(self) -> None:
+    def on_membership_changed(self) -> None:
         """Connect to every member of the applied and latest configurations."""
-        self._logged |= self._members
+        self._from_log |= self._members
         for name in (*self._members, *self._raft.others):
-            self._reach(name)
+            self._connect(name)
             if not self.address(name):
-                self._unreached(name)
+                self._on_unreachable(name)
 
     @property
     def _members(self) -> dict[str, str]:
-        return self._raft.applied_roster.members | self._raft.rosters.latest.members
+        return (
+            self._raft.applied_configuration.members
+            | self._raft.configurations.latest.members
+        )
 
-    def _reach(self, name: str) -> None:
+    def _connect(self, name: str) -> None:
         address = self.address(name)
         if name == self._raft.name or not address:
             return
         if self._book is not None:
-            self._book.note(name, address)  # TLS looks up the expected name there.
-        self._raft.know(name)
+            self._book.record_address(
+                name, address
+            )  # TLS looks up the expected name there.
+        self._raft.add_peers(name)
         self.peers.add(Member(name, address))
 
-    def _unreached(self, name: str) -> None:
+    def _on_unreachable(self, name: str) -> None:
         # A file that is not admitted may know only old members, so keep trying those in
         # the configuration file.
-        seeks = name in self._configured and not self._raft.admitted
-        if name not in self._members and not seeks:
+        keep_trying = name in self._configured and not self._raft.admitted
+        if name not in self._members and not keep_trying:
             self.peers.drop(name)
-            self._raft.drop(name)
+            self._raft.remove_peer(name)

@@ -16,8 +16,8 @@ from cartnet.base.limits import (
     RECONNECT_SECONDS_MIN,
     SEND_BUFFER_BYTES_MAX,
 )
-from cartnet.replication.rpc.dialer import Connection, dial
-from cartnet.replication.rpc.handshake import Handshake, HelloRefused, NotYet
+from cartnet.replication.rpc.dialer import OutboundConnection, dial
+from cartnet.replication.rpc.handshake import Handshake, HandshakeError, PeerNotReady
 from cartnet.replication.rpc.raft_messages import encode_message
 
 if TYPE_CHECKING:
@@ -26,20 +26,20 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.cluster.topology import Group, Member
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.rpc.handshake import Identity
 
 
-def _is_absent(failure: Failure) -> bool:
+def _suggests_crash(failure: Failure) -> bool:
     """Return whether a failed dial suggests a crash, not a hang or a partition."""
-    why = failure.value
+    cause = failure.value
     # The port of a dying process accepts a connection, then resets it.
-    if isinstance(why, error.ConnectError) and why.osError == errno.ECONNRESET:
+    if isinstance(cause, error.ConnectError) and cause.osError == errno.ECONNRESET:
         return True
     return isinstance(
-        why, error.ConnectionRefusedError | error.ConnectionClosed | HelloRefused
+        cause, error.ConnectionRefusedError | error.ConnectionClosed | HandshakeError
     )
 
 
@@ -55,13 +55,13 @@ class PeerEvents(Protocol):
     def mismatch(self, identity: Identity, name: str) -> str | None:
         """Return why the replica that answered cannot be ``name``, or None."""
 
-    def peer_up(self, name: str, identity: Identity) -> None:
+    def on_peer_up(self, name: str, identity: Identity) -> None:
         """Handle an authenticated connection to ``name``."""
 
-    def peer_lost(self, name: str) -> None:
+    def on_peer_lost(self, name: str) -> None:
         """Handle a lost connection to ``name``. Messages in flight may be lost."""
 
-    def peer_absent(self, name: str) -> None:
+    def on_peer_crashed(self, name: str) -> None:
         """Handle a hint that the process of ``name`` has crashed.
 
         It closed the connection, and no leader answers at its address.
@@ -76,22 +76,22 @@ class Peers:
         events: PeerEvents,
         group: Group,
         name: str,
-        seams: Seams,
+        environment: Environment,
         logger: Logger,
-        unreached: Callable[[str], None] = lambda _: None,
+        on_unreachable: Callable[[str], None] = lambda _: None,
     ) -> None:
         """:param group: the initial members.
         :param on_unreachable: called with a peer's name when connecting to it fails.
         """
         self._events = events
-        self._make = partial(_Peer, events, seams, logger, unreached)
+        self._make_peer = partial(_Peer, events, environment, logger, on_unreachable)
         self._ended = False
         self._peers = {
-            member.name: self._make(member)
+            member.name: self._make_peer(member)
             for member in group.members
             if member.name != name
         }
-        self._last: tuple[PeerMessage | None, bytes] = (None, b"")
+        self._last_encoded: tuple[PeerMessage | None, bytes] = (None, b"")
 
     def start(self) -> None:
         """Start connecting to all peers."""
@@ -103,22 +103,22 @@ class Peers:
         known = self._peers.get(member.name)
         if not self._ended and (known is None or known.member != member):
             self.drop(member.name)
-            peer = self._peers[member.name] = self._make(member)
+            peer = self._peers[member.name] = self._make_peer(member)
             peer.dial()
 
     def drop(self, name: str) -> None:
         """Abort the connection to a peer, and stop reconnecting."""
         peer = self._peers.pop(name, None)
         if peer is not None:
-            peer.end(Connection.abort)
-            self._events.peer_lost(name)
+            peer.end(OutboundConnection.abort)
+            self._events.on_peer_lost(name)
 
     def file_of(self, name: str) -> str | None:
         """Return a connected peer's file id, or None if it is not connected."""
         peer = self._peers.get(name)
         return peer.connection.peer.file if peer and peer.connection else None
 
-    def begin_anew(self) -> None:
+    def restart_all(self) -> None:
         """Reconnect to all peers, abandoning any handshakes in progress."""
         for name, peer in list(self._peers.items()):
             self.drop(name)
@@ -133,18 +133,18 @@ class Peers:
         connection = None if peer is None else peer.connection
         if connection is None or connection.unsent_bytes > SEND_BUFFER_BYTES_MAX:
             return False
-        if self._last[0] is not message:  # Encode a broadcast only once.
-            self._last = (message, encode_message(message))
-        connection.send(self._last[1])
+        if self._last_encoded[0] is not message:  # Encode a broadcast only once.
+            self._last_encoded = (message, encode_message(message))
+        connection.send(self._last_encoded[1])
         return True
 
-    def dial_anew(self, *names: str) -> None:
+    def reconnect(self, *names: str) -> None:
         """Reconnect to the named peers, or to all, to exchange current identities."""
         for name in names or list(self._peers):
             if name in self._peers:
-                self._peers[name].dial_anew()
+                self._peers[name].reconnect()
 
-    def peer_called(self, name: str) -> None:
+    def connect_now(self, name: str) -> None:
         """Skip the reconnection delay, because the peer has just connected to us."""
         peer = self._peers.get(name)
         if peer is not None and peer.connection is None:
@@ -154,16 +154,16 @@ class Peers:
         """Abort all connections."""
         self._ended = True
         for peer in self._peers.values():
-            peer.end(Connection.abort)
+            peer.end(OutboundConnection.abort)
 
     def close(self) -> None:
         """Close all connections after sending their buffered data."""
         self._ended = True
         for peer in self._peers.values():
-            peer.end(Connection.close)
+            peer.end(OutboundConnection.close)
 
 
-def _nothing_to_hear(line: bytes) -> None:
+def _ignore_line(line: bytes) -> None:
     """Ignore a line. A peer replies on its own outbound connection."""
 
 
@@ -173,123 +173,123 @@ class _Peer:
     def __init__(
         self,
         events: PeerEvents,
-        seams: Seams,
+        environment: Environment,
         logger: Logger,
-        unreached: Callable[[str], None],
+        on_unreachable: Callable[[str], None],
         member: Member,
     ) -> None:
-        self.connection: Connection | None = None
+        self.connection: OutboundConnection | None = None
         self.member = member
         self._events = events
-        self._seams = seams
-        self._unreached = unreached
+        self._environment = environment
+        self._on_unreachable = on_unreachable
         self._logger = logger
-        self._dialling: Deferred[Connection] | None = None
+        self._dialling: Deferred[OutboundConnection] | None = None
         self._handshake: Handshake | None = None
-        self._again: IDelayedCall | None = None
-        self._seconds = RECONNECT_SECONDS_MIN
+        self._retry_timer: IDelayedCall | None = None
+        self._backoff_seconds = RECONNECT_SECONDS_MIN
         self._just_lost = False
-        self._refusal: str | None = None
+        self._logged_rejection: str | None = None
         self._ended = False
 
     def dial(self) -> None:
         """Connect now, unless an attempt is in progress."""
         if self._ended or self._dialling is not None:
             return
-        self._stop_waiting()
+        self._cancel_retry()
         events, name = self._events, self.member.name
         self._handshake = handshake = Handshake(
             "dialer",
             events.identity,
-            self._seams.token_bytes(CHALLENGE_BYTES).hex(),
+            self._environment.token_bytes(CHALLENGE_BYTES).hex(),
             events.secrets,
-            lambda theirs: events.mismatch(theirs, name),
+            lambda remote: events.mismatch(remote, name),
         )
         self._dialling = dial(
-            self._seams.network.client(self.member.address),
+            self._environment.network.client(self.member.address),
             handshake,
-            self._seams.clock,
-            _nothing_to_hear,
-            self._lost,
+            self._environment.clock,
+            _ignore_line,
+            self._on_lost,
             eager=True,
         )
-        self._dialling.addCallbacks(self._proven, self._failed)
+        self._dialling.addCallbacks(self._on_connected, self._on_dial_failed)
 
-    def dial_anew(self) -> None:
+    def reconnect(self) -> None:
         """Close the current connection, if any, and open a new one."""
         connection, self.connection = self.connection, None
         if connection is not None:
             connection.close()
-            self._events.peer_lost(self.member.name)
+            self._events.on_peer_lost(self.member.name)
         self.dial()
 
-    def end(self, close: Callable[[Connection], None]) -> None:
+    def end(self, close: Callable[[OutboundConnection], None]) -> None:
         """Stop reconnecting, and end the current connection with ``close``."""
         self._ended = True
-        self._stop_waiting()
+        self._cancel_retry()
         if self._dialling is not None:
             self._dialling.cancel()
         connection, self.connection = self.connection, None
         if connection is not None:
             close(connection)
 
-    def _proven(self, connection: Connection) -> None:
+    def _on_connected(self, connection: OutboundConnection) -> None:
         self._dialling = None
-        self._seconds = RECONNECT_SECONDS_MIN
-        self._refusal = None
+        self._backoff_seconds = RECONNECT_SECONDS_MIN
+        self._logged_rejection = None
         self.connection = connection
         just_lost, self._just_lost = self._just_lost, False
         self._logger.info("connected to {name}", name=self.member.name)
         if just_lost and not connection.peer.leads:
-            self._events.peer_absent(self.member.name)
-        self._events.peer_up(self.member.name, connection.peer)
+            self._events.on_peer_crashed(self.member.name)
+        self._events.on_peer_up(self.member.name, connection.peer)
 
-    def _lost(self) -> None:
+    def _on_lost(self) -> None:
         self.connection = None
         self._logger.info("lost the connection to {name}", name=self.member.name)
-        self._events.peer_lost(self.member.name)
+        self._events.on_peer_lost(self.member.name)
         # An immediate attempt distinguishes a crash from a broken connection.
         self._just_lost = True
         self.dial()
 
-    def _failed(self, failure: Failure) -> None:
+    def _on_dial_failed(self, failure: Failure) -> None:
         self._dialling = None
         if self._ended:
             return
         just_lost, self._just_lost = self._just_lost, False
-        if failure.check(NotYet):
+        if failure.check(PeerNotReady):
             # The peer connects to us once it is ready, which cuts the delay short.
-            self._note_refusal(str(failure.value), self._logger.info)
-        elif failure.check(HelloRefused):
-            self._seconds = RECONNECT_SECONDS_MAX
-            self._note_refusal(str(failure.value), self._logger.warn)
-        met = self._handshake.peer if self._handshake is not None else None
-        leads = met is not None and met.leads
-        if just_lost and not leads and _is_absent(failure):
-            self._events.peer_absent(self.member.name)
-        self._wait()
-        self._unreached(self.member.name)
+            self._log_rejection(str(failure.value), self._logger.info)
+        elif failure.check(HandshakeError):
+            self._backoff_seconds = RECONNECT_SECONDS_MAX
+            self._log_rejection(str(failure.value), self._logger.warn)
+        identity = self._handshake.peer if self._handshake is not None else None
+        leads = identity is not None and identity.leads
+        if just_lost and not leads and _suggests_crash(failure):
+            self._events.on_peer_crashed(self.member.name)
+        self._schedule_retry()
+        self._on_unreachable(self.member.name)
 
-    def _note_refusal(self, reason: str, tell: Callable[..., None]) -> None:
-        if reason != self._refusal:
-            self._refusal = reason
-            tell(
+    def _log_rejection(self, reason: str, log: Callable[..., None]) -> None:
+        if reason != self._logged_rejection:
+            self._logged_rejection = reason
+            log(
                 "{name} at {address} is not met: {reason}",
                 name=self.member.name,
                 address=self.member.address,
                 reason=reason,
             )
 
-    def _wait(self) -> None:
-        seconds = self._seconds * self._seams.random.uniform(0.5, 1)
-        self._seconds = min(self._seconds * 2, RECONNECT_SECONDS_MAX)
-        self._again = self._seams.clock.callLater(seconds, self._waited)
+    def _schedule_retry(self) -> None:
+        seconds = self._backoff_seconds * self._environment.random.uniform(0.5, 1)
+        self._backoff_seconds = min(self._backoff_seconds * 2, RECONNECT_SECONDS_MAX)
+        self._retry_timer = self._environment.clock.callLater(seconds, self._retry)
 
-    def _waited(self) -> None:
-        self._again = None
+    def _retry(self) -> None:
+        self._retry_timer = None
         self.dial()
 
-    def _stop_waiting(self) -> None:
-        if self._again is not None:
-            self._again.cancel()
-            self._again = None
+    def _cancel_retry(self) -> None:
+        if self._retry_timer is not None:
+            self._retry_timer.cancel()
+            self._retry_timer = None

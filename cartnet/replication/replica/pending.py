@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import PROPOSALS_WAITING_MAX, READS_WAITING_MAX
 from cartnet.base.logs.latencies import Latencies
 from cartnet.replication.objects.tables import NotInMemory, Tables
@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from msgspec import Raw
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.replication.storage.transaction import Applied
+    from cartnet.replication.storage.transaction import AppliedEntry
 
 
-class Proposals:
+class PendingProposals:
     """Tracks each command from its submission to its result (S10).
 
     :ivar completed_count: how many commands got a result from the state machine.
@@ -33,16 +33,16 @@ class Proposals:
     def __init__(self, clock: IReactorTime, timeout: float) -> None:
         self._clock = clock
         self._timeout = timeout
-        self.answered = 0
+        self.completed_count = 0
         self.latencies = Latencies()
         # (payload, deferred, submission time) of the commands not in the log yet.
         self.waiting: list[tuple[Raw, Deferred[Any], float]] = []
         self._in_log: dict[int, tuple[int, Deferred[Any], float]] = {}
-        self._of_lost_office: dict[int, list[tuple[int, Deferred[Any], float]]] = {}
+        self._overwritten: dict[int, list[tuple[int, Deferred[Any], float]]] = {}
         self._deadlines: deque[tuple[float, Deferred[Any]]] = deque()
 
     def __len__(self) -> int:
-        return len(self.waiting) + len(self._in_log) + len(self._of_lost_office)
+        return len(self.waiting) + len(self._in_log) + len(self._overwritten)
 
     def add(self, payload: Raw) -> Deferred[Any]:
         """Queue a command, for the driver to propose in its next round.
@@ -50,44 +50,44 @@ class Proposals:
         :raises Refused: ``overloaded``.
         """
         if len(self) >= PROPOSALS_WAITING_MAX:
-            raise Refused(
+            raise ApiError(
                 "overloaded",
                 f"{PROPOSALS_WAITING_MAX} writes wait already; try again shortly",
             )
-        answered: Deferred[Any] = Deferred()
+        deferred: Deferred[Any] = Deferred()
         now = self._clock.seconds()
-        self.waiting.append((payload, answered, now))
-        self._deadlines.append((now + self._timeout, answered))
-        return answered
+        self.waiting.append((payload, deferred, now))
+        self._deadlines.append((now + self._timeout, deferred))
+        return deferred
 
     def payloads(self) -> list[Raw]:
         """Return the queued commands, after dropping those that timed out."""
         self.waiting = [each for each in self.waiting if not each[1].called]
         return [payload for payload, _, _ in self.waiting]
 
-    def proposed(self, first_index: int, term: int) -> None:
+    def mark_proposed(self, first_index: int, term: int) -> None:
         """Record that the queued commands are in the log from ``first_index`` on."""
-        for index, (_, answered, since) in enumerate(self.waiting, first_index):
-            former = self._in_log.get(index)
-            if former is not None:
+        for index, (_, deferred, submitted_at) in enumerate(self.waiting, first_index):
+            previous = self._in_log.get(index)
+            if previous is not None:
                 # Proposed in an earlier term and since overwritten in this log. Another
                 # replica may still commit it, so wait for what is applied at this
                 # index.
-                self._of_lost_office.setdefault(index, []).append(former)
-            self._in_log[index] = (term, answered, since)
+                self._overwritten.setdefault(index, []).append(previous)
+            self._in_log[index] = (term, deferred, submitted_at)
         self.waiting.clear()
 
-    def appended(self, index: int, term: int) -> Deferred[Any]:
+    def track_entry(self, index: int, term: int) -> Deferred[Any]:
         """Return a Deferred for an entry that bypassed the queue into the log."""
-        answered: Deferred[Any] = Deferred()
+        deferred: Deferred[Any] = Deferred()
         now = self._clock.seconds()
         if index in self._in_log:
-            self._of_lost_office.setdefault(index, []).append(self._in_log[index])
-        self._in_log[index] = (term, answered, now)
-        self._deadlines.append((now + self._timeout, answered))
-        return answered
+            self._overwritten.setdefault(index, []).append(self._in_log[index])
+        self._in_log[index] = (term, deferred, now)
+        self._deadlines.append((now + self._timeout, deferred))
+        return deferred
 
-    def applied(self, entries: Iterable[Applied]) -> None:
+    def on_applied(self, entries: Iterable[AppliedEntry]) -> None:
         """Complete the proposals at the indexes of these applied entries."""
         if not self._in_log:
             return
@@ -96,54 +96,54 @@ class Proposals:
             last = self._in_log.pop(entry.index, None)
             if last is None:
                 continue
-            earlier = self._of_lost_office.pop(entry.index, ())
-            for term, answered, since in (*earlier, last):
-                if answered.called:
+            earlier = self._overwritten.pop(entry.index, ())
+            for term, deferred, submitted_at in (*earlier, last):
+                if deferred.called:
                     continue
                 if term == entry.term:
-                    self.answered += 1
-                    self.latencies.add(now, now - since)
-                    answered.callback(entry.answer)
+                    self.completed_count += 1
+                    self.latencies.add(now, now - submitted_at)
+                    deferred.callback(entry.answer)
                 else:
                     # Another term's entry took the index, so this one never commits.
-                    lost = "the leader changed before it was replicated"
-                    answered.errback(Failure(Refused("unavailable", lost)))
+                    message = "the leader changed before it was replicated"
+                    deferred.errback(Failure(ApiError("unavailable", message)))
 
-    def passed(self, last_index: int) -> None:
+    def fail_as_unknown(self, last_index: int) -> None:
         """Fail the proposals up to ``last_index`` as having an unknown outcome.
 
         This is needed after a snapshot, which does not contain their results.
         """
         for index in [index for index in self._in_log if index <= last_index]:
-            proposed = [*self._of_lost_office.pop(index, ()), self._in_log.pop(index)]
-            for _, answered, _ in proposed:
-                if not answered.called:
-                    answered.errback(Failure(self._outcome_unknown()))
+            proposed = [*self._overwritten.pop(index, ()), self._in_log.pop(index)]
+            for _, deferred, _ in proposed:
+                if not deferred.called:
+                    deferred.errback(Failure(self._outcome_unknown()))
 
-    def _outcome_unknown(self) -> Refused:
-        return Refused(
+    def _outcome_unknown(self) -> ApiError:
+        return ApiError(
             "timeout",
             "whether it was done is not known here; the same key finds out",
         )
 
-    def refuse_waiting(self, not_leader: Callable[[], Refused]) -> None:
+    def fail_queued(self, make_error: Callable[[], ApiError]) -> None:
         """Fail the queued commands. They never reached a log, so had no effect."""
         waiting, self.waiting = self.waiting, []
-        for _, answered, _ in waiting:
-            if not answered.called:
-                answered.errback(Failure(not_leader()))
+        for _, deferred, _ in waiting:
+            if not deferred.called:
+                deferred.errback(Failure(make_error()))
 
     def expire(self) -> None:
         """Fail overdue proposals with ``timeout``. They may still take effect."""
         now = self._clock.seconds()
         while self._deadlines and self._deadlines[0][0] <= now:
-            _, answered = self._deadlines.popleft()
-            if answered.called:
+            _, deferred = self._deadlines.popleft()
+            if deferred.called:
                 continue
-            answered.errback(Failure(self._outcome_unknown()))
-        self._forget_answered()
+            deferred.errback(Failure(self._outcome_unknown()))
+        self._drop_completed()
 
-    def _forget_answered(self) -> None:
+    def _drop_completed(self) -> None:
         while self._deadlines and self._deadlines[0][1].called:
             self._deadlines.popleft()
 
@@ -151,11 +151,11 @@ class Proposals:
 @dataclass
 class _Read:
     query: Callable[[Tables], Any]
-    answered: Deferred[Any]
+    deferred: Deferred[Any]
 
 
 @dataclass
-class Queries:
+class ReadBatch:
     """Reads that run in one job, against one consistent view of the database."""
 
     reads: list[_Read]
@@ -169,13 +169,13 @@ class Queries:
             except Exception:
                 self.results.append(Failure())
 
-    def answer(self, _: None) -> None:
+    def deliver(self, _: None) -> None:
         for read, result in zip(self.reads, self.results, strict=True):
-            if not read.answered.called:
-                read.answered.callback(result)
+            if not read.deferred.called:
+                read.deferred.callback(result)
 
 
-class Reads:
+class PendingReads:
     """Tracks each linearizable read until its result (ReadIndex, thesis 6.4).
 
     Only one batch runs at a time. Reads that become ready meanwhile share the next.
@@ -185,12 +185,12 @@ class Reads:
         self,
         clock: IReactorTime,
         timeout: float,
-        glance: Callable[[Callable[[Tables], Any]], Any],
+        read_cached: Callable[[Callable[[Tables], Any]], Any],
     ) -> None:
         """:param read_cached: runs a query synchronously, or raises ``NotInMemory``."""
         self._clock = clock
         self._timeout = timeout
-        self._glance = glance
+        self._read_cached = read_cached
         self._ticket = 0
         self._unconfirmed: dict[int, _Read] = {}
         self._confirmed: list[tuple[int, int, _Read]] = []
@@ -212,64 +212,64 @@ class Reads:
         :raises Refused: ``overloaded``.
         """
         if len(self) >= READS_WAITING_MAX:
-            raise Refused(
+            raise ApiError(
                 "overloaded",
                 f"{READS_WAITING_MAX} reads wait already; try again shortly",
             )
         self._ticket += 1
-        answered: Deferred[Any] = Deferred()
-        self._unconfirmed[self._ticket] = _Read(query, answered)
-        self._deadlines.append((self._clock.seconds() + self._timeout, answered))
-        return self._ticket, answered
+        deferred: Deferred[Any] = Deferred()
+        self._unconfirmed[self._ticket] = _Read(query, deferred)
+        self._deadlines.append((self._clock.seconds() + self._timeout, deferred))
+        return self._ticket, deferred
 
-    def confirmed(self, ticket: int, read_index: int) -> None:
+    def on_confirmed(self, ticket: int, read_index: int) -> None:
         """Record confirmed leadership: the read may run at ``read_index``."""
         read = self._unconfirmed.pop(ticket, None)
         if read is not None:
             heappush(self._confirmed, (read_index, ticket, read))
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Run the reads that waited for ``index``, or queue them on a cache miss."""
         while self._confirmed and self._confirmed[0][0] <= index:
             read = heappop(self._confirmed)[2]
-            if read.answered.called:
+            if read.deferred.called:
                 continue
             try:
-                result = self._glance(read.query)
+                result = self._read_cached(read.query)
             except NotInMemory:
                 self._runnable.append(read)
                 continue
             except Exception:
                 result = Failure()
-            read.answered.callback(result)
+            read.deferred.callback(result)
 
-    def take_runnable(self) -> Queries | None:
+    def take_runnable(self) -> ReadBatch | None:
         """Return the next batch, or None if it is empty or another is running."""
         if self._running or not self._runnable:
             return None
-        queries = Queries([read for read in self._runnable if not read.answered.called])
+        batch = ReadBatch([read for read in self._runnable if not read.deferred.called])
         self._runnable = []
-        self._running = len(queries.reads)
-        return queries if queries.reads else None
+        self._running = len(batch.reads)
+        return batch if batch.reads else None
 
-    def finished(self) -> None:
+    def on_batch_done(self) -> None:
         self._running = 0
 
-    def refuse_unconfirmed(self, not_leader: Callable[[], Refused]) -> None:
+    def fail_unconfirmed(self, make_error: Callable[[], ApiError]) -> None:
         """Fail the unconfirmed reads, because leadership was lost."""
         unconfirmed, self._unconfirmed = self._unconfirmed, {}
         for read in unconfirmed.values():
-            if not read.answered.called:
-                read.answered.errback(Failure(not_leader()))
+            if not read.deferred.called:
+                read.deferred.errback(Failure(make_error()))
 
-    def refuse_all(self, why: Callable[[], Refused]) -> None:
+    def fail_all(self, make_error: Callable[[], ApiError]) -> None:
         """Fail every read that is not running yet."""
-        self.refuse_unconfirmed(why)
-        refused = [read for _, _, read in self._confirmed] + self._runnable
+        self.fail_unconfirmed(make_error)
+        reads = [read for _, _, read in self._confirmed] + self._runnable
         self._confirmed, self._runnable = [], []
-        for read in refused:
-            if not read.answered.called:
-                read.answered.errback(Failure(why()))
+        for read in reads:
+            if not read.deferred.called:
+                read.deferred.errback(Failure(make_error()))
 
     def expire(self) -> None:
         """Fail overdue reads. They have no effect, so the error is ``unavailable``."""
@@ -277,10 +277,10 @@ class Reads:
         while self._deadlines and (
             self._deadlines[0][0] <= now or self._deadlines[0][1].called
         ):
-            _, answered = self._deadlines.popleft()
-            if not answered.called:
-                answered.errback(
-                    Failure(Refused("unavailable", "no majority confirmed the leader"))
+            _, deferred = self._deadlines.popleft()
+            if not deferred.called:
+                deferred.errback(
+                    Failure(ApiError("unavailable", "no majority confirmed the leader"))
                 )
-        for ticket in [t for t, r in self._unconfirmed.items() if r.answered.called]:
+        for ticket in [t for t, r in self._unconfirmed.items() if r.deferred.called]:
             del self._unconfirmed[ticket]

@@ -12,7 +12,7 @@ from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     PROPOSAL_BYTES_MAX,
@@ -21,52 +21,54 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
-from cartnet.replication.replica.backup_source import Copies
-from cartnet.replication.replica.fault_gate import Gate
-from cartnet.replication.replica.listener import Listener, take_port
+from cartnet.replication.replica.backup_source import BackupSource
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.log_time import LogTime
 from cartnet.replication.replica.scrubber import (
-    condemns_file,
-    explain,
-    is_disk_trouble,
+    diagnose,
+    is_disk_error,
     is_unexplained,
+    requires_quarantine,
 )
-from cartnet.replication.replica.startup import Parts, recover
+from cartnet.replication.replica.startup import ReplicaComponents, build_components
 from cartnet.replication.replica.status import Heartbeat as Pulse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
-from cartnet.replication.rpc.handshake import NotYet
+from cartnet.replication.rpc.handshake import PeerNotReady
 from cartnet.replication.storage.digest import is_damage
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
 from cartnet.shop.api.arguments import AddReplica, ReadCopy, RemoveReplica
 from cartnet.shop.api.definitions import decode_arguments
-from cartnet.shop.machines.commands import Command, Stamped
+from cartnet.shop.machines.commands import Command, TimestampedCommand
 
 if TYPE_CHECKING:
     from twisted.internet.defer import DeferredLock
     from twisted.internet.interfaces import IListeningPort
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.objects.machine import Answer
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.raft.messages import Dispute, PeerMessage
     from cartnet.replication.raft.raft import Raft
-    from cartnet.replication.replica.config import Membership
-    from cartnet.replication.replica.interfaces import Caller, Calls
+    from cartnet.replication.replica.config import ReplicaConfig
+    from cartnet.replication.replica.interfaces import Caller, RequestHandler
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
-    from cartnet.replication.storage.storage import Recovered, Storage
-    from cartnet.replication.storage.transaction import Admitted
+    from cartnet.replication.storage.storage import RecoveredState, Storage
+    from cartnet.replication.storage.transaction import AppliedAdmission
     from cartnet.shop.api.arguments import Arguments, Supervise, TakeCopy
 
 T = TypeVar("T")
 
 _encode = msgspec.json.Encoder().encode
 
-MakeCalls: TypeAlias = "Callable[[Store, Callable[[Failure], None]], Calls]"
+HandlerFactory: TypeAlias = (
+    "Callable[[Store, Callable[[Failure], None]], RequestHandler]"
+)
 """Creates a group's request handler from its store and a fatal-error callback."""
 
 
@@ -81,23 +83,23 @@ class Replica:
     :ivar waits: a description of what its start is waiting for, if anything.
     :ivar failed: fires with the reason when the replica has to stop by itself.
     :ivar gate: the fault gate, which can pause or isolate it.
-    :ivar settles: see :class:`~cartnet.replication.objects.store.Store`.
+    :ivar atomic_checkout: see :class:`~cartnet.replication.objects.store.Store`.
     """
 
-    settles = False
+    atomic_checkout = False
 
     def __init__(
         self,
-        membership: Membership,
-        seams: Seams,
+        config: ReplicaConfig,
+        environment: Environment,
         storage: Storage,
-        make_calls: MakeCalls,
+        make_handler: HandlerFactory,
         supervise: Callable[[Supervise], Deferred[object]],
-        recounts: DeferredLock,
+        scrub_lock: DeferredLock,
         logger: Logger,
         clients: tuple[GroupClient, ...] = (),
         started: Callable[[], None] | None = None,
-        gate: Gate | None = None,
+        gate: FaultGate | None = None,
     ) -> None:
         """:param make_handler: creates the request handler for this kind of group.
         :param supervise: forwards a ``supervise`` request to this process's supervisor.
@@ -106,32 +108,38 @@ class Replica:
         :param started: called once the replica is running.
         :param gate: the fault gate that the environment and ``clients`` use, if any.
         """
-        self.membership = membership
-        self.name = membership.name
-        self.group = membership.group
+        self.config = config
+        self.name = config.name
+        self.group = config.group
         self.failed: Deferred[Any] = Deferred()
-        self.begins_anew = self.tries_again = self.file_is_lost = False
+        self.restart_at_once = self.restart_later = self.must_quarantine = False
         self.waits: str | None = None
-        self.gate = gate if gate is not None else Gate(self.name, seams.clock, logger)
-        self._seams = seams
+        self.gate = (
+            gate
+            if gate is not None
+            else FaultGate(self.name, environment.clock, logger)
+        )
+        self._environment = environment
         self._storage = storage
-        self._copies = Copies(storage, seams.clock)
+        self._backup_source = BackupSource(storage, environment.clock)
         self._supervise = supervise
-        self._recounts = recounts
+        self._scrub_lock = scrub_lock
         self._logger = logger
         self._clients = clients
-        self._started = started
-        self._identity = membership.identity(seams.token_bytes(8).hex())
-        members = len(membership.group.members)
-        self._log_time = LogTime(members, seams.uptime, seams.wall, logger)
+        self._on_started = started
+        self._identity = config.identity(environment.token_bytes(8).hex())
+        members = len(config.group.members)
+        self._log_time = LogTime(members, environment.uptime, environment.wall, logger)
         self._port: IListeningPort | None = None
-        self._parts: Parts | None = None
+        self._components: ReplicaComponents | None = None
         self._ended = False
         self._ticks_unreported = 0
-        self._ticker = Ticker(seams.clock, TICK_SECONDS, self._tick, self.failed_by)
-        self._calls = make_calls(self, self.failed_by)
+        self._ticker = Ticker(
+            environment.clock, TICK_SECONDS, self._tick, self.on_failure
+        )
+        self._handler = make_handler(self, self.on_failure)
         self._listener = Listener(
-            self, seams, logger, membership.request_timeout, self.gate
+            self, environment, logger, config.request_timeout, self.gate
         )
 
     # --- life cycle -----------------------------------------------------------------
@@ -139,12 +147,12 @@ class Replica:
     @property
     def term(self) -> int:
         """The current term, for log lines; 0 until the database is open."""
-        return self._parts.driver.raft.term if self._parts is not None else 0
+        return self._components.driver.raft.term if self._components is not None else 0
 
     @property
     def raft(self) -> Raft | None:
         """The Raft node, for inspection; None until the database is open."""
-        return self._parts.driver.raft if self._parts is not None else None
+        return self._components.driver.raft if self._components is not None else None
 
     def claim(self) -> None:
         """Lock the database and bind the port, synchronously.
@@ -163,40 +171,42 @@ class Replica:
 
         :raises StartError: the address cannot be bound.
         """
-        self._port = take_port(
-            self._seams.network,
+        self._port = listen_on(
+            self._environment.network,
             self.name,
-            self.membership.address,
+            self.config.address,
             self._listener.factory,
         )
 
     def start(self) -> Deferred[None]:
         """Open the database and join the group. Fails if the file is unusable."""
-        opened: Deferred[None] = self._storage.open().addCallback(self._recovered)
-        return opened.addErrback(self._unfit)
+        opened: Deferred[None] = self._storage.open().addCallback(self._on_opened)
+        return opened.addErrback(self._on_open_failed)
 
-    def _unfit(self, reason: Failure) -> Any:
+    def _on_open_failed(self, reason: Failure) -> Any:
         """Fail the replica if a restart may help, and otherwise fail the start."""
         if self._ended:
             return None
-        known = is_damage(reason.value) or is_disk_trouble(reason)
-        if reason.check(StartError) or not (known or self._storage.unchecked):
+        is_storage_error = is_damage(reason.value) or is_disk_error(reason)
+        if reason.check(StartError) or not (
+            is_storage_error or self._storage.is_unverified
+        ):
             return reason
-        self.failed_by(reason)
+        self.on_failure(reason)
         return None
 
-    def _recovered(self, recovered: Recovered) -> None:
+    def _on_opened(self, recovered: RecoveredState) -> None:
         if self._ended:
             return
-        parts = self._parts = recover(
+        components = self._components = build_components(
             recovered,
-            self.membership,
-            self._seams,
+            self.config,
+            self._environment,
             self._storage,
             self,
             self._identity,
-            lambda: self._listener.connections,
-            self._recounts,
+            lambda: self._listener.connection_count,
+            self._scrub_lock,
             self._logger,
         )
         self._logger.info(
@@ -205,34 +215,34 @@ class Replica:
             last=recovered.last_index,
             applied=recovered.applied_index,
         )
-        parts.driver.resume()
-        parts.meeting.start()
-        self.regrouped()
+        components.driver.resume()
+        components.sessions.start()
+        self.on_membership_changed()
         self._ticker.start()
-        parts.scrubber.start()
-        if self._started is not None:
-            self._started()
+        components.scrubber.start()
+        if self._on_started is not None:
+            self._on_started()
 
     def crash(self) -> Deferred[None]:
         """Stop as if by SIGKILL: nothing is sent or written after this returns."""
-        self._fall_silent()
+        self._cut_off()
         ended = DeferredList([self._close_port(), self._storage.crash()])
         # Release the queued events, which now find the replica stopped.
         self.gate.open()
-        return ended.addCallback(self._crashed)
+        return ended.addCallback(self._quarantine_if_needed)
 
-    def _fall_silent(self) -> None:
+    def _cut_off(self) -> None:
         # Abort the connections first, so that stopping the rest sends no replies.
         self._listener.abort()
-        if self._parts is not None:
-            self._parts.meeting.abort()
+        if self._components is not None:
+            self._components.sessions.abort()
         self._end()
 
-    def _crashed(self, _: object) -> None:
-        if not self.file_is_lost:
+    def _quarantine_if_needed(self, _: object) -> None:
+        if not self.must_quarantine:
             return
         try:
-            aside = self._storage.set_aside()
+            quarantined = self._storage.quarantine()
         except OSError as error:
             self._logger.error(
                 "the database could not be moved away ({why}): do so before this"
@@ -240,7 +250,7 @@ class Replica:
                 why=error.strerror,
             )
         else:
-            self._logger.warn("the database was moved to {path}", path=str(aside))
+            self._logger.warn("the database was moved to {path}", path=str(quarantined))
 
     def drain(self) -> Deferred[None]:
         """Reject new requests, and fire when those in flight have finished."""
@@ -255,27 +265,27 @@ class Replica:
         # A caller that started the drain earlier has already waited for it.
         if not self._listener.draining:
             drained = self.drain()
-            drained.addTimeout(DRAIN_SECONDS_MAX, self._seams.clock)
+            drained.addTimeout(DRAIN_SECONDS_MAX, self._environment.clock)
             drained.addErrback(lambda failure: failure.trap(DeferredTimeoutError))
             await drained
-        if self._parts is not None and hand_over:
-            await self._parts.office.leave()
+        if self._components is not None and hand_over:
+            await self._components.leadership.resign()
         self._end()
         await self._close_port()
         await self._listener.close()
-        if self._parts is not None:
-            self._parts.meeting.close()
+        if self._components is not None:
+            self._components.sessions.close()
         await self._storage.close()
         self._logger.info("stopped")
 
     def _end(self) -> None:
         self._ended = True
-        if self._parts is not None:
-            self._parts.driver.stop()
-            self._parts.scrubber.stop()
-        self._copies.stop()
+        if self._components is not None:
+            self._components.driver.stop()
+            self._components.scrubber.stop()
+        self._backup_source.stop()
         self._ticker.stop()
-        self._calls.stop()
+        self._handler.stop()
         for client in self._clients:
             client.stop()
 
@@ -287,137 +297,146 @@ class Replica:
         return stopped if stopped is not None else succeed(None)
 
     def _tick(self, count: int) -> None:
-        parts = self._whole
-        parts.driver.tick(count)
-        parts.changing.tick()
-        parts.meeting.tick()
+        components = self._open_components
+        components.driver.tick(count)
+        components.reconfiguration.tick()
+        components.sessions.tick()
         self._ticks_unreported += count
         if self._ticks_unreported >= REPORT_TICKS:
             ticks, self._ticks_unreported = self._ticks_unreported, 0
-            parts.report.note_lags()
-            parts.report.note_lost_files(ticks)
+            components.reporter.log_lags()
+            components.reporter.log_lost_files(ticks)
 
     @property
-    def _whole(self) -> Parts:
-        assert self._parts is not None, "nothing asks before its file has been read"
-        return self._parts
+    def _open_components(self) -> ReplicaComponents:
+        assert self._components is not None, (
+            "nothing asks before its file has been read"
+        )
+        return self._components
 
     # --- the Store interface, used by the request handler ---------------------------
 
     @property
-    def leads(self) -> bool:
-        return self._parts is not None and self._parts.driver.raft.may_serve
+    def is_leader(self) -> bool:
+        return self._components is not None and self._components.driver.raft.may_serve
 
     @property
     def leader(self) -> str | None:
-        return self._parts.driver.raft.leader if self._parts is not None else None
+        return (
+            self._components.driver.raft.leader
+            if self._components is not None
+            else None
+        )
 
     @property
     def version(self) -> int:
-        parts = self._parts
-        return versions.FIRST if parts is None else parts.upgrading.version
+        components = self._components
+        return versions.FIRST if components is None else components.upgrader.version
 
     def now(self) -> int:
         return self._log_time.now()
 
-    def ahead(self, seconds: int) -> None:
-        self._whole.report.ahead_seconds = seconds
+    def report_clock_skew(self, seconds: int) -> None:
+        self._open_components.reporter.ahead_seconds = seconds
 
-    def propose(self, command: Command) -> Deferred[Answer]:
+    def propose(self, command: Command) -> Deferred[CommandResult]:
         """See :meth:`cartnet.replication.objects.store.Store.propose`."""
-        payload = _encode(Stamped(self._log_time.now(), command))
+        payload = _encode(TimestampedCommand(self._log_time.now(), command))
         if len(payload) > PROPOSAL_BYTES_MAX:
-            raise Refused(
+            raise ApiError(
                 "too_large",
                 f"a command of {len(payload)} bytes; at most {PROPOSAL_BYTES_MAX}",
             )
-        return self._running().driver.propose(msgspec.Raw(payload))
+        return self._require_running().driver.propose(msgspec.Raw(payload))
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
         """See :meth:`cartnet.replication.objects.store.Store.read`."""
-        driver = self._running().driver
+        driver = self._require_running().driver
         return driver.read_applied(query) if stale else driver.read(query)
 
-    def _running(self) -> Parts:
-        if self._parts is None or self._ended:
-            raise Refused("unavailable", f"{self.name} is starting or stopping")
-        return self._parts
+    def _require_running(self) -> ReplicaComponents:
+        if self._components is None or self._ended:
+            raise ApiError("unavailable", f"{self.name} is starting or stopping")
+        return self._components
 
     # --- the DriverCallbacks interface ----------------------------------------------
 
     def send(self, voter: str, message: PeerMessage) -> None:
-        meeting = self._whole.meeting
+        sessions = self._open_components.sessions
         # Release 0.1.0 rejects unknown fields, so its members get no clock.
-        if type(message) is Heartbeat and meeting.speaks(voter) > versions.FIRST:
+        if type(message) is Heartbeat and sessions.peer_version(voter) > versions.FIRST:
             message = replace(message, clock_ms=self._log_time.now_ms)
-        elif type(message) is HeartbeatReply and meeting.speaks(voter) > versions.FIRST:
+        elif (
+            type(message) is HeartbeatReply
+            and sessions.peer_version(voter) > versions.FIRST
+        ):
             message = replace(message, clock_ms=self._log_time.wall_ms)
-        meeting.peers.send(voter, message)
+        sessions.peers.send(voter, message)
 
-    def applied(self, index: int) -> None:
-        self._calls.applied(index)
+    def on_applied(self, index: int) -> None:
+        self._handler.on_applied(index)
 
-    def installed(self, last_index: int, founders: dict[str, str]) -> None:
-        self._whole.meeting.installed(last_index, founders)
+    def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
+        self._open_components.sessions.on_snapshot_installed(last_index, founders)
 
-    def speaks(self, version: int) -> None:
-        self._whole.meeting.upgraded(version)
+    def on_version(self, version: int) -> None:
+        self._open_components.sessions.on_version(version)
 
-    def file_admitted(self, admitted: Admitted) -> None:
-        self._whole.meeting.file_admitted(admitted)
-        self._whole.changing.tell()
+    def on_file_admitted(self, admitted: AppliedAdmission) -> None:
+        self._open_components.sessions.on_file_admitted(admitted)
+        self._open_components.reconfiguration.publish()
 
-    def regrouped(self) -> None:
-        parts = self._whole
-        self._log_time.regroup(parts.driver.raft.voters)
-        parts.meeting.regrouped()
-        parts.changing.tell()
+    def on_membership_changed(self) -> None:
+        components = self._open_components
+        self._log_time.set_voters(components.driver.raft.voters)
+        components.sessions.on_membership_changed()
+        components.reconfiguration.publish()
 
-    def standing(self) -> None:
-        self._whole.report.standing()
+    def on_role_changed(self) -> None:
+        self._open_components.reporter.log_role()
 
-    def may_serve(self, may: bool) -> None:
-        parts = self._whole
-        parts.report.may_serve(may)
-        if may:
-            self._calls.led()
+    def on_serving_changed(self, may_serve: bool) -> None:
+        components = self._open_components
+        components.reporter.log_serving(may_serve)
+        if may_serve:
+            self._handler.on_elected()
         else:
-            self._calls.deposed()
-            parts.office.lost()
+            self._handler.on_step_down()
+            components.leadership.on_step_down()
 
-    def disputed(self, dispute: Dispute | None) -> None:
-        self._whole.report.disputed(dispute)
+    def on_dispute_changed(self, dispute: Dispute | None) -> None:
+        self._open_components.reporter.log_dispute(dispute)
 
-    def not_leader(self) -> Refused:
-        return self._whole.office.not_leader()
+    def not_leader_error(self) -> ApiError:
+        return self._open_components.leadership.not_leader_error()
 
-    def failed_by(self, reason: Failure) -> None:
+    def on_failure(self, reason: Failure) -> None:
         """Stop this incarnation, because of a violated invariant or a disk error."""
         if self._ended:
             return
-        if self._storage.unchecked and is_unexplained(reason):
+        if self._storage.is_unverified and is_unexplained(reason):
             # Damaged rows may be the cause, and would cause it again at every start.
             self._logger.error(
                 "the tables are checked, after {why!r}", why=reason.value
             )
-            self._fall_silent()
-            explain(reason, self._storage.examine(), self._fail)
+            self._cut_off()
+            diagnose(reason, self._storage.scrub_after_failure(), self._fail)
         else:
             self._fail(reason)
 
     def _fail(self, reason: Failure) -> None:
-        if condemns_file(reason):
-            self.begins_anew = self.file_is_lost = True
+        if requires_quarantine(reason):
+            self.restart_at_once = self.must_quarantine = True
             self._logger.error("this replica begins anew: {why}", why=reason.value)
         elif reason.check(SyncFailed):
-            self.file_is_lost = True
+            self.must_quarantine = True
             self._logger.error(
                 "this replica stops: {why}; nobody knows what is on its disk, so that"
                 " its file is lost; start it once the disk is mended",
                 why=reason.value,
             )
-        elif is_disk_trouble(reason):
-            self.tries_again = True
+        elif is_disk_error(reason):
+            self.restart_later = True
             self._logger.error(
                 "this replica stops: its disk says {why}; it opens its file again by"
                 " itself",
@@ -432,82 +451,84 @@ class Replica:
 
     @property
     def secrets(self) -> tuple[bytes, ...]:
-        return self.membership.secrets
+        return self.config.secrets
 
     def identity(self) -> Identity:
-        parts = self._parts
-        return self._identity if parts is None else parts.meeting.identity()
+        components = self._components
+        return self._identity if components is None else components.sessions.identity()
 
-    def unwelcome(self, identity: Identity) -> str | None:
+    def rejection_reason(self, identity: Identity) -> str | None:
         """Return the reason to reject a connection that claims ``identity``, or None.
 
         :raises NotYet: the database is not open yet.
         """
         if identity.purpose != "peer":
             return None
-        if self._parts is None:
-            raise NotYet(f"{self.name} is still reading its file")
-        return self._parts.meeting.unwelcome(identity)
+        if self._components is None:
+            raise PeerNotReady(f"{self.name} is still reading its file")
+        return self._components.sessions.rejection_reason(identity)
 
-    def peer_connected(self, identity: Identity) -> None:
-        self._whole.meeting.peer_connected(identity)
+    def on_inbound_peer(self, identity: Identity) -> None:
+        self._open_components.sessions.on_inbound_peer(identity)
 
-    def peer_message(self, sender: str, message: PeerMessage) -> None:
-        parts = self._whole
+    def on_peer_message(self, sender: str, message: PeerMessage) -> None:
+        components = self._open_components
         if type(message) is Heartbeat and message.clock_ms:
-            self._log_time.told(message.clock_ms)
+            self._log_time.on_leader_clock(message.clock_ms)
         elif (
             type(message) is HeartbeatReply
             and message.clock_ms
-            and sender in parts.driver.raft.voters
+            and sender in components.driver.raft.voters
         ):
-            self._log_time.heard(sender, message.clock_ms)
-        parts.meeting.peer_message(sender, message)
+            self._log_time.on_follower_clock(sender, message.clock_ms)
+        components.sessions.on_peer_message(sender, message)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:
             case "status" | "heartbeat":
                 decode_arguments(request.call, request.args, trusted=caller.trusted)
-                known = self.status if request.call == "status" else self._heartbeat
-                return succeed(known())
+                build_response = (
+                    self.status if request.call == "status" else self._heartbeat
+                )
+                return succeed(build_response())
             case "supervise":
                 if not caller.trusted:
-                    raise Refused("forbidden", "only for members of the cluster")
-                asked = decode_arguments("supervise", request.args, trusted=True)
-                return self._supervise(cast("Supervise", asked))
+                    raise ApiError("forbidden", "only for members of the cluster")
+                arguments = decode_arguments("supervise", request.args, trusted=True)
+                return self._supervise(cast("Supervise", arguments))
             case "take_copy" | "read_copy":
                 if not caller.trusted:
-                    raise Refused("forbidden", "only for members of the cluster")
+                    raise ApiError("forbidden", "only for members of the cluster")
                 decoded = decode_arguments(request.call, request.args, trusted=True)
-                return self._copy(cast("TakeCopy", decoded))
+                return self._handle_copy_call(cast("TakeCopy", decoded))
             case "members" | "add_replica" | "remove_replica":
-                return self._members(
+                return self._handle_membership_call(
                     decode_arguments(request.call, request.args, trusted=caller.trusted)
                 )
             case _:
-                self._running()
-                return self._calls.call(request, caller)
+                self._require_running()
+                return self._handler.call(request, caller)
 
-    def _members(self, asked: Arguments) -> Deferred[Any]:
-        changing = self._running().changing
-        if isinstance(asked, AddReplica):
-            return changing.add(asked.name, asked.address)
-        if isinstance(asked, RemoveReplica):
-            return changing.remove(asked.name)
-        return succeed(changing.seats())
+    def _handle_membership_call(self, arguments: Arguments) -> Deferred[Any]:
+        reconfiguration = self._require_running().reconfiguration
+        if isinstance(arguments, AddReplica):
+            return reconfiguration.add(arguments.name, arguments.address)
+        if isinstance(arguments, RemoveReplica):
+            return reconfiguration.remove(arguments.name)
+        return succeed(reconfiguration.members())
 
-    def _copy(self, asked: TakeCopy) -> Deferred[object]:
-        driver = self._running().driver
-        if isinstance(asked, ReadCopy):
-            return succeed(self._copies.read(asked.copy, asked.part))
+    def _handle_copy_call(self, arguments: TakeCopy) -> Deferred[object]:
+        driver = self._require_running().driver
+        if isinstance(arguments, ReadCopy):
+            return succeed(self._backup_source.read(arguments.copy, arguments.part))
         # A linearizable read first, so that the copy has every acknowledged write.
-        turn: Deferred[Any] = driver.read(lambda _: None)
-        return turn.addCallback(lambda _: self._copies.take(asked.copy))
+        barrier: Deferred[Any] = driver.read(lambda _: None)
+        return barrier.addCallback(lambda _: self._backup_source.take(arguments.copy))
 
     def _heartbeat(self) -> Pulse:
-        if self._parts is None or self.gate.state != "alive":
+        if self._components is None or self.gate.state != "alive":
             return Pulse(self.name)
-        return self._parts.report.heartbeat()
+        return self._components.reporter.heartbeat()
 
     # --- the HostedReplica interface, used by the supervisor -------------------------
 
@@ -517,13 +538,13 @@ class Replica:
         :raises Refused: ``not_leader``, or ``unavailable`` if the target is
             disconnected or does not vote.
         """
-        self._running().office.transfer(target)
+        self._require_running().leadership.transfer(target)
 
     def status(self) -> Status:
         """Return this replica's current status."""
         state = self.gate.state
-        if self._parts is None or state != "alive":
-            address, waits = self.membership.address, self.waits
+        if self._components is None or state != "alive":
+            address, waits = self.config.address, self.waits
             if waits is not None:
                 state = "dead"
             return Status(
@@ -534,4 +555,4 @@ class Replica:
                 speaks=versions.NEWEST,
                 waits=waits,
             )
-        return self._parts.report.status()
+        return self._components.reporter.status()

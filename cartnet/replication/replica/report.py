@@ -6,23 +6,27 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
-from cartnet.base.limits import LAG_NOTED_ENTRIES, STOPPED_NOTED_SECONDS, TICK_SECONDS
+from cartnet.base.limits import (
+    LAG_WARNING_ENTRIES,
+    QUORUM_LOST_WARNING_SECONDS,
+    TICK_SECONDS,
+)
 from cartnet.base.logs.latencies import milliseconds
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
 from cartnet.replication.replica.status import Heartbeat, Lag, Role, Status
-from cartnet.replication.storage.digest import told_apart
+from cartnet.replication.storage.digest import abbreviate
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
     from cartnet.replication.raft.messages import Dispute
-    from cartnet.replication.replica.bootstrap import Formation
-    from cartnet.replication.replica.config import Membership
+    from cartnet.replication.replica.bootstrap import Bootstrap
+    from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
-    from cartnet.replication.replica.version_upgrade import Upgrading
+    from cartnet.replication.replica.version_upgrade import VersionUpgrader
 
 _ROLES: Final[dict[type[Any], Role]] = {
     Follower: "follower",
@@ -31,11 +35,11 @@ _ROLES: Final[dict[type[Any], Role]] = {
     Leader: "leader",
 }
 
-_SEE: Final = "see `Repairing a stopped group` in docs/operations.md"
-_STOPPED_TICKS: Final = round(STOPPED_NOTED_SECONDS / TICK_SECONDS)
+_REPAIR_HINT: Final = "see `Repairing a stopped group` in docs/operations.md"
+_STOPPED_TICKS: Final = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
 
 
-class Report:
+class StatusReporter:
     """Reports on one replica, from the time that its database is open.
 
     :ivar ahead_seconds: see :class:`~cartnet.replication.replica.status.Status`.
@@ -43,10 +47,10 @@ class Report:
 
     def __init__(
         self,
-        membership: Membership,
+        config: ReplicaConfig,
         driver: Driver,
-        formation: Formation,
-        upgrading: Upgrading,
+        bootstrap: Bootstrap,
+        upgrader: VersionUpgrader,
         file_bytes: Callable[[], int],
         connections: Callable[[], int],
         clock: IReactorTime,
@@ -55,15 +59,15 @@ class Report:
         """:param file_bytes: returns the size of the database on disk.
         :param connections: returns the number of connections to the replica's port.
         """
-        self._membership = membership
+        self._config = config
         self._driver = driver
         self._raft = driver.raft
-        self._formation = formation
-        self._upgrading = upgrading
+        self._bootstrap = bootstrap
+        self._upgrader = upgrader
         self._file_bytes = file_bytes
         self._connections = connections
         self._clock = clock
-        self._began = clock.seconds()
+        self._started_at = clock.seconds()
         self._logger = logger
         self._behind: set[str] = set()
         self._differing: frozenset[str] = frozenset()
@@ -75,11 +79,11 @@ class Report:
     def status(self) -> Status:
         """Return the full status. This makes a few file system calls."""
         raft = self._raft
-        digests, driver, roster = raft.digests, self._driver, raft.applied_roster
+        digests, driver, roster = raft.digests, self._driver, raft.applied_configuration
         return Status(
-            name=self._membership.name,
-            address=self._membership.address,
-            group=self._membership.group.name,
+            name=self._config.name,
+            address=self._config.address,
+            group=self._config.group.name,
             state="alive",
             role=self._role,
             term=raft.term,
@@ -91,32 +95,31 @@ class Report:
             digest_index=digests.last_index,
             leader=raft.leader,
             peers=self._lags(),
-            uptime_seconds=round(self._clock.seconds() - self._began, 1),
-            writes=driver.writes,
-            write_p50_ms=milliseconds(driver.write_seconds(0.5)),
-            write_p99_ms=milliseconds(driver.write_seconds(0.99)),
+            uptime_seconds=round(self._clock.seconds() - self._started_at, 1),
+            writes=driver.write_count,
+            write_p50_ms=milliseconds(driver.write_latency(0.5)),
+            write_p99_ms=milliseconds(driver.write_latency(0.99)),
             database_bytes=self._file_bytes(),
             connections=self._connections(),
-            queue_depth=self._driver.in_hand,
-            stopped=self._stopped,
-            version=self._upgrading.version,
-            awaited=self._upgrading.awaited,
+            queue_depth=self._driver.pending_count,
+            stopped=self._stopped_reason,
+            version=self._upgrader.version,
+            awaited=self._upgrader.blockers,
             speaks=versions.NEWEST,
-            ahead_seconds=self.ahead_seconds if raft.leads else 0,
-            removed=roster.index > 0
-            and self._membership.was_removed(raft.name, roster),
+            ahead_seconds=self.ahead_seconds if raft.is_leader else 0,
+            removed=roster.index > 0 and self._config.was_removed(raft.name, roster),
         )
 
     def heartbeat(self) -> Heartbeat:
         """Return the role and the leader. This is cheap, because clients poll it."""
         raft = self._raft
-        return Heartbeat(self._membership.name, raft.term, self._role, raft.leader)
+        return Heartbeat(self._config.name, raft.term, self._role, raft.leader)
 
     @property
     def _role(self) -> Role:
         raft = self._raft
         votes = raft.admitted and raft.name in raft.voters
-        return _ROLES[type(raft.role)] if votes or raft.leads else "learner"
+        return _ROLES[type(raft.role)] if votes or raft.is_leader else "learner"
 
     def _lags(self) -> tuple[Lag, ...]:
         raft = self._raft
@@ -130,17 +133,21 @@ class Report:
                 raft.log.last_index - progress[voter].match_index,
             )
             for voter in raft.others
-            if voter in raft.rosters.latest.members
+            if voter in raft.configurations.latest.members
         )
 
     @property
-    def _stopped(self) -> str | None:
+    def _stopped_reason(self) -> str | None:
         dispute = self._raft.digests.dispute
-        return self._formation.stopped if dispute is None else _described(dispute)
+        return (
+            self._bootstrap.stopped_reason
+            if dispute is None
+            else _describe_dispute(dispute)
+        )
 
     # --- logging --------------------------------------------------------------------
 
-    def standing(self) -> None:
+    def log_role(self) -> None:
         """Log a change of the term, the role or the known leader."""
         match self._raft.role:
             case PreCandidate():
@@ -153,16 +160,16 @@ class Report:
                 pass  # A leader is logged once it may serve.
         self._behind.clear()
 
-    def may_serve(self, may: bool) -> None:
+    def log_serving(self, may_serve: bool) -> None:
         """Log that this replica has started or ceased to serve as the leader."""
-        if may:
+        if may_serve:
             self._logger.info("leads")
-        elif not self._raft.leads:
+        elif not self._raft.is_leader:
             leader = self._raft.leader
             where = f"{leader} leads" if leader else "nobody is known to lead yet"
             self._logger.info("leads no longer; {where}", where=where)
 
-    def disputed(self, dispute: Dispute | None) -> None:
+    def log_dispute(self, dispute: Dispute | None) -> None:
         """Log the start or end of a digest mismatch that no majority resolves (S4)."""
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
@@ -172,41 +179,41 @@ class Report:
             self._logger.error(
                 "the group has stopped: {why}; the return of a replica that is away may"
                 " decide it, otherwise {see}",
-                why=_described(dispute),
-                see=_SEE,
+                why=_describe_dispute(dispute),
+                see=_REPAIR_HINT,
             )
         self._differing = differing
 
-    def note_lost_files(self, ticks: int) -> None:
+    def log_lost_files(self, ticks: int) -> None:
         """Log once if too many files are lost for the group to reach a majority."""
-        stopped = self._formation.stopped
+        stopped = self._bootstrap.stopped_reason
         before = self._ticks_stopped
         self._ticks_stopped = before + ticks if stopped is not None else 0
         # Wait a little, because this replica's admitted ids may be slightly stale.
         if before < _STOPPED_TICKS <= self._ticks_stopped:
             self._logger.error(
-                "the group has stopped: {why}; {see}", why=stopped, see=_SEE
+                "the group has stopped: {why}; {see}", why=stopped, see=_REPAIR_HINT
             )
 
-    def note_lags(self) -> None:
+    def log_lags(self) -> None:
         """Log which followers have fallen behind, and which have caught up."""
         for lag in self._lags():
-            self._note_lag(lag)
+            self._log_lag(lag)
 
-    def _note_lag(self, lag: Lag) -> None:
-        if lag.name not in self._behind and lag.lag >= LAG_NOTED_ENTRIES:
+    def _log_lag(self, lag: Lag) -> None:
+        if lag.name not in self._behind and lag.lag >= LAG_WARNING_ENTRIES:
             self._behind.add(lag.name)
             self._logger.info(
                 "{name} is {lag} entries behind", name=lag.name, lag=lag.lag
             )
-        elif lag.name in self._behind and lag.lag < LAG_NOTED_ENTRIES // 2:
+        elif lag.name in self._behind and lag.lag < LAG_WARNING_ENTRIES // 2:
             self._behind.discard(lag.name)
             self._logger.info("{name} has caught up", name=lag.name)
 
 
-def _described(dispute: Dispute) -> str:
+def _describe_dispute(dispute: Dispute) -> str:
     voters = sorted(dispute.digests)
-    digests = told_apart(*(dispute.digests[voter] for voter in voters))
+    digests = abbreviate(*(dispute.digests[voter] for voter in voters))
     holders = ", ".join(map(" has ".join, zip(voters, digests, strict=True)))
     return (
         f"its replicas hold different tables after index {dispute.index}, and no"

@@ -18,21 +18,21 @@ from twisted.internet.defer import CancelledError, maybeDeferred
 from twisted.internet.task import LoopingCall
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    FIRST_RECOUNT_APART_SECONDS,
-    FIRST_RECOUNT_SECONDS,
-    MARKER_SECONDS,
-    RECOUNT_BRIEF_SECONDS_MAX,
-    RECOUNT_SECONDS,
-    RECOUNT_SHARE_MAX,
+    DIGEST_MARKER_SECONDS,
+    FIRST_SCRUB_DELAY_SECONDS,
+    FIRST_SCRUB_STAGGER_SECONDS,
+    SCRUB_INTERVAL_SECONDS,
+    SCRUB_TIME_SHARE_MAX,
+    UNSTAGGERED_SCRUB_SECONDS_MAX,
 )
 from cartnet.replication.raft.raft import NO_OP
-from cartnet.replication.replica.driver import Driver, Outdated
+from cartnet.replication.replica.driver import Driver, OutdatedDatabase
 from cartnet.replication.storage.digest import is_damage
-from cartnet.replication.storage.join_marker import NotMarked
-from cartnet.replication.storage.owner import Replaced
-from cartnet.replication.storage.storage import Closed
+from cartnet.replication.storage.join_marker import MarkerWriteError
+from cartnet.replication.storage.owner import StorageReplacedError
+from cartnet.replication.storage.storage import StorageClosedError
 from cartnet.replication.storage.syncs import SyncFailed
 
 if TYPE_CHECKING:
@@ -40,52 +40,54 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.replication.storage.digest import Comparison
+    from cartnet.replication.storage.digest import ScrubResult
 
 T = TypeVar("T")
 
 
-def is_disk_trouble(reason: Failure) -> bool:
+def is_disk_error(reason: Failure) -> bool:
     """Return whether a failure means that the disk is full, read-only or failing.
 
     The SQLite driver is chosen at start-up, so this checks the PEP 249 class name.
     """
     error = reason.value
-    if isinstance(error, NotMarked):
+    if isinstance(error, MarkerWriteError):
         return True
     return type(error).__name__ == "OperationalError" and not is_damage(error)
 
 
-def condemns_file(reason: Failure) -> bool:
+def requires_quarantine(reason: Failure) -> bool:
     """Return whether a failure means that the database must be quarantined."""
-    return reason.check(Outdated, Replaced) is not None or is_damage(reason.value)
+    return reason.check(
+        OutdatedDatabase, StorageReplacedError
+    ) is not None or is_damage(reason.value)
 
 
 def is_unexplained(reason: Failure) -> bool:
     """Return whether a failure points to neither the database nor the disk."""
     return not (
-        condemns_file(reason) or is_disk_trouble(reason) or reason.check(SyncFailed)
+        requires_quarantine(reason) or is_disk_error(reason) or reason.check(SyncFailed)
     )
 
 
-def explain(
-    reason: Failure, examined: Deferred[Comparison], tell: Callable[[Failure], None]
+def diagnose(
+    reason: Failure, examined: Deferred[ScrubResult], report: Callable[[Failure], None]
 ) -> None:
     """Call ``report`` with any damage that was found, or else with ``reason``."""
 
-    def compared(comparison: Comparison) -> None:
+    def on_compared(comparison: ScrubResult) -> None:
         difference = comparison.difference
-        tell(reason if difference is None else Failure(Outdated(difference)))
+        report(reason if difference is None else Failure(OutdatedDatabase(difference)))
 
-    def not_compared(why: Failure) -> None:
-        if not why.check(Closed):
-            tell(why if is_damage(why.value) else reason)
+    def on_failed(failure: Failure) -> None:
+        if not failure.check(StorageClosedError):
+            report(failure if is_damage(failure.value) else reason)
 
-    examined.addCallbacks(compared, not_compared)
+    examined.addCallbacks(on_compared, on_failed)
 
 
 @dataclass(frozen=True)
-class Turns:
+class ScrubSchedule:
     """Staggers a group's scrubs, so that only one member is slowed at a time.
 
     This needs no messages. Each member has its own slot in every minute of the wall
@@ -94,24 +96,24 @@ class Turns:
     :ivar rank: the member's position in the order of leader preference, from 0.
     """
 
-    place: int
+    rank: int
     members: int
     wall: Callable[[], float]
 
     @property
     def first_seconds(self) -> float:
         """The delay before an unchecked file's scrub, in order of rank."""
-        return FIRST_RECOUNT_SECONDS + self.place * FIRST_RECOUNT_APART_SECONDS
+        return FIRST_SCRUB_DELAY_SECONDS + self.rank * FIRST_SCRUB_STAGGER_SECONDS
 
-    def next_seconds(self, took: float) -> float:
+    def next_seconds(self, duration: float) -> float:
         """Return the delay until the next scrub, given the last one's duration."""
-        rest = max(RECOUNT_SECONDS, took / RECOUNT_SHARE_MAX) - took
-        if took <= RECOUNT_BRIEF_SECONDS_MAX:
+        rest = max(SCRUB_INTERVAL_SECONDS, duration / SCRUB_TIME_SHARE_MAX) - duration
+        if duration <= UNSTAGGERED_SCRUB_SECONDS_MAX:
             return rest
-        part = RECOUNT_SECONDS / self.members
-        while part < took:
-            part *= 2
-        return rest + (self.place * part - self.wall() - rest) % (self.members * part)
+        slot = SCRUB_INTERVAL_SECONDS / self.members
+        while slot < duration:
+            slot *= 2
+        return rest + (self.rank * slot - self.wall() - rest) % (self.members * slot)
 
 
 class Scrubber:
@@ -120,11 +122,11 @@ class Scrubber:
     def __init__(
         self,
         driver: Driver,
-        recount: Callable[[], Deferred[Comparison]],
-        recounts: DeferredLock,
-        turns: Turns,
+        scrub: Callable[[], Deferred[ScrubResult]],
+        scrub_lock: DeferredLock,
+        schedule: ScrubSchedule,
         clock: IReactorTime,
-        failed: Callable[[Failure], None],
+        on_failure: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
         """:param scrub: compares the tables on disk with their stored digest.
@@ -132,90 +134,92 @@ class Scrubber:
         :param on_failure: called with any damage that is found.
         """
         self._driver = driver
-        self._recount = recount
-        self._recounts = recounts
-        self._turn: Deferred[Any] | None = None
+        self._scrub = scrub
+        self._scrub_lock = scrub_lock
+        self._lock_request: Deferred[Any] | None = None
         self._clock = clock
-        self._turns = turns
-        self._next: IDelayedCall | None = None
-        self._failed = failed
+        self._schedule = schedule
+        self._scrub_timer: IDelayedCall | None = None
+        self._on_failure = on_failure
         self._logger = logger
-        self._marking = LoopingCall(self._mark)
-        self._marking.clock = clock
+        self._marker_loop = LoopingCall(self._append_marker)
+        self._marker_loop.clock = clock
         self._marked_index = 0
 
     def start(self) -> None:
         """Start the periodic scrubs and marker entries."""
-        if self._driver.raft.preference.checked:
-            self._recount_after(RECOUNT_SECONDS)
+        if self._driver.raft.preference.is_verified:
+            self._schedule_scrub(SCRUB_INTERVAL_SECONDS)
         else:
             self._logger.info(
                 "the tables are large: they are checked in the background"
             )
-            self._recount_after(self._turns.first_seconds)
-        self._marking.start(MARKER_SECONDS, now=False).addErrback(self._failed)
+            self._schedule_scrub(self._schedule.first_seconds)
+        self._marker_loop.start(DIGEST_MARKER_SECONDS, now=False).addErrback(
+            self._on_failure
+        )
 
     def stop(self) -> None:
-        if self._marking.running:
-            self._marking.stop()
-        due, self._next = self._next, None
-        if due is not None and due.active():
-            due.cancel()
-        turn, self._turn = self._turn, None
-        if turn is not None:
+        if self._marker_loop.running:
+            self._marker_loop.stop()
+        timer, self._scrub_timer = self._scrub_timer, None
+        if timer is not None and timer.active():
+            timer.cancel()
+        request, self._lock_request = self._lock_request, None
+        if request is not None:
             # A crashed storage never completes its scrub, so release the lock here.
-            if turn.called:
-                self._recounts.release()
+            if request.called:
+                self._scrub_lock.release()
             else:
-                turn.cancel()
+                request.cancel()
 
-    def _recount_after(self, seconds: float) -> None:
-        self._next = self._clock.callLater(seconds, self._recount_tables)
+    def _schedule_scrub(self, seconds: float) -> None:
+        self._scrub_timer = self._clock.callLater(seconds, self._start_scrub)
 
-    def _recount_tables(self) -> None:
+    def _start_scrub(self) -> None:
         """Scrub the tables, to detect changes that the digest does not reflect."""
-        self._turn = self._recounts.acquire()
-        recounted = self._turn.addCallback(lambda _: self._recount_in_turn())
-        recounted.addCallbacks(self._recounted, self._not_recounted)
-        recounted.addErrback(self._failed)
+        self._lock_request = self._scrub_lock.acquire()
+        scrubbed = self._lock_request.addCallback(lambda _: self._scrub_with_lock())
+        scrubbed.addCallbacks(self._on_scrubbed, self._on_scrub_failed)
+        scrubbed.addErrback(self._on_failure)
 
-    def _recount_in_turn(self) -> Deferred[Comparison]:
-        began = self._clock.seconds()
+    def _scrub_with_lock(self) -> Deferred[ScrubResult]:
+        started_at = self._clock.seconds()
 
-        def ended(result: T) -> T:
-            if self._turn is not None:
-                took = self._clock.seconds() - began
-                self._recount_after(self._turns.next_seconds(took))
-                self._turn = None
-                self._recounts.release()
+        def release(result: T) -> T:
+            if self._lock_request is not None:
+                duration = self._clock.seconds() - started_at
+                self._schedule_scrub(self._schedule.next_seconds(duration))
+                self._lock_request = None
+                self._scrub_lock.release()
             return result
 
-        return maybeDeferred(self._recount).addBoth(ended)
+        return maybeDeferred(self._scrub).addBoth(release)
 
-    def _not_recounted(self, reason: Failure) -> None:
+    def _on_scrub_failed(self, reason: Failure) -> None:
         """Report damage. After any other error, just wait for the next scrub."""
         if reason.check(CancelledError):
             return  # The replica stopped while waiting for the lock.
         if is_damage(reason.value):
-            self._failed(reason)
-        elif self._next is not None:
+            self._on_failure(reason)
+        elif self._scrub_timer is not None:
             self._logger.warn(
                 "the tables cannot be recounted now, but later: {why}", why=reason.value
             )
 
-    def _recounted(self, comparison: Comparison) -> None:
+    def _on_scrubbed(self, comparison: ScrubResult) -> None:
         preference = self._driver.raft.preference
         if comparison.difference is not None:
-            self._failed(Failure(Outdated(comparison.difference)))
-        elif not preference.checked:
-            preference.checked = True
+            self._on_failure(Failure(OutdatedDatabase(comparison.difference)))
+        elif not preference.is_verified:
+            preference.is_verified = True
             self._logger.info("the tables are checked, and sound")
 
-    def _mark(self) -> None:
+    def _append_marker(self) -> None:
         """Append an entry at which digests are compared, if the log has grown."""
         driver = self._driver
         if driver.raft.may_serve and driver.raft.log.last_index > self._marked_index:
             self._marked_index = driver.raft.log.last_index + 1
             # If the leader is overloaded, a later marker will cover these entries.
             marked = maybeDeferred(driver.propose, NO_OP)
-            marked.addErrback(lambda failure: failure.trap(Refused))
+            marked.addErrback(lambda failure: failure.trap(ApiError))

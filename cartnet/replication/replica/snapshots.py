@@ -21,14 +21,14 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.replication.raft.messages import Roster
+    from cartnet.replication.raft.messages import ClusterConfiguration
     from cartnet.replication.raft.raft import Output, Raft
     from cartnet.replication.storage.snapshot import Snapshot
     from cartnet.replication.storage.storage import Storage
 
 
 @dataclass
-class _Sending:
+class _OutgoingSnapshot:
     """A snapshot that is being sent to one follower, one part at a time."""
 
     term: int
@@ -38,7 +38,7 @@ class _Sending:
 
 
 @dataclass
-class _Taking:
+class _IncomingSnapshot:
     """A snapshot that is being received. ``part`` is the next one expected."""
 
     leader: str
@@ -48,28 +48,28 @@ class _Taking:
     founders: dict[str, str]
     digest: str
     version: int
-    roster: Roster | None
+    roster: ClusterConfiguration | None
     part: int = 0
     staging: bool = False
     complete: bool = False
 
-    def is_of(self, leader: str, sent: InstallSnapshot) -> bool:
+    def matches(self, leader: str, message: InstallSnapshot) -> bool:
         return (self.leader, self.term, self.last_index) == (
             leader,
-            sent.term,
-            sent.last_index,
+            message.term,
+            message.last_index,
         )
 
 
-class Snapshots:
+class SnapshotTransfers:
     """Transfers one replica's snapshots between its Raft node and its storage."""
 
     def __init__(
         self,
         raft: Raft,
         storage: Storage,
-        tell: Callable[[Callable[[Raft], None]], None],
-        failed: Callable[[Failure], None],
+        with_raft: Callable[[Callable[[Raft], None]], None],
+        on_failure: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
         """:param with_raft: runs a function on the Raft node, then wakes the driver.
@@ -77,41 +77,43 @@ class Snapshots:
         """
         self._raft = raft
         self._storage = storage
-        self._tell = tell
-        self._failed = failed
+        self._with_raft = with_raft
+        self._on_failure = on_failure
         self._logger = logger
-        self._wanted: list[str] = []
+        self._queued_voters: list[str] = []
         self._copying = False
-        self._sending: dict[str, _Sending] = {}
-        self._followed: dict[str, int] = {}
-        self._taking: _Taking | None = None
-        self._installing: _Taking | None = None
+        self._outgoing: dict[str, _OutgoingSnapshot] = {}
+        self._log_holds: dict[str, int] = {}
+        self._incoming: _IncomingSnapshot | None = None
+        self._installing: _IncomingSnapshot | None = None
         self._stopped = False
 
-    def go_on(self, output: Output) -> None:
+    def handle_output(self, output: Output) -> None:
         """Handle the snapshot requests, parts and replies in Raft's output."""
-        if (self._wanted or self._followed or self._sending) and not self._raft.leads:
-            self._forget()
+        if (
+            self._queued_voters or self._log_holds or self._outgoing
+        ) and not self._raft.is_leader:
+            self._end_all_transfers()
         for voter in output.snapshots:
-            self._end(voter)
-            self._wanted.append(voter)
-        if self._wanted and not self._copying:
+            self._end_transfer(voter)
+            self._queued_voters.append(voter)
+        if self._queued_voters and not self._copying:
             self._copy()
         for voter, reply in output.snapshot_replies:
-            self._replied(voter, reply)
+            self._on_reply(voter, reply)
         for leader, part in output.snapshot_parts:
-            self._take(leader, part)
+            self._on_part(leader, part)
 
     def tick(self) -> None:
         """Resend any part that has had no reply for an election timeout.
 
         The final reply to the last part comes only once the snapshot is installed.
         """
-        for voter, sending in list(self._sending.items()):
-            sending.ticks_unanswered += 1
+        for voter, outgoing in list(self._outgoing.items()):
+            outgoing.ticks_unanswered += 1
             if not self._raft.awaits_snapshot(voter):
-                self._end(voter)
-            elif sending.ticks_unanswered >= self._raft.ticks.election:
+                self._end_transfer(voter)
+            elif outgoing.ticks_unanswered >= self._raft.ticks.election:
                 self._send(voter)
 
     @property
@@ -121,46 +123,46 @@ class Snapshots:
         This covers followers that are receiving a snapshot or catching up after one.
         """
         raft = self._raft
-        for voter in list(self._followed):
+        for voter in list(self._log_holds):
             if voter not in raft.connected or raft.has_caught_up(voter):
-                del self._followed[voter]
+                del self._log_holds[voter]
         needed = (
             max(index, raft.match_index(voter))
-            for voter, index in self._followed.items()
+            for voter, index in self._log_holds.items()
         )
         return min(needed, default=None)
 
     def stop(self) -> None:
         """Stop sending snapshots, and release them."""
         self._stopped = True
-        self._forget()
+        self._end_all_transfers()
 
     # --- sending --------------------------------------------------------------------
 
     def _copy(self) -> None:
         self._copying = True
-        voter = self._wanted.pop(0)
+        voter = self._queued_voters.pop(0)
         # The snapshot will be at this index or a later one.
-        self._followed[voter] = self._raft.applied_index
+        self._log_holds[voter] = self._raft.applied_index
         flushed = self._storage.flush()
         flushed.addCallback(partial(self._copy_for, voter, self._raft.term))
-        flushed.addErrback(self._failed)
+        flushed.addErrback(self._on_failure)
 
     def _copy_for(self, voter: str, term: int, _: object) -> None:
         copied = maybeDeferred(self._storage.snapshot)
         copied.addCallbacks(
-            partial(self._copied, voter, term), partial(self._not_copied, voter)
+            partial(self._on_copied, voter, term), partial(self._on_copy_failed, voter)
         )
-        copied.addErrback(self._failed)
+        copied.addErrback(self._on_failure)
 
-    def _not_copied(self, voter: str, reason: Failure) -> None:
+    def _on_copy_failed(self, voter: str, reason: Failure) -> None:
         """Handle a failed copy. Unless the cause is damage, the replica keeps running.
 
         Raft requests another snapshot after a timeout.
         """
         self._copying = False
         if is_damage(reason.value):
-            self._failed(reason)
+            self._on_failure(reason)
         elif not self._stopped:
             self._logger.warn(
                 "the tables cannot be copied for {voter} now, but later: {why}",
@@ -168,104 +170,106 @@ class Snapshots:
                 why=reason.value,
             )
 
-    def _copied(self, voter: str, term: int, snapshot: Snapshot) -> None:
+    def _on_copied(self, voter: str, term: int, snapshot: Snapshot) -> None:
         self._copying = False
-        if self._raft.leads and self._raft.term == term and not self._stopped:
-            self._end(voter)
-            self._sending[voter] = _Sending(term, snapshot)
+        if self._raft.is_leader and self._raft.term == term and not self._stopped:
+            self._end_transfer(voter)
+            self._outgoing[voter] = _OutgoingSnapshot(term, snapshot)
             self._send(voter)
         else:
             snapshot.close()
 
     def _send(self, voter: str) -> None:
-        sending = self._sending[voter]
-        sending.ticks_unanswered = 0
-        snapshot = sending.snapshot
+        outgoing = self._outgoing[voter]
+        outgoing.ticks_unanswered = 0
+        snapshot = outgoing.snapshot
         part = InstallSnapshot(
-            sending.term,
+            outgoing.term,
             snapshot.last_index,
             snapshot.last_term,
-            sending.part,
-            msgspec.Raw(snapshot.part(sending.part)),
-            done=sending.part == snapshot.parts - 1,
+            outgoing.part,
+            msgspec.Raw(snapshot.part(outgoing.part)),
+            done=outgoing.part == snapshot.parts - 1,
             founders=snapshot.founders,
             digest=snapshot.digest,
             version=snapshot.version,
-            roster=snapshot.roster,
+            roster=snapshot.configuration,
         )
-        self._tell(lambda raft: raft.send_snapshot_part(voter, part))
+        self._with_raft(lambda raft: raft.send_snapshot_part(voter, part))
 
-    def _replied(self, voter: str, reply: InstallSnapshotReply) -> None:
-        sending = self._sending.get(voter)
-        if sending is None or sending.snapshot.last_index != reply.last_index:
+    def _on_reply(self, voter: str, reply: InstallSnapshotReply) -> None:
+        outgoing = self._outgoing.get(voter)
+        if outgoing is None or outgoing.snapshot.last_index != reply.last_index:
             return
-        if reply.next_part <= sending.part:
+        if reply.next_part <= outgoing.part:
             return
-        if reply.next_part < sending.snapshot.parts:
-            sending.part = reply.next_part
+        if reply.next_part < outgoing.snapshot.parts:
+            outgoing.part = reply.next_part
             self._send(voter)
 
-    def _end(self, voter: str) -> None:
-        sending = self._sending.pop(voter, None)
-        if sending is not None:
-            sending.snapshot.close()
+    def _end_transfer(self, voter: str) -> None:
+        outgoing = self._outgoing.pop(voter, None)
+        if outgoing is not None:
+            outgoing.snapshot.close()
 
-    def _forget(self) -> None:
-        self._wanted.clear()
-        self._followed.clear()
-        for voter in list(self._sending):
-            self._end(voter)
+    def _end_all_transfers(self) -> None:
+        self._queued_voters.clear()
+        self._log_holds.clear()
+        for voter in list(self._outgoing):
+            self._end_transfer(voter)
 
     # --- receiving ------------------------------------------------------------------
 
-    def _take(self, leader: str, sent: InstallSnapshot) -> None:
-        installing, taking = self._installing, self._taking
+    def _on_part(self, leader: str, message: InstallSnapshot) -> None:
+        installing, incoming = self._installing, self._incoming
         if installing is not None:
-            if installing.is_of(leader, sent):
+            if installing.matches(leader, message):
                 # The leader polls by resending the last part. Replying keeps it
                 # waiting.
-                self._answer(installing)
+                self._acknowledge(installing)
             return
-        if taking is not None and taking.staging:
+        if incoming is not None and incoming.staging:
             return  # The leader will resend this part.
-        if taking is None or not taking.is_of(leader, sent):
-            if sent.part != 0:
+        if incoming is None or not incoming.matches(leader, message):
+            if message.part != 0:
                 return
-            taking = self._taking = _Taking(
+            incoming = self._incoming = _IncomingSnapshot(
                 leader,
-                sent.term,
-                sent.last_index,
-                sent.last_term,
-                sent.founders,
-                sent.digest,
-                sent.version,
-                sent.roster,
+                message.term,
+                message.last_index,
+                message.last_term,
+                message.founders,
+                message.digest,
+                message.version,
+                message.roster,
             )
-        if sent.part < taking.part:
-            self._answer(taking)  # Our earlier reply was lost.
-        if sent.part != taking.part:
+        if message.part < incoming.part:
+            self._acknowledge(incoming)  # Our earlier reply was lost.
+        if message.part != incoming.part:
             return
-        taking.staging = True
-        staged = self._storage.stage(sent.part, bytes(sent.rows))
-        staged.addCallback(lambda _: self._staged(taking, sent))
-        staged.addErrback(self._failed)
+        incoming.staging = True
+        staged = self._storage.stage(message.part, bytes(message.rows))
+        staged.addCallback(lambda _: self._on_staged(incoming, message))
+        staged.addErrback(self._on_failure)
 
-    def _staged(self, taking: _Taking, sent: InstallSnapshot) -> None:
-        taking.staging = False
-        taking.part += 1
-        taking.complete = sent.done
-        self._answer(taking)
+    def _on_staged(self, incoming: _IncomingSnapshot, message: InstallSnapshot) -> None:
+        incoming.staging = False
+        incoming.part += 1
+        incoming.complete = message.done
+        self._acknowledge(incoming)
 
-    def _answer(self, taking: _Taking) -> None:
+    def _acknowledge(self, incoming: _IncomingSnapshot) -> None:
         """Tell the leader which part is expected next."""
-        self._tell(
+        self._with_raft(
             lambda raft: raft.send(
-                taking.leader,
-                InstallSnapshotReply(raft.term, taking.last_index, taking.part),
+                incoming.leader,
+                InstallSnapshotReply(raft.term, incoming.last_index, incoming.part),
             )
         )
 
-    def installs(self, installed: Callable[[int, dict[str, str], int], None]) -> bool:
+    def install_if_ready(
+        self, on_installed: Callable[[int, dict[str, str], int], None]
+    ) -> bool:
         """Start to install a fully received snapshot, unless a write is in progress.
 
         :param on_installed: called with the snapshot's index, founders and version.
@@ -273,39 +277,42 @@ class Snapshots:
         """
         if self._installing is not None:
             return True
-        taking, raft = self._taking, self._raft
-        if taking is None or not taking.complete or raft.is_writing:
+        incoming, raft = self._incoming, self._raft
+        if incoming is None or not incoming.complete or raft.is_writing:
             return False
-        self._taking = None
-        if not raft.begins_install(taking.last_index, taking.last_term):
+        self._incoming = None
+        if not raft.begin_install(incoming.last_index, incoming.last_term):
             return False
-        self._installing = taking
+        self._installing = incoming
 
-        def done(sound: bool) -> None:
+        def done(is_valid: bool) -> None:
             self._installing = None
-            if sound:
-                raft.installed(
-                    taking.leader, taking.last_index, taking.last_term, taking.roster
+            if is_valid:
+                raft.finish_install(
+                    incoming.leader,
+                    incoming.last_index,
+                    incoming.last_term,
+                    incoming.roster,
                 )
-                installed(taking.last_index, taking.founders, taking.version)
+                on_installed(incoming.last_index, incoming.founders, incoming.version)
                 return
             # Send no reply. The leader resends the last part, which may be the only
             # one, and makes a new snapshot after its timeout.
             self._logger.warn(
                 "the snapshot of {leader} at {index} was dropped: its rows differ from"
                 " their digest, so the tables of {leader} may be damaged",
-                leader=taking.leader,
-                index=taking.last_index,
+                leader=incoming.leader,
+                index=incoming.last_index,
             )
-            self._tell(lambda raft: raft.install_refused())
+            self._with_raft(lambda raft: raft.abort_install())
 
-        put_in_place = self._storage.install(
-            taking.last_index,
-            taking.last_term,
-            taking.founders,
-            taking.digest,
-            taking.version,
-            taking.roster,
+        installation = self._storage.install(
+            incoming.last_index,
+            incoming.last_term,
+            incoming.founders,
+            incoming.digest,
+            incoming.version,
+            incoming.roster,
         )
-        put_in_place.addCallback(done).addErrback(self._failed)
+        installation.addCallback(done).addErrback(self._on_failure)
         return True

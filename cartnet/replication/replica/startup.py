@@ -7,18 +7,18 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.replication.raft.configurations import Rosters
+from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.log import Log
-from cartnet.replication.raft.messages import Life
+from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.raft.raft import Raft
-from cartnet.replication.replica.bootstrap import Formation
+from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.replica.driver import Driver
-from cartnet.replication.replica.leadership import Office
-from cartnet.replication.replica.peer_sessions import Meeting
-from cartnet.replication.replica.reconfiguration import Changing
-from cartnet.replication.replica.report import Report
-from cartnet.replication.replica.scrubber import Scrubber, Turns
-from cartnet.replication.replica.version_upgrade import Upgrading
+from cartnet.replication.replica.leadership import LeadershipControl
+from cartnet.replication.replica.peer_sessions import PeerSessions
+from cartnet.replication.replica.reconfiguration import Reconfiguration
+from cartnet.replication.replica.report import StatusReporter
+from cartnet.replication.replica.scrubber import Scrubber, ScrubSchedule
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -26,37 +26,37 @@ if TYPE_CHECKING:
     from twisted.internet.defer import DeferredLock
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
-    from cartnet.replication.replica.config import Membership
-    from cartnet.replication.replica.driver import Surroundings
+    from cartnet.base.environment import Environment
+    from cartnet.replication.replica.config import ReplicaConfig
+    from cartnet.replication.replica.driver import DriverCallbacks
     from cartnet.replication.rpc.handshake import Identity
-    from cartnet.replication.storage.storage import Recovered, Storage
+    from cartnet.replication.storage.storage import RecoveredState, Storage
 
 
 @dataclass(frozen=True)
-class Parts:
+class ReplicaComponents:
     """The parts of a replica that exist once its database is open."""
 
     driver: Driver
-    meeting: Meeting
-    upgrading: Upgrading
-    office: Office
-    changing: Changing
-    report: Report
+    sessions: PeerSessions
+    upgrader: VersionUpgrader
+    leadership: LeadershipControl
+    reconfiguration: Reconfiguration
+    reporter: StatusReporter
     scrubber: Scrubber
 
 
-def recover(
-    recovered: Recovered,
-    membership: Membership,
-    seams: Seams,
+def build_components(
+    recovered: RecoveredState,
+    config: ReplicaConfig,
+    environment: Environment,
     storage: Storage,
-    surroundings: Surroundings,
+    callbacks: DriverCallbacks,
     identity: Identity,
     connections: Callable[[], int],
-    recounts: DeferredLock,
+    scrub_lock: DeferredLock,
     logger: Logger,
-) -> Parts:
+) -> ReplicaComponents:
     """Create and connect the components, without starting them.
 
     :param identity: the replica's identity before its database was opened.
@@ -65,38 +65,42 @@ def recover(
     :raises StartError: the configuration file lists the replica at the wrong position.
     """
     driver = Driver(
-        _raft(recovered, membership, seams, checked=not storage.unchecked),
+        _restore_raft(
+            recovered, config, environment, checked=not storage.is_unverified
+        ),
         storage,
-        seams.clock,
-        surroundings,
-        membership.request_timeout,
-        membership.log_kept,
+        environment.clock,
+        callbacks,
+        config.request_timeout,
+        config.log_kept,
         logger,
     )
-    formation = Formation(
-        membership.name,
-        membership.group.names,
-        Life(recovered.file_id, recovered.starts, identity.incarnation),
+    bootstrap = Bootstrap(
+        config.name,
+        config.group.names,
+        Incarnation(recovered.file_id, recovered.starts, identity.incarnation),
         recovered.founders,
-        recovered.lives,
+        recovered.incarnations,
         recovered.epoch,
-        (recovered.mark or 0) if membership.group.vacant else recovered.mark,
+        (recovered.marker_epoch or 0)
+        if config.group.vacant
+        else recovered.marker_epoch,
     )
-    upgrading = Upgrading(
-        membership,
+    upgrader = VersionUpgrader(
+        config,
         driver,
-        formation,
+        bootstrap,
         recovered.version,
         logger,
-        surroundings.failed_by,
+        callbacks.on_failure,
     )
-    meeting = Meeting(
-        membership,
-        seams,
+    sessions = PeerSessions(
+        config,
+        environment,
         storage,
         driver,
-        formation,
-        upgrading,
+        bootstrap,
+        upgrader,
         msgspec.structs.replace(
             identity,
             file=recovered.file_id,
@@ -104,48 +108,64 @@ def recover(
             group_id=recovered.group_id,
         ),
         logger,
-        surroundings.failed_by,
+        callbacks.on_failure,
     )
-    address_of = meeting.contacts.address
-    office = Office(membership, driver, address_of, seams.clock, logger)
-    changing = Changing(
-        membership, driver, formation, upgrading, address_of, office.not_leader, logger
+    address_of = sessions.peer_set.address
+    leadership = LeadershipControl(
+        config, driver, address_of, environment.clock, logger
     )
-    report = Report(
-        membership,
+    reconfiguration = Reconfiguration(
+        config,
         driver,
-        formation,
-        upgrading,
+        bootstrap,
+        upgrader,
+        address_of,
+        leadership.not_leader_error,
+        logger,
+    )
+    reporter = StatusReporter(
+        config,
+        driver,
+        bootstrap,
+        upgrader,
         storage.file_bytes,
         connections,
-        seams.clock,
+        environment.clock,
         logger,
     )
-    order = membership.group.preference
-    turns = Turns(order.index(membership.name), len(order), seams.wall)
+    order = config.group.preference
+    schedule = ScrubSchedule(order.index(config.name), len(order), environment.wall)
     scrubber = Scrubber(
         driver,
-        storage.recount,
-        recounts,
-        turns,
-        seams.clock,
-        surroundings.failed_by,
+        storage.scrub,
+        scrub_lock,
+        schedule,
+        environment.clock,
+        callbacks.on_failure,
         logger,
     )
-    return Parts(driver, meeting, upgrading, office, changing, report, scrubber)
+    return ReplicaComponents(
+        driver, sessions, upgrader, leadership, reconfiguration, reporter, scrubber
+    )
 
 
-def _raft(
-    recovered: Recovered, membership: Membership, seams: Seams, *, checked: bool
+def _restore_raft(
+    recovered: RecoveredState,
+    config: ReplicaConfig,
+    environment: Environment,
+    *,
+    checked: bool,
 ) -> Raft:
-    rosters = Rosters(membership.first_roster(recovered.founders), *recovered.rosters)
-    membership.check_place(rosters.latest)
+    rosters = ConfigurationHistory(
+        config.initial_membership(recovered.founders), *recovered.configurations
+    )
+    config.check_position(rosters.latest)
     return Raft(
-        membership.name,
+        config.name,
         rosters.latest.voters,
-        rosters=rosters,
-        ticks=membership.ticks,
-        random=seams.random,
+        configurations=rosters,
+        ticks=config.ticks,
+        random=environment.random,
         log=Log(
             recovered.term_runs,
             recovered.last_index,
@@ -156,7 +176,7 @@ def _raft(
         hard_state=recovered.hard_state,
         commit_index=recovered.commit_index,
         applied_index=recovered.applied_index,
-        admitted=recovered.founders.get(membership.name) == recovered.file_id,
-        lexical=membership.lexical,
-        checked=checked,
+        admitted=recovered.founders.get(config.name) == recovered.file_id,
+        lexical=config.lexical,
+        is_verified=checked,
     )

@@ -23,7 +23,7 @@ class Ticker:
         clock: IReactorTime,
         seconds: float,
         tick: Callable[[int], object],
-        failed: Callable[[Failure], object],
+        on_failure: Callable[[Failure], object],
     ) -> None:
         """:param seconds: the length of a tick.
         :param on_failure: called if ``tick`` raises, which also stops the ticker.
@@ -31,41 +31,41 @@ class Ticker:
         self._clock = clock
         self._seconds = seconds
         self._tick = tick
-        self._failed = failed
-        self._began = 0.0
+        self._on_failure = on_failure
+        self._started_at = 0.0
         self._running = False
         self._count = 0
-        self._next: IDelayedCall | None = None
+        self._timer: IDelayedCall | None = None
 
     def start(self) -> None:
         """Start ticking. The first call comes after one interval."""
-        self._began = self._clock.seconds()
+        self._started_at = self._clock.seconds()
         self._running = True
-        self._wait()
+        self._schedule()
 
     def stop(self) -> None:
         """Stop ticking."""
         self._running = False
-        if self._next is not None:
-            self._next.cancel()
-            self._next = None
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
 
-    def _wait(self) -> None:
+    def _schedule(self) -> None:
         now = self._clock.seconds()
-        left = self._seconds - (now - self._began) % self._seconds
+        left = self._seconds - (now - self._started_at) % self._seconds
         if now + left == now:  # The remainder is below the precision of a float.
             left = self._seconds
-        self._next = self._clock.callLater(left, self._passed)
+        self._timer = self._clock.callLater(left, self._on_timer)
 
-    def _passed(self) -> None:
-        self._next = None
-        count = int((self._clock.seconds() - self._began) / self._seconds)
+    def _on_timer(self) -> None:
+        self._timer = None
+        count = int((self._clock.seconds() - self._started_at) / self._seconds)
         ticks, self._count = count - self._count, count
         try:
             if ticks > 0:
                 self._tick(ticks)
         except Exception:
-            self._failed(Failure())
+            self._on_failure(Failure())
         else:
             if self._running:
-                self._wait()
+                self._schedule()

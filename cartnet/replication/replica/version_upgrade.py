@@ -16,8 +16,8 @@ from twisted.internet.defer import maybeDeferred
 
 from cartnet import __version__
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.replication.raft.messages import Upgrade, group_command
+from cartnet.base.errors import ApiError
+from cartnet.replication.raft.messages import Upgrade, decode_group_command
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -25,13 +25,13 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.replication.replica.bootstrap import Formation
-    from cartnet.replication.replica.config import Membership
+    from cartnet.replication.replica.bootstrap import Bootstrap
+    from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
     from cartnet.replication.rpc.handshake import Identity
 
 
-class Upgrading:
+class VersionUpgrader:
     """Tracks the group's format version, and on the leader proposes upgrades.
 
     :ivar version: the format version, according to this replica's applied log.
@@ -39,101 +39,101 @@ class Upgrading:
 
     def __init__(
         self,
-        membership: Membership,
+        config: ReplicaConfig,
         driver: Driver,
-        formation: Formation,
+        bootstrap: Bootstrap,
         version: int,
         logger: Logger,
-        failed: Callable[[Failure], None],
+        on_failure: Callable[[Failure], None],
     ) -> None:
         """:param version: the format version of the tables at start-up.
         :param on_failure: called after an unexpected error.
         """
         self.version = version
-        self._membership = membership
+        self._config = config
         self._driver = driver
-        self._formation = formation
+        self._bootstrap = bootstrap
         self._logger = logger
-        self._failed = failed
-        self._proposed = 0
-        self._awaited: dict[str, str] = {}
+        self._on_failure = on_failure
+        self._proposed_version = 0
+        self._logged_blockers: dict[str, str] = {}
 
     def tick(self) -> None:
         """On the leader, propose an upgrade once all members support it."""
         if self.version == versions.NEWEST or not self._driver.raft.may_serve:
             return
-        awaited = self.awaited
-        if awaited and awaited != self._awaited:
-            self._awaited = awaited
+        blockers = self.blockers
+        if blockers and blockers != self._logged_blockers:
+            self._logged_blockers = blockers
             self._logger.info(
                 "the group speaks version {version}; for version {next} it waits for"
                 " {members}",
                 version=self.version,
                 next=versions.NEWEST,
-                members=described(awaited),
+                members=describe_blockers(blockers),
             )
-        if not awaited and not self._proposed:
+        if not blockers and not self._proposed_version:
             self._propose(versions.NEWEST)
 
     @property
-    def awaited(self) -> dict[str, str]:
+    def blockers(self) -> dict[str, str]:
         """The members that block an upgrade, each with the reason.
 
         Only the leader knows this. A hung member does not block: it is still connected,
         has reported its version, and will catch up later.
         """
-        if self.version == versions.NEWEST or not self._driver.raft.leads:
+        if self.version == versions.NEWEST or not self._driver.raft.is_leader:
             return {}
-        awaited = {}
-        for name in sorted(self._driver.raft.rosters.latest.members):
-            if name == self._membership.name:
+        blockers = {}
+        for name in sorted(self._driver.raft.configurations.latest.members):
+            if name == self._config.name:
                 continue
-            speaks = self._formation.speaks(name)
-            if speaks is None:
-                awaited[name] = "not connected"
-            elif speaks < versions.NEWEST:
-                awaited[name] = f"speaks version {speaks}"
-        return awaited
+            peer_version = self._bootstrap.peer_version(name)
+            if peer_version is None:
+                blockers[name] = "not connected"
+            elif peer_version < versions.NEWEST:
+                blockers[name] = f"speaks version {peer_version}"
+        return blockers
 
     def _propose(self, version: int) -> None:
-        self._proposed = version
+        self._proposed_version = version
         entry = msgspec.Raw(msgspec.json.encode(Upgrade(version)))
         proposed = maybeDeferred(self._driver.propose, entry)
         # If the proposal fails, the next tick tries again.
-        proposed.addErrback(lambda failure: failure.trap(Refused))
-        proposed.addCallback(self._ended).addErrback(self._failed)
+        proposed.addErrback(lambda failure: failure.trap(ApiError))
+        proposed.addCallback(self._on_proposal_done).addErrback(self._on_failure)
 
-    def _ended(self, _: object) -> None:
-        self._proposed = 0
+    def _on_proposal_done(self, _: object) -> None:
+        self._proposed_version = 0
 
-    def speaks(self, version: int) -> None:
+    def set_version(self, version: int) -> None:
         """Record the version that a log entry or a snapshot gave the tables."""
         if version > self.version:
             self.version = version
             self._logger.info("the group speaks version {version} now", version=version)
 
-    def too_old(self, identity: Identity) -> str | None:
+    def too_old_reason(self, identity: Identity) -> str | None:
         """Return why a member's release is too old to take part, or None."""
         # Include uncommitted upgrades, because a new peer would be sent them too.
-        version = max(self.version, self._proposed, *self._logged())
+        version = max(self.version, self._proposed_version, *self._unapplied_versions())
         if identity.speaks >= version:
             return None
         return (
-            f"group {self._membership.group.name} speaks version {version}, the release"
+            f"group {self._config.group.name} speaks version {version}, the release"
             f" of {identity.replica} only {identity.speaks}: start {identity.replica}"
             f" with cartnet {__version__}"
         )
 
-    def _logged(self) -> Iterator[int]:
+    def _unapplied_versions(self) -> Iterator[int]:
         """Yield the versions of the upgrade entries that are not applied yet."""
         raft = self._driver.raft
         waiting = raft.log.last_index - raft.applied_index
         for entry in raft.log.slice(raft.applied_index + 1, waiting, sys.maxsize) or ():
-            command = group_command(bytes(entry.command))
+            command = decode_group_command(bytes(entry.command))
             if isinstance(command, Upgrade):
                 yield command.upgrade
 
 
-def described(awaited: dict[str, str]) -> str:
+def describe_blockers(blockers: dict[str, str]) -> str:
     """Format the members that block an upgrade, each with the reason."""
-    return ", ".join(f"{name} ({why})" for name, why in awaited.items())
+    return ", ".join(f"{name} ({reason})" for name, reason in blockers.items())

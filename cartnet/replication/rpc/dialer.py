@@ -13,14 +13,19 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
 
+from cartnet.base.escapes import one_line
 from cartnet.base.limits import (
     HELLO_SECONDS_MAX,
     LINE_BYTES_MAX,
-    STRANGER_LINE_BYTES_MAX,
+    UNAUTHENTICATED_LINE_BYTES_MAX,
 )
-from cartnet.base.quoting import one_line
 from cartnet.replication.rpc.framing import LineSplitter, LineTooLong
-from cartnet.replication.rpc.handshake import Handshake, HelloRefused, Identity, NotYet
+from cartnet.replication.rpc.handshake import (
+    Handshake,
+    HandshakeError,
+    Identity,
+    PeerNotReady,
+)
 from cartnet.replication.rpc.replies import BadReply, decode_reply
 
 if TYPE_CHECKING:
@@ -32,7 +37,7 @@ if TYPE_CHECKING:
 
 
 @implementer(IPushProducer)
-class Connection(Protocol):
+class OutboundConnection(Protocol):
     """An outbound connection that runs the handshake and then exchanges lines.
 
     :ivar peer: the remote identity, set once it is authenticated.
@@ -45,7 +50,7 @@ class Connection(Protocol):
         self,
         handshake: Handshake,
         clock: IReactorTime,
-        proven: Deferred[Connection],
+        authenticated: Deferred[OutboundConnection],
         on_line: Callable[[bytes], None],
         on_lost: Callable[[], None],
         *,
@@ -57,13 +62,13 @@ class Connection(Protocol):
         :param on_lost: called once when an authenticated connection ends.
         """
         self.eager = eager
-        self._proven = proven
+        self._authenticated = authenticated
         self._handshake = handshake
         self._clock = clock
         self._on_line = on_line
         self._on_lost = on_lost
-        self._splitter = LineSplitter(STRANGER_LINE_BYTES_MAX)
-        self._too_late: IDelayedCall | None = None
+        self._splitter = LineSplitter(UNAUTHENTICATED_LINE_BYTES_MAX)
+        self._handshake_timer: IDelayedCall | None = None
         self._ended = False
         self._paused = False
         self._bytes_while_paused = 0
@@ -111,7 +116,9 @@ class Connection(Protocol):
             # hosts.
             self._stream.setTcpKeepAlive(True)
         self._stream.registerProducer(self, True)
-        self._too_late = self._clock.callLater(HELLO_SECONDS_MAX, self._hangs)
+        self._handshake_timer = self._clock.callLater(
+            HELLO_SECONDS_MAX, self._on_handshake_timeout
+        )
         self.send(self._handshake.start())
 
     @override
@@ -123,38 +130,38 @@ class Connection(Protocol):
         except LineTooLong as too_long:
             lines = too_long.lines
             self._stream.abortConnection()
-        self._take(lines)
+        self._handle_lines(lines)
 
-    def _take(self, lines: list[bytes]) -> None:
+    def _handle_lines(self, lines: list[bytes]) -> None:
         for line in lines:
             if self._ended:
                 return
             if self._handshake.done:
                 self._on_line(line)
             else:
-                self._shake(line)
+                self._handle_handshake_line(line)
 
-    def _shake(self, line: bytes) -> None:
+    def _handle_handshake_line(self, line: bytes) -> None:
         try:
-            answer = self._handshake.receive(line)
-        except HelloRefused as refused:
-            self._give_up(_said_by_the_other(line) or refused)
+            reply = self._handshake.receive(line)
+        except HandshakeError as rejection:
+            self._abort_with(_parse_rejection(line) or rejection)
             return
-        if answer is not None:
-            self.send(answer)
+        if reply is not None:
+            self.send(reply)
         if self._handshake.done:
             assert self._handshake.peer is not None
             self.peer = self._handshake.peer
             self._splitter.bytes_max = LINE_BYTES_MAX
-            self._cancel_too_late()
-            self._proven.callback(self)
+            self._cancel_handshake_timer()
+            self._authenticated.callback(self)
 
-    def _hangs(self) -> None:
-        self._give_up(error.TimeoutError(string="no answer to the hello"))
+    def _on_handshake_timeout(self) -> None:
+        self._abort_with(error.TimeoutError(string="no answer to the hello"))
 
-    def _give_up(self, why: Exception) -> None:
+    def _abort_with(self, cause: Exception) -> None:
         self.abort()
-        self._fail(Failure(why))
+        self._fail(Failure(cause))
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
@@ -170,16 +177,16 @@ class Connection(Protocol):
             self._fail(reason)
 
     def _fail(self, reason: Failure) -> None:
-        if not self._proven.called:
-            self._proven.errback(reason)
+        if not self._authenticated.called:
+            self._authenticated.errback(reason)
 
     def _end(self) -> None:
         self._ended = True
-        self._cancel_too_late()
+        self._cancel_handshake_timer()
 
-    def _cancel_too_late(self) -> None:
-        if self._too_late is not None and self._too_late.active():
-            self._too_late.cancel()
+    def _cancel_handshake_timer(self) -> None:
+        if self._handshake_timer is not None and self._handshake_timer.active():
+            self._handshake_timer.cancel()
 
     # --- IPushProducer: backpressure -------------------------------------------------
 
@@ -194,16 +201,16 @@ class Connection(Protocol):
         """Do nothing, because :meth:`connectionLost` follows."""
 
 
-def _said_by_the_other(line: bytes) -> HelloRefused | None:
+def _parse_rejection(line: bytes) -> HandshakeError | None:
     """Return the remote side's rejection if ``line`` is an error reply, else None."""
     try:
-        refused = decode_reply(line).error
+        rejection = decode_reply(line).error
     except BadReply:
         return None
-    if refused is None:
+    if rejection is None:
         return None
-    kind = NotYet if refused.code == "unavailable" else HelloRefused
-    return kind(f"it says: {one_line(refused.message)}")
+    kind = PeerNotReady if rejection.code == "unavailable" else HandshakeError
+    return kind(f"it says: {one_line(rejection.message)}")
 
 
 def dial(
@@ -214,25 +221,27 @@ def dial(
     on_lost: Callable[[], None],
     *,
     eager: bool = False,
-) -> Deferred[Connection]:
+) -> Deferred[OutboundConnection]:
     """Connect and run the handshake. Cancel the Deferred to abandon the attempt.
 
     It fails with the network's error, with ``TimeoutError`` if the remote side hangs,
-    or with :class:`~cartnet.replication.rpc.handshake.HelloRefused`.
+    or with :class:`~cartnet.replication.rpc.handshake.HandshakeError`.
     """
 
-    def give_up(_: object) -> None:
+    def cancel(_: object) -> None:
         connecting.cancel()
         connection.abort()
 
-    def failed(reason: Failure) -> None:
-        if not proven.called:
-            proven.errback(reason)
+    def on_failed(reason: Failure) -> None:
+        if not authenticated.called:
+            authenticated.errback(reason)
 
-    proven: Deferred[Connection] = Deferred(give_up)
-    connection = Connection(handshake, clock, proven, on_line, on_lost, eager=eager)
+    authenticated: Deferred[OutboundConnection] = Deferred(cancel)
+    connection = OutboundConnection(
+        handshake, clock, authenticated, on_line, on_lost, eager=eager
+    )
     factory = Factory.forProtocol(lambda: connection)
     factory.noisy = False
     connecting: Deferred[Any] = endpoint.connect(factory)
-    connecting.addErrback(failed)
-    return proven
+    connecting.addErrback(on_failed)
+    return authenticated

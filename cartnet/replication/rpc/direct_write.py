@@ -6,10 +6,10 @@ from typing import Any
 
 from twisted.internet.tcp import Connection
 
-from cartnet.base.limits import GATHERED_BYTES_MAX
+from cartnet.base.limits import WRITE_BATCH_BYTES_MAX
 
 
-class Outlet:
+class DirectWriter:
     """Writes straight to a transport's socket, until a write does not fit.
 
     Twisted registers the socket with the reactor, waits until it is writable, and
@@ -41,7 +41,7 @@ class Outlet:
         stream.write(bytes(data))
 
 
-class Outbox:
+class WriteBatcher:
     """Collects the writes of one reactor turn, and sends them after it.
 
     Many lines to one socket then take one system call. Each call also wakes a reader
@@ -50,28 +50,28 @@ class Outbox:
     """
 
     def __init__(self) -> None:
-        self._gathered: dict[Outlet, bytearray] = {}
+        self._buffers: dict[DirectWriter, bytearray] = {}
 
-    def write(self, outlet: Outlet, data: bytes) -> None:
+    def write(self, writer: DirectWriter, data: bytes) -> None:
         """Queue ``data`` after all earlier writes to the same writer."""
-        gathered = self._gathered.get(outlet)
-        if gathered is None:
-            if outlet.reactor is None:
-                outlet.write(data)
+        buffered = self._buffers.get(writer)
+        if buffered is None:
+            if writer.reactor is None:
+                writer.write(data)
                 return
-            if not self._gathered:
-                outlet.reactor.callLater(0, self.flush)
-            gathered = self._gathered[outlet] = bytearray()
-        gathered += data
-        if len(gathered) > GATHERED_BYTES_MAX:
+            if not self._buffers:
+                writer.reactor.callLater(0, self.flush)
+            buffered = self._buffers[writer] = bytearray()
+        buffered += data
+        if len(buffered) > WRITE_BATCH_BYTES_MAX:
             self.flush()
 
     def flush(self) -> None:
         """Send everything now, for example before a connection is closed."""
-        gathered, self._gathered = self._gathered, {}
-        for outlet, data in gathered.items():
-            outlet.write(data)
+        buffered, self._buffers = self._buffers, {}
+        for writer, data in buffered.items():
+            writer.write(data)
 
-    def drop(self, outlet: Outlet) -> None:
+    def drop(self, writer: DirectWriter) -> None:
         """Discard the data that is queued for one writer."""
-        self._gathered.pop(outlet, None)
+        self._buffers.pop(writer, None)

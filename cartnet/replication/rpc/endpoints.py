@@ -8,14 +8,14 @@ from twisted.internet.endpoints import serverFromString
 from twisted.internet.error import CannotListenError
 from twisted.python.failure import Failure
 
-from cartnet.replication.cluster.endpoint_strings import listening
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 
-_IN_CLEAR: Final = "options that Twisted knows, as in tcp:8080:interface=127.0.0.1"
-_ENCRYPTED: Final = (
+_PLAIN_HINT: Final = "options that Twisted knows, as in tcp:8080:interface=127.0.0.1"
+_TLS_HINT: Final = (
     "a key and its certificate, PEM files that can be read, as in"
     " ssl:8443:privateKey=key.pem:certKey=cert.pem"
 )
@@ -32,9 +32,9 @@ def listen(
     """
     outcome: list[IListeningPort | Failure] = []
     if text.startswith("ssl:"):
-        from cartnet.replication.rpc.tls.server_port import Renewing
+        from cartnet.replication.rpc.tls.server_port import ReloadingTlsFactory
 
-        reactor = Renewing(reactor, text, factory, name)
+        reactor = ReloadingTlsFactory(reactor, text, factory, name)
     # Endpoints are plugins, so a wrong option or a bad file may raise anything.
     try:
         serverFromString(reactor, text).listen(factory).addBoth(outcome.append)
@@ -49,14 +49,15 @@ def listen(
             f"the {name} port {text} cannot be had: {error.socketError}; stop what"
             f" holds it, or give another one or none with --{name}"
         )
-    right = _ENCRYPTED if listening(text).encrypted else _IN_CLEAR
+    hint = _TLS_HINT if parse_endpoint(text).encrypted else _PLAIN_HINT
     raise StartError(
-        f"the {name} port {text} cannot be had: {_why(error)}; expected {right}, or"
+        f"the {name} port {text} cannot be had: {_describe_error(error)}; expected "
+        f"{hint}, or"
         f" none with --{name}"
     )
 
 
-def _why(error: BaseException | None) -> str:
+def _describe_error(error: BaseException | None) -> str:
     if isinstance(error, OSError) and error.filename is not None:
         return f"{error.filename}: {error.strerror}"
     return f"{type(error).__name__}: {error}"

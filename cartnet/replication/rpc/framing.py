@@ -51,10 +51,10 @@ class LineSplitter:
     def __init__(self, bytes_max: int) -> None:
         self.bytes_max = bytes_max
         self._rest = bytearray()
-        self._lost = False
+        self._overflowed = False
 
     @property
-    def unfinished(self) -> int:
+    def partial_bytes(self) -> int:
         """The number of buffered bytes of the incomplete last line."""
         return len(self._rest)
 
@@ -63,7 +63,7 @@ class LineSplitter:
 
         :raises LineTooLong: raised once; all later data is ignored.
         """
-        if self._lost:
+        if self._overflowed:
             return []
         lines = data.split(b"\n")
         rest = lines.pop()
@@ -88,7 +88,7 @@ class LineSplitter:
                 break
         if good == len(lines) and len(self._rest) <= self.bytes_max + 1:
             return
-        self._lost = True
+        self._overflowed = True
         self._rest.clear()
         raise LineTooLong(self.bytes_max, lines[:good])
 

@@ -33,21 +33,23 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
+from cartnet.base.escapes import one_line, quote_value
 from cartnet.base.limits import HELLO_MEMBERS_MAX, HELLO_STRING_CHARACTERS_MAX
-from cartnet.base.quoting import one_line, shown
-from cartnet.replication.raft.messages import Life
+from cartnet.replication.raft.messages import Incarnation
 
-HANDSHAKE: Final = 1
+HANDSHAKE_VERSION: Final = 1
 """The version of the handshake itself, which is the same in every release. Later lines
 follow :mod:`cartnet.base.versions`.
 """
 
 _HELLO: Final = re.compile(rb'\s*\{\s*"hello"\s*:')
-_SPEAKS: Final = re.compile(r"r(\d{1,9})\.")
+_VERSION_PREFIX: Final = re.compile(r"r(\d{1,9})\.")
 
 Name = Annotated[str, msgspec.Meta(max_length=HELLO_STRING_CHARACTERS_MAX)]
-Files = Annotated[dict[Name, Name], msgspec.Meta(max_length=HELLO_MEMBERS_MAX)]
-Lives = Annotated[dict[Name, Life], msgspec.Meta(max_length=HELLO_MEMBERS_MAX)]
+FileIds = Annotated[dict[Name, Name], msgspec.Meta(max_length=HELLO_MEMBERS_MAX)]
+Incarnations = Annotated[
+    dict[Name, Incarnation], msgspec.Meta(max_length=HELLO_MEMBERS_MAX)
+]
 Purpose = Literal["peer", "client", "supervisor"]
 Side = Literal["dialer", "listener"]
 
@@ -86,19 +88,21 @@ class Identity(
     incarnation: Name = ""
     file: Name | None = None
     starts: int = 0
-    lives: Lives = msgspec.field(default_factory=dict)
-    founders: Files = msgspec.field(default_factory=dict)
-    met: Files = msgspec.field(default_factory=dict)
+    lives: Incarnations = msgspec.field(default_factory=dict)
+    founders: FileIds = msgspec.field(default_factory=dict)
+    met: FileIds = msgspec.field(default_factory=dict)
     group_id: Name | None = None
     leads: bool = False
     speaks: int = versions.FIRST
     address: Name = ""
     epoch: int = 0
 
-    def told_to(self, version: int) -> Identity:
+    def for_version(self, version: int) -> Identity:
         """Return this identity without the fields that ``version`` does not know."""
         return (
-            self if version >= versions.ROSTERS else replace(self, address="", epoch=0)
+            self
+            if version >= versions.V6_MEMBERSHIP
+            else replace(self, address="", epoch=0)
         )
 
     def supersedes(self, other: Identity) -> bool:
@@ -123,11 +127,11 @@ class Identity(
         )
 
     @property
-    def life(self) -> Life | None:
+    def life(self) -> Incarnation | None:
         """The sender's incarnation, or None until its database is open."""
         if self.file is None:
             return None
-        return Life(self.file, self.starts, self.incarnation)
+        return Incarnation(self.file, self.starts, self.incarnation)
 
 
 class _Hello(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -151,11 +155,11 @@ _decode_proof = msgspec.json.Decoder(_Proof).decode
 _decode_identity = msgspec.json.Decoder(Identity).decode
 
 
-class HelloRefused(Exception):
+class HandshakeError(Exception):
     """The handshake failed. The message describes the mismatch."""
 
 
-class NotYet(HelloRefused):
+class PeerNotReady(HandshakeError):
     """The remote side is still starting, so the handshake should be retried."""
 
 
@@ -179,7 +183,7 @@ class Handshake:
         :param challenge: a random string that was never used before.
         :param secrets: this side proves the first, and accepts a proof of any.
         :param check: returns the reason to reject the remote identity, or None. It may
-            raise :class:`NotYet`.
+            raise :class:`PeerNotReady`.
         """
         self.peer: Identity | None = None
         self.done = False
@@ -193,7 +197,7 @@ class Handshake:
     def start(self) -> bytes:
         """Return the dialer's first line."""
         assert self._side == "dialer"
-        return self._say_hello(self._identity())
+        return self._make_hello(self._identity())
 
     def receive(self, line: bytes) -> bytes | None:
         """Process the remote side's next line, and return the reply, if any.
@@ -203,101 +207,106 @@ class Handshake:
         assert not self.done
         try:
             if self.peer is None:
-                return self._take_hello(line)
-            return self._take_proof(line)
+                return self._on_hello(line)
+            return self._on_proof(line)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
-            wanted = "a hello" if self.peer is None else "a proof"
-            raise HelloRefused(f"{shown(line)} came instead of {wanted}") from None
+            expected = "a hello" if self.peer is None else "a proof"
+            raise HandshakeError(
+                f"{quote_value(line)} came instead of {expected}"
+            ) from None
 
-    def _say_hello(self, identity: Identity) -> bytes:
-        hello = _Hello(identity, self._challenge, HANDSHAKE)
+    def _make_hello(self, identity: Identity) -> bytes:
+        hello = _Hello(identity, self._challenge, HANDSHAKE_VERSION)
         self._lines[self._side] = line = msgspec.json.encode(hello)
         return line
 
-    def _take_hello(self, line: bytes) -> bytes:
+    def _on_hello(self, line: bytes) -> bytes:
         # Check the version first, because other versions may have another format.
         version = _decode_version(line).version
-        if version != HANDSHAKE:
-            raise HelloRefused(f"protocol version {shown(version)}, here {HANDSHAKE}")
+        if version != HANDSHAKE_VERSION:
+            raise HandshakeError(
+                f"protocol version {quote_value(version)}, here {HANDSHAKE_VERSION}"
+            )
         hello = _decode_hello(line)
-        speaks = _SPEAKS.match(hello.challenge)
-        theirs = hello.hello
-        if speaks is not None:
-            theirs = replace(theirs, speaks=int(speaks[1]))
-        mine = self._identity().told_to(theirs.speaks)
-        if theirs.cluster != mine.cluster:
-            raise HelloRefused(
-                f"cluster {shown(theirs.cluster)}, here {shown(mine.cluster)}"
+        prefix = _VERSION_PREFIX.match(hello.challenge)
+        remote = hello.hello
+        if prefix is not None:
+            remote = replace(remote, speaks=int(prefix[1]))
+        local = self._identity().for_version(remote.speaks)
+        if remote.cluster != local.cluster:
+            raise HandshakeError(
+                f"cluster {quote_value(remote.cluster)}, here "
+                f"{quote_value(local.cluster)}"
             )
         if self._side == "listener":
-            self._meet(theirs)
+            self._accept(remote)
             self._lines["dialer"] = line
-            whole = theirs.purpose == "peer" and not _takes_more(theirs)
-            return self._say_hello(mine if whole else mine.brief_for(theirs))
+            send_full = remote.purpose == "peer" and not _supports_brief_hello(remote)
+            return self._make_hello(local if send_full else local.brief_for(remote))
         # A brief hello has no members hash, so assume a match until the full one.
-        brief = _takes_more(theirs)
-        self._meet(replace(theirs, members=mine.members) if brief else theirs)
+        brief = _supports_brief_hello(remote)
+        self._accept(replace(remote, members=local.members) if brief else remote)
         self._lines["listener"] = line
         return msgspec.json.encode(_Proof(self._proof_of("dialer")))
 
-    def _meet(self, theirs: Identity) -> None:
-        reason = self._check(theirs)
+    def _accept(self, remote: Identity) -> None:
+        reason = self._check(remote)
         if reason is not None:
-            raise HelloRefused(reason)
-        self.peer = theirs
+            raise HandshakeError(reason)
+        self.peer = remote
 
-    def _take_proof(self, line: bytes) -> bytes | None:
+    def _on_proof(self, line: bytes) -> bytes | None:
         assert self.peer is not None
         other: Side = "dialer" if self._side == "listener" else "listener"
-        said = _decode_proof(line)
-        more = b"" if said.hello is msgspec.UNSET else bytes(said.hello)
+        received = _decode_proof(line)
+        full_hello = b"" if received.hello is msgspec.UNSET else bytes(received.hello)
         for secret in self._secrets:
-            proof = self._proof_of(other, more, secret)
-            if hmac.compare_digest(said.proof.encode(), proof.encode()):
+            proof = self._proof_of(other, full_hello, secret)
+            if hmac.compare_digest(received.proof.encode(), proof.encode()):
                 # Reply with the same secret, which the remote side is known to accept.
                 self._secrets = (secret,)
                 break
         else:
-            raise HelloRefused("the secret differs from the one here")
+            raise HandshakeError("the secret differs from the one here")
         if self._side == "listener":
             self.done = True
-            return self._answer_proof(self.peer)
-        if _takes_more(self.peer):
-            self._meet(replace(_decode_identity(more), speaks=self.peer.speaks))
+            return self._reply_to_proof(self.peer)
+        if _supports_brief_hello(self.peer):
+            self._accept(replace(_decode_identity(full_hello), speaks=self.peer.speaks))
         self.done = True
         return None
 
-    def _answer_proof(self, theirs: Identity) -> bytes:
-        if not _takes_more(theirs):
+    def _reply_to_proof(self, remote: Identity) -> bytes:
+        if not _supports_brief_hello(remote):
             return msgspec.json.encode(_Proof(self._proof_of("listener")))
-        more = msgspec.json.encode(self._identity().told_to(theirs.speaks))
-        proof = self._proof_of("listener", more)
-        return msgspec.json.encode(_Proof(proof, msgspec.Raw(more)))
+        full_hello = msgspec.json.encode(self._identity().for_version(remote.speaks))
+        proof = self._proof_of("listener", full_hello)
+        return msgspec.json.encode(_Proof(proof, msgspec.Raw(full_hello)))
 
     def _proof_of(
-        self, side: Side, more: bytes = b"", secret: bytes | None = None
+        self, side: Side, full_hello: bytes = b"", secret: bytes | None = None
     ) -> str:
         """Compute the proof that ``side`` sends.
 
         :param full_hello: the hello that accompanies the proof, if any.
         :param secret: the key; by default this side's first secret.
         """
-        said = [side.encode(), *map(self._lines.__getitem__, _SIDES)]
-        if more:
-            said.append(more)
-        known = self._secrets[0] if secret is None else secret
-        return hmac.new(known, b"\n".join(said), hashlib.sha256).hexdigest()
+        parts = [side.encode(), *map(self._lines.__getitem__, _SIDES)]
+        if full_hello:
+            parts.append(full_hello)
+        key = self._secrets[0] if secret is None else secret
+        return hmac.new(key, b"\n".join(parts), hashlib.sha256).hexdigest()
 
 
-def _takes_more(theirs: Identity) -> bool:
+def _supports_brief_hello(remote: Identity) -> bool:
     """Return whether a peer's release supports a hello in the listener's proof."""
-    return theirs.speaks > versions.FIRST
+    return remote.speaks > versions.FIRST
 
 
 _SIDES: Final[tuple[Side, ...]] = ("dialer", "listener")
 
 
-def is_supervisors_hello(line: bytes) -> bool:
+def is_supervisor_hello(line: bytes) -> bool:
     """Return whether a line is a hello that claims to come from a supervisor."""
     try:
         return _decode_hello(line).hello.purpose == "supervisor"
@@ -310,23 +319,24 @@ def is_hello(line: bytes) -> bool:
     return _HELLO.match(line) is not None
 
 
-def peer_mismatch(mine: Identity, theirs: Identity, name: str | None) -> str | None:
+def peer_mismatch(local: Identity, remote: Identity, name: str | None) -> str | None:
     """Return why two replicas cannot be in the same group, or None if they can.
 
     :param name: the member that was dialled, or None for an inbound connection.
     """
-    theirs_shown = one_line(theirs.replica)
-    if theirs.group != mine.group:
-        return f"group {shown(theirs.group)}, here {shown(mine.group)}"
-    if name is not None and theirs.replica != name:
-        return f"{theirs_shown} answers at the address of {name}"
-    if theirs.replica == mine.replica:
-        return f"{mine.replica} runs elsewhere too"
-    if theirs.members != mine.members:
+    remote_name = one_line(remote.replica)
+    if remote.group != local.group:
+        return f"group {quote_value(remote.group)}, here {quote_value(local.group)}"
+    if name is not None and remote.replica != name:
+        return f"{remote_name} answers at the address of {name}"
+    if remote.replica == local.replica:
+        return f"{local.replica} runs elsewhere too"
+    if remote.members != local.members:
         return (
-            f"{theirs_shown} has other members of group {mine.group} configured:"
-            f" their hash is {shown(theirs.members)}, here {shown(mine.members)}"
+            f"{remote_name} has other members of group {local.group} configured:"
+            f" their hash is {quote_value(remote.members)}, here "
+            f"{quote_value(local.members)}"
         )
-    if mine.group_id and theirs.group_id and theirs.group_id != mine.group_id:
-        return f"group id {shown(theirs.group_id)}, here {shown(mine.group_id)}"
+    if local.group_id and remote.group_id and remote.group_id != local.group_id:
+        return f"group id {quote_value(remote.group_id)}, here {quote_value(local.group_id)}"
     return None

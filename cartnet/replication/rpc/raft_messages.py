@@ -7,8 +7,8 @@ from typing import Final
 
 import msgspec
 
+from cartnet.base.escapes import one_line
 from cartnet.base.limits import INTEGER_MAX
-from cartnet.base.quoting import one_line
 from cartnet.replication.raft.messages import AppendEntries, PeerMessage
 from cartnet.replication.rpc.framing import encode_line
 

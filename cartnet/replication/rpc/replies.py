@@ -6,8 +6,8 @@ from typing import Any, cast
 
 import msgspec
 
-from cartnet.base.errors import CODES, Code, Refused
-from cartnet.base.quoting import one_line
+from cartnet.base.errors import CODES, ApiError, Code
+from cartnet.base.escapes import one_line
 from cartnet.replication.rpc.framing import encode_line
 
 
@@ -19,7 +19,7 @@ class Reply(msgspec.Struct, frozen=True):
 
     id: int | str | None
     ok: msgspec.Raw | None = None
-    error: Refused | None = None
+    error: ApiError | None = None
     event: msgspec.Raw | None = None
 
 
@@ -27,20 +27,20 @@ class BadReply(ValueError):
     """A line is not a valid reply."""
 
 
-class _Error(msgspec.Struct):
+class _WireError(msgspec.Struct):
     code: str
     message: str = ""
     details: msgspec.Raw = msgspec.Raw(b"{}")
 
 
-class _Line(msgspec.Struct):
+class _WireReply(msgspec.Struct):
     id: int | str | None
     ok: msgspec.Raw | msgspec.UnsetType = msgspec.UNSET
-    error: _Error | msgspec.UnsetType = msgspec.UNSET
+    error: _WireError | msgspec.UnsetType = msgspec.UNSET
     event: msgspec.Raw | msgspec.UnsetType = msgspec.UNSET
 
 
-_decode = msgspec.json.Decoder(_Line).decode
+_decode = msgspec.json.Decoder(_WireReply).decode
 _decode_details = msgspec.json.Decoder(dict[str, Any]).decode
 
 
@@ -49,12 +49,12 @@ def encode_ok(request_id: int | str, value: Any) -> bytes:
     return encode_line({"id": request_id, "ok": value})
 
 
-def encode_error(request_id: int | str | None, refused: Refused) -> bytes:
+def encode_error(request_id: int | str | None, api_error: ApiError) -> bytes:
     """Encode an error. ``request_id`` is None if the request had no usable id."""
     error = {
-        "code": refused.code,
-        "message": refused.message,
-        "details": refused.details,
+        "code": api_error.code,
+        "message": api_error.message,
+        "details": api_error.details,
     }
     return encode_line({"id": request_id, "error": error})
 
@@ -73,20 +73,20 @@ def decode_reply(line: bytes) -> Reply:
         if not line.isascii():
             # Check the UTF-8 here, because Raw fields stay undecoded.
             line.decode()
-        read = _decode(line)
-        if read.error is not msgspec.UNSET:
-            refused = Refused(
-                _code(read.error.code),
-                read.error.message,
-                _decode_details(read.error.details),
+        decoded = _decode(line)
+        if decoded.error is not msgspec.UNSET:
+            api_error = ApiError(
+                _code(decoded.error.code),
+                decoded.error.message,
+                _decode_details(decoded.error.details),
             )
-            return Reply(read.id, error=refused)
+            return Reply(decoded.id, error=api_error)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise BadReply(one_line(str(error))) from None
-    if read.ok is not msgspec.UNSET:
-        return Reply(read.id, ok=read.ok)
-    if read.event is not msgspec.UNSET:
-        return Reply(read.id, event=read.event)
+    if decoded.ok is not msgspec.UNSET:
+        return Reply(decoded.id, ok=decoded.ok)
+    if decoded.event is not msgspec.UNSET:
+        return Reply(decoded.id, event=decoded.event)
     raise BadReply("neither ok nor error nor event")
 
 

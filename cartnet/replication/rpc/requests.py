@@ -6,7 +6,8 @@ from typing import Any, Final, cast
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
     CALL_CHARACTERS_MAX,
     INTEGER_MAX,
@@ -14,15 +15,14 @@ from cartnet.base.limits import (
     REQUEST_ID_CHARACTERS_MAX,
     SESSION_CHARACTERS_MAX,
 )
-from cartnet.base.quoting import shown
 from cartnet.replication.rpc.framing import encode_line
 from cartnet.replication.rpc.strict_json import (
     BACKSLASH,
     COLON,
-    Exact,
     NotJson,
-    has_unfit,
-    read_exactly,
+    ParsedJson,
+    has_invalid_characters,
+    parse_strictly,
 )
 from cartnet.shop.api.definitions import CALLS, READS
 from cartnet.shop.api.field_types import CallName, Key, RequestId
@@ -57,7 +57,7 @@ _decode = msgspec.json.Decoder(Request).decode
 _values = msgspec.structs.astuple
 
 
-class BadLine(Exception):
+class InvalidRequest(Exception):
     """A line is not a valid request.
 
     :ivar id: the id to reply to, or None if the line has no usable one.
@@ -67,7 +67,7 @@ class BadLine(Exception):
     def __init__(self, request_id: int | str | None, message: str) -> None:
         super().__init__(message)
         self.id = request_id
-        self.refused = Refused("bad_request", message)
+        self.error = ApiError("bad_request", message)
 
 
 def decode_request(line: bytes) -> Request:
@@ -84,9 +84,9 @@ def decode_request(line: bytes) -> Request:
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             pass
         else:
-            if _is_sound(request, line):
+            if _is_certainly_valid(request, line):
                 return request
-    return _decode_exactly(line)
+    return _decode_strictly(line)
 
 
 def encode_request(
@@ -111,7 +111,7 @@ def encode_request(
     return encode_line(fields)
 
 
-def _is_sound(request: Request, line: bytes) -> bool:
+def _is_certainly_valid(request: Request, line: bytes) -> bool:
     """Return True if cheap checks show that a decoded request is certainly valid."""
     request_id, call, args, session, key, stale = _values(request)
     fields = 2
@@ -141,68 +141,68 @@ def _is_sound(request: Request, line: bytes) -> bool:
     return bool(-INTEGER_MAX <= request_id <= INTEGER_MAX)
 
 
-def _decode_exactly(line: bytes) -> Request:
+def _decode_strictly(line: bytes) -> Request:
     try:
-        exact = read_exactly(line)
+        parsed = parse_strictly(line)
     except NotJson as error:
-        raise BadLine(None, f"the request is not JSON: {error}") from None
-    if not isinstance(exact.value, dict):
-        raise BadLine(None, f"a request is an object, not {shown(exact.value)}")
-    request_id = _usable_id(exact)
-    complaint = exact.fault or _complaint(exact.value)
-    if complaint is not None:
-        raise BadLine(request_id, complaint)
-    given = dict(exact.value)
+        raise InvalidRequest(None, f"the request is not JSON: {error}") from None
+    if not isinstance(parsed.value, dict):
+        raise InvalidRequest(
+            None, f"a request is an object, not {quote_value(parsed.value)}"
+        )
+    request_id = _usable_id(parsed)
+    problem = parsed.fault or _find_problem(parsed.value)
+    if problem is not None:
+        raise InvalidRequest(request_id, problem)
+    given = dict(parsed.value)
     if "args" in given:
         given["args"] = msgspec.Raw(msgspec.json.encode(given["args"]))
     return Request(**given)
 
 
-def _usable_id(exact: Exact) -> int | str | None:
-    given = exact.value.get("id")
-    if "id" in exact.repeated or not _is(given, RequestId):
+def _usable_id(parsed: ParsedJson) -> int | str | None:
+    given = parsed.value.get("id")
+    if "id" in parsed.repeated or not _matches_type(given, RequestId):
         return None
-    if isinstance(given, str) and has_unfit(given):
+    if isinstance(given, str) and has_invalid_characters(given):
         return None
     return cast("int | str", given)
 
 
-def _is(value: object, form: Any) -> bool:
+def _matches_type(value: object, annotation: Any) -> bool:
     try:
-        msgspec.convert(value, form)
+        msgspec.convert(value, annotation)
     except msgspec.ValidationError:
         return False
     return True
 
 
-def _complaint(given: dict[str, Any]) -> str | None:
+def _find_problem(given: dict[str, Any]) -> str | None:
     for name in ("id", "call"):
         if name not in given:
             return f"{name} is missing: a request has an id and a call"
     for name in given:
         if name not in _FIELDS:
-            return f"a request has no field {shown(name)}; it has: {', '.join(_FIELDS)}"
-    if not _is(given["id"], RequestId):
+            return f"a request has no field {quote_value(name)}; it has: {', '.join(_FIELDS)}"
+    if not _matches_type(given["id"], RequestId):
         return (
             "id must be an integer within ±2^53 or a string of 1 to 64 characters,"
-            f" not {shown(given['id'])}"
+            f" not {quote_value(given['id'])}"
         )
-    if not _is(given["call"], CallName):
-        return f"call must be the name of a call, not {shown(given['call'])}"
+    if not _matches_type(given["call"], CallName):
+        return f"call must be the name of a call, not {quote_value(given['call'])}"
     if not isinstance(given.get("args", {}), dict):
-        return f"args must be an object, not {shown(given['args'])}"
+        return f"args must be an object, not {quote_value(given['args'])}"
     session = given.get("session")
     if session is not None and not isinstance(session, str):
-        return f"session must be a string, not {shown(session)}"
+        return f"session must be a string, not {quote_value(session)}"
     if session is not None and len(session) > SESSION_CHARACTERS_MAX:
         return f"session must be at most {SESSION_CHARACTERS_MAX} characters"
-    if given.get("key") is not None and not _is(given["key"], Key):
-        return (
-            f"key must be 1 to 64 printable ASCII characters, not {shown(given['key'])}"
-        )
+    if given.get("key") is not None and not _matches_type(given["key"], Key):
+        return f"key must be 1 to 64 printable ASCII characters, not {quote_value(given['key'])}"
     if not isinstance(given.get("stale", False), bool):
-        return f"stale must be true or false, not {shown(given['stale'])}"
+        return f"stale must be true or false, not {quote_value(given['stale'])}"
     if given.get("stale") and given["call"] not in READS:
-        reads = sorted(each for each in READS if CALLS[each].asker != "replica")
+        reads = sorted(each for each in READS if CALLS[each].access != "replica")
         return f"stale is for reads: {', '.join(reads)}"
     return None

@@ -17,9 +17,9 @@ from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.error import DNSLookupError
 
 from cartnet.base.limits import (
-    LOOK_UP_SECONDS_MAX,
-    PLACING_RETRY_SECONDS,
-    PLACING_SECONDS_MAX,
+    LOCAL_HOSTS_RETRY_SECONDS,
+    LOCAL_HOSTS_SECONDS_MAX,
+    RESOLVE_SECONDS_MAX,
 )
 
 if TYPE_CHECKING:
@@ -36,7 +36,7 @@ def look_up(host: str) -> Sequence[str]:
 
 
 @dataclass(frozen=True)
-class _Question:
+class _Lookup:
     """A lookup in progress.
 
     :ivar waiting: the Deferreds to fire at the result or the timeout, whichever is
@@ -45,70 +45,70 @@ class _Question:
     """
 
     waiting: list[Deferred[Sequence[str]]]
-    patience: IDelayedCall
+    timeout: IDelayedCall
 
 
-class Names:
+class HostResolver:
     """Resolves host names in a running reactor, and remembers the last results."""
 
     def __init__(self, reactor: Any, look_up: LookUp = look_up) -> None:
         self._reactor = reactor
         self._look_up = look_up
-        self._last: dict[str, Sequence[str]] = {}
-        self._questions: dict[str, _Question] = {}
+        self._last_known: dict[str, Sequence[str]] = {}
+        self._lookups: dict[str, _Lookup] = {}
 
     def addresses(self, host: str) -> Deferred[Sequence[str]]:
-        """Fire with a host's IP addresses, within ``LOOK_UP_SECONDS_MAX``.
+        """Fire with a host's IP addresses, within ``RESOLVE_SECONDS_MAX``.
 
         If the lookup fails or times out, use the last known addresses. Fail with
         ``DNSLookupError`` if there are none.
         """
         if isIPAddress(host) or isIPv6Address(host):
             return succeed((host,))
-        question = self._questions.get(host) or self._ask(host)
-        if not question.patience.active():
-            return self._known(host)
+        lookup = self._lookups.get(host) or self._start_lookup(host)
+        if not lookup.timeout.active():
+            return self._cached_addresses(host)
         waiting: Deferred[Sequence[str]] = Deferred()
-        question.waiting.append(waiting)
+        lookup.waiting.append(waiting)
         return waiting
 
-    def _ask(self, host: str) -> _Question:
-        def ask() -> None:
+    def _start_lookup(self, host: str) -> _Lookup:
+        def resolve() -> None:
             try:
                 found = self._look_up(host)
             except (OSError, UnicodeError):
                 found = ()
-            self._reactor.callFromThread(self._answered, host, found)
+            self._reactor.callFromThread(self._on_result, host, found)
 
-        Thread(target=ask, daemon=True).start()
+        Thread(target=resolve, daemon=True).start()
         waiting: list[Deferred[Sequence[str]]] = []
-        patience = self._reactor.callLater(
-            LOOK_UP_SECONDS_MAX, self._tell, host, waiting
+        timeout = self._reactor.callLater(
+            RESOLVE_SECONDS_MAX, self._notify, host, waiting
         )
-        question = self._questions[host] = _Question(waiting, patience)
-        return question
+        lookup = self._lookups[host] = _Lookup(waiting, timeout)
+        return lookup
 
-    def _answered(self, host: str, found: Sequence[str]) -> None:
+    def _on_result(self, host: str, found: Sequence[str]) -> None:
         if found:
-            self._last[host] = found
-        question = self._questions.pop(host)
-        if question.patience.active():
-            question.patience.cancel()
-            self._tell(host, question.waiting)
+            self._last_known[host] = found
+        lookup = self._lookups.pop(host)
+        if lookup.timeout.active():
+            lookup.timeout.cancel()
+            self._notify(host, lookup.waiting)
 
-    def _tell(self, host: str, waiting: list[Deferred[Sequence[str]]]) -> None:
+    def _notify(self, host: str, waiting: list[Deferred[Sequence[str]]]) -> None:
         for each in waiting:
             if not each.called:  # It may have been cancelled.
-                self._known(host).chainDeferred(each)
+                self._cached_addresses(host).chainDeferred(each)
 
-    def _known(self, host: str) -> Deferred[Sequence[str]]:
-        known = self._last.get(host)
+    def _cached_addresses(self, host: str) -> Deferred[Sequence[str]]:
+        known = self._last_known.get(host)
         if known is None:
             return fail(DNSLookupError(f"nobody says what address {host} has"))
         return succeed(known)
 
 
-def find_here(
+def find_local_hosts(
     hosts: Collection[str],
     wait: Callable[[Sequence[str]], None],
     look_up: LookUp = look_up,
@@ -117,38 +117,38 @@ def find_here(
 
     At boot, the machine's name may become resolvable only after this process starts.
     This therefore waits indefinitely while no host is local and some are unresolved.
-    Once one is local, hosts that are unresolved after ``PLACING_SECONDS_MAX`` count as
-    remote.
+    Once one is local, hosts that are unresolved after ``LOCAL_HOSTS_SECONDS_MAX`` count
+    as remote.
 
     :param wait: called once with the unresolved names, if it has to keep waiting.
     :return: the local hosts, each with an address to listen on.
     """
     tried: set[str] = set()
     known: dict[str, str | None] = {}
-    heard, over = Condition(), Event()
+    progress, finished = Condition(), Event()
 
-    def ask(host: str) -> None:
-        while host not in known and not over.is_set():
+    def resolve(host: str) -> None:
+        while host not in known and not finished.is_set():
             try:
                 own = _own_address(look_up(host))
             except (OSError, UnicodeError):
                 found = {}
             else:
                 found = {host: own}
-            with heard:
+            with progress:
                 tried.add(host)
                 known.update(found)
-                heard.notify()
-            over.wait(0 if found else PLACING_RETRY_SECONDS)
+                progress.notify()
+            finished.wait(0 if found else LOCAL_HOSTS_RETRY_SECONDS)
 
     for host in hosts:
-        Thread(target=ask, args=(host,), daemon=True).start()
-    with heard:
-        heard.wait_for(lambda: len(tried) == len(hosts), PLACING_SECONDS_MAX)
+        Thread(target=resolve, args=(host,), daemon=True).start()
+    with progress:
+        progress.wait_for(lambda: len(tried) == len(hosts), LOCAL_HOSTS_SECONDS_MAX)
         if len(known) < len(hosts) and not any(known.values()):
             wait([host for host in hosts if host not in known])
-            heard.wait_for(lambda: len(known) == len(hosts) or any(known.values()))
-        over.set()
+            progress.wait_for(lambda: len(known) == len(hosts) or any(known.values()))
+        finished.set()
         return {host: own for host, own in known.items() if own is not None}
 
 

@@ -16,24 +16,24 @@ from typing import Any, NoReturn
 
 import msgspec
 
-from cartnet.base.limits import INTEGER_MAX, JSON_DEPTH_MAX, JSON_SIGNS_MAX
-from cartnet.base.quoting import shown
+from cartnet.base.escapes import quote_value
+from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX, JSON_DEPTH_MAX
 
 _INTEGER_DIGITS_MAX = len(str(INTEGER_MAX))
 # Possessive, and accepts an unterminated string, so matching is never quadratic.
 _TOKENS = re.compile(r'"(?:[^"\\]++|\\.)*+"?|[\[{]++|[\]}]++', re.DOTALL)
-_SIGNS = '",[]{}'
+_PUNCTUATION = '",[]{}'
 BACKSLASH, COLON = b"\\:"
 """The bytes that decide whether a line needs strict parsing, as integers for speed."""
 
-_UNFIT = re.compile("[\0\ud800-\udfff]")
+_INVALID_CHARACTERS = re.compile("[\0\ud800-\udfff]")
 
 
-class _Identified(msgspec.Struct):
+class _IdOnly(msgspec.Struct):
     id: int | str
 
 
-_decode_id = msgspec.json.Decoder(_Identified).decode
+_decode_id = msgspec.json.Decoder(_IdOnly).decode
 
 
 class NotJson(ValueError):
@@ -41,7 +41,7 @@ class NotJson(ValueError):
 
 
 @dataclass
-class Exact:
+class ParsedJson:
     """The result of parsing one JSON text.
 
     :ivar value: the parsed value, which is only approximate if there is a fault.
@@ -53,7 +53,7 @@ class Exact:
     fault: str | None = None
     repeated: frozenset[str] = field(default_factory=frozenset)
 
-    def faulty(self, fault: str) -> None:
+    def record_fault(self, fault: str) -> None:
         if self.fault is None:
             self.fault = fault
 
@@ -64,7 +64,9 @@ class Exact:
             count = Counter(key for key, _ in pairs)
             self.repeated = frozenset(key for key in read if count[key] > 1)
             first = next(key for key in read if count[key] > 1)
-            self.faulty(f"the key {shown(first)} stands twice in one object")
+            self.record_fault(
+                f"the key {quote_value(first)} stands twice in one object"
+            )
         return read
 
     def read_integer(self, digits: str) -> int:
@@ -72,18 +74,18 @@ class Exact:
             number = int(digits)
             if abs(number) <= INTEGER_MAX:
                 return number
-        self.faulty(f"an integer is beyond {-INTEGER_MAX} to {INTEGER_MAX}")
+        self.record_fault(f"an integer is beyond {-INTEGER_MAX} to {INTEGER_MAX}")
         return INTEGER_MAX + 1
 
     def read_float(self, digits: str) -> float:
         number = float(digits)
         if isfinite(number):
             return number
-        self.faulty("a number is too large")
+        self.record_fault("a number is too large")
         return 0.0
 
 
-def read_exactly(line: bytes) -> Exact:
+def parse_strictly(line: bytes) -> ParsedJson:
     """Parse one JSON text.
 
     :raises NotJson: the bytes are not JSON. The message gives the reason.
@@ -92,35 +94,35 @@ def read_exactly(line: bytes) -> Exact:
         text = line.decode()
     except UnicodeDecodeError as error:
         raise NotJson(f"byte {error.start} is not UTF-8") from None
-    exact = Exact()
-    if sum(map(text.count, _SIGNS)) > JSON_SIGNS_MAX:
+    parsed = ParsedJson()
+    if sum(map(text.count, _PUNCTUATION)) > JSON_DELIMITERS_MAX:
         # Parsed values take far more memory than their text, so extract only the id.
-        exact.faulty(
-            f"the JSON has more than {JSON_SIGNS_MAX} quotes, commas and brackets"
+        parsed.record_fault(
+            f"the JSON has more than {JSON_DELIMITERS_MAX} quotes, commas and brackets"
         )
-        exact.value = _id_alone(line)
-        return exact
+        parsed.value = _extract_id(line)
+        return parsed
     if text.count("[") + text.count("{") > JSON_DEPTH_MAX:
-        shallow = _cut_below(text, JSON_DEPTH_MAX)
+        shallow = _truncate_depth(text, JSON_DEPTH_MAX)
         if shallow is not None:
-            exact.faulty(f"the JSON is more than {JSON_DEPTH_MAX} levels deep")
+            parsed.record_fault(f"the JSON is more than {JSON_DEPTH_MAX} levels deep")
             text = shallow
     decoder = json.JSONDecoder(
-        object_pairs_hook=exact.read_object,
-        parse_int=exact.read_integer,
-        parse_float=exact.read_float,
+        object_pairs_hook=parsed.read_object,
+        parse_int=parsed.read_integer,
+        parse_float=parsed.read_float,
         parse_constant=_refuse_constant,
     )
     try:
-        exact.value = decoder.decode(text)
+        parsed.value = decoder.decode(text)
     except json.JSONDecodeError as error:
         raise NotJson(f"{error.msg} at character {error.pos}") from None
-    if "\\u" in text and has_unfit(exact.value):
-        exact.faulty("a string holds NUL or half a surrogate pair")
-    return exact
+    if "\\u" in text and has_invalid_characters(parsed.value):
+        parsed.record_fault("a string holds NUL or half a surrogate pair")
+    return parsed
 
 
-def _id_alone(line: bytes) -> dict[str, Any]:
+def _extract_id(line: bytes) -> dict[str, Any]:
     """Return a dict with only the object's ``id``, or an empty one if that fails."""
     try:
         return {"id": _decode_id(line).id}
@@ -132,19 +134,21 @@ def _refuse_constant(name: str) -> NoReturn:
     raise NotJson(f"{name} is not JSON")
 
 
-def has_unfit(value: object) -> bool:
+def has_invalid_characters(value: object) -> bool:
     """Return whether any string in a value contains NUL or a lone surrogate.
 
     Such strings cannot be stored. The value's depth must already be limited.
     """
     if isinstance(value, str):
-        return _UNFIT.search(value) is not None
+        return _INVALID_CHARACTERS.search(value) is not None
     if isinstance(value, dict):
-        return any(map(has_unfit, value)) or any(map(has_unfit, value.values()))
-    return isinstance(value, list) and any(map(has_unfit, value))
+        return any(map(has_invalid_characters, value)) or any(
+            map(has_invalid_characters, value.values())
+        )
+    return isinstance(value, list) and any(map(has_invalid_characters, value))
 
 
-def _cut_below(text: str, depth_max: int) -> str | None:
+def _truncate_depth(text: str, depth_max: int) -> str | None:
     """Replace everything deeper than ``depth_max`` with null; None if nothing is.
 
     This is iterative, because the sender chooses the depth. Unbalanced text stays

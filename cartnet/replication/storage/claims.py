@@ -11,14 +11,18 @@ from pathlib import Path
 from typing import Final
 
 from cartnet.replication.storage import join_marker, owner
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.digest import is_corruption
 from cartnet.replication.storage.folders import make_folder
 from cartnet.replication.storage.journal import Damaged
-from cartnet.replication.storage.lock import FileLock, Held
+from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import Owner, StartError
 
-_PASSING: Final = (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_FULL, sqlite3.SQLITE_IOERR)
+_TRANSIENT_ERRORS: Final = (
+    sqlite3.SQLITE_BUSY,
+    sqlite3.SQLITE_FULL,
+    sqlite3.SQLITE_IOERR,
+)
 """SQLite errors that may be temporary, and so do not prevent the claim."""
 
 
@@ -38,7 +42,7 @@ def claim(path: Path, claimant: Owner) -> FileLock:
         lock.acquire(
             f"pid {os.getpid()} cluster {claimant.cluster} replica {claimant.replica}"
         )
-    except Held as held:
+    except LockHeldError as held:
         raise StartError(
             f"{path} is in use ({held}): stop that one first, or change `data` in the"
             " configuration"
@@ -59,7 +63,7 @@ def claim(path: Path, claimant: Owner) -> FileLock:
             _inspect(path, claimant)
         elif path.stem == claimant.replica:
             join_marker.inherit(path)
-    except join_marker.NotMarked as error:
+    except join_marker.MarkerWriteError as error:
         lock.release()
         raise StartError(f"{path} cannot be made ({error}): see to its disk") from None
     except BaseException:
@@ -69,7 +73,7 @@ def claim(path: Path, claimant: Owner) -> FileLock:
 
 
 def _inspect(path: Path, claimant: Owner) -> None:
-    dbapi = importlib.import_module(library()[0])
+    dbapi = importlib.import_module(choose_library()[0])
     try:
         with closing(
             dbapi.connect(
@@ -84,14 +88,14 @@ def _inspect(path: Path, claimant: Owner) -> None:
             cursor.execute("BEGIN IMMEDIATE")
             owner.check(cursor, claimant, str(path))
             if join_marker.read(path) is None:
-                owner.check_founders(cursor, claimant, str(path))
+                owner.check_member_names(cursor, claimant, str(path))
             cursor.execute("ROLLBACK")
     except (Damaged, UnicodeDecodeError):
         return
     except dbapi.Error as error:
         if is_corruption(error) and "not a database" not in str(error):
             return
-        if error.sqlite_errorcode & 0xFF in _PASSING:
+        if error.sqlite_errorcode & 0xFF in _TRANSIENT_ERRORS:
             return
         raise StartError(
             f"{path} cannot be used ({error}): move it away, restore it from a backup,"

@@ -24,7 +24,7 @@ from twisted.internet.threads import deferToThreadPool
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base.limits import REST_SECONDS
+from cartnet.base.limits import SCRUB_PAUSE_SECONDS
 from cartnet.replication.storage import join_marker
 from cartnet.replication.storage.syncs import SyncWatch
 
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Disk, Worker
 
-SOUND_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
+FIXED_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
 """The first release of each SQLite branch with the fix. Later branches all have it."""
 
 WAL_PAGES_MAX: Final = 4_000
@@ -49,27 +49,27 @@ STATEMENTS_KEPT: Final = 256
 """The size of the prepared statement cache. A state machine uses about a hundred."""
 
 
-def library() -> tuple[str, bool]:
+def choose_library() -> tuple[str, bool]:
     """Return the DB-API module to use, and whether it has the WAL reset fix.
 
     A process must use only one SQLite library for a file, because two libraries do not
     see each other's POSIX locks.
     """
-    if is_sound(sqlite3.sqlite_version_info):
+    if has_wal_fix(sqlite3.sqlite_version_info):
         return "sqlite3", True
     try:
         other = importlib.import_module("pysqlite3.dbapi2")
     except ImportError:
         return "sqlite3", False
-    if is_sound(other.sqlite_version_info):
+    if has_wal_fix(other.sqlite_version_info):
         return "pysqlite3.dbapi2", True
     return "sqlite3", False
 
 
-def is_sound(version: tuple[int, ...]) -> bool:
+def has_wal_fix(version: tuple[int, ...]) -> bool:
     """Return whether this SQLite version is safe with two connections to a file."""
-    return version >= SOUND_VERSIONS[-1] or any(
-        sound[:2] == version[:2] and version >= sound for sound in SOUND_VERSIONS
+    return version >= FIXED_VERSIONS[-1] or any(
+        fixed[:2] == version[:2] and version >= fixed for fixed in FIXED_VERSIONS
     )
 
 
@@ -81,14 +81,14 @@ class ThreadedDisk:
     """Opens SQLite files, with a dedicated thread for each connection."""
 
     def __init__(
-        self, reactor: IReactorThreads, *, module: str = "", sound: bool = True
+        self, reactor: IReactorThreads, *, module: str = "", has_fix: bool = True
     ) -> None:
         """Use the DB-API ``module``, by default that from :func:`choose_library`.
 
         :param has_fix: whether the given module is safe with two connections to a file.
         """
         self._reactor = reactor
-        self._module, self._sound = (module, sound) if module else library()
+        self._module, self._has_fix = (module, has_fix) if module else choose_library()
         # Without an adapter, the driver searches for one on each null that it binds.
         # That raises two exceptions and costs fifty times as much as binding a number.
         importlib.import_module(self._module).register_adapter(NoneType, _null)
@@ -98,7 +98,7 @@ class ThreadedDisk:
     def open(self, path: Path, *, read_only: bool) -> Worker:
         """Return a worker for ``path``. Its first job opens the file, in its thread."""
         path = path.absolute()
-        if read_only and not self._sound and path in self._writers:
+        if read_only and not self._has_fix and path in self._writers:
             return SharedWorker(self._writers[path])
         worker = ThreadWorker(
             self._reactor, self._module, path, read_only, self._writers
@@ -108,15 +108,15 @@ class ThreadedDisk:
             self._writers[path] = worker
         return worker
 
-    def mark(self, path: Path, epoch: int) -> None:
+    def write_join_marker(self, path: Path, epoch: int) -> None:
         join_marker.write(path, epoch)
 
-    def marked(self, path: Path) -> int | None:
+    def read_join_marker(self, path: Path) -> int | None:
         return join_marker.read(path)
 
-    def rest(self) -> None:
+    def yield_to_threads(self) -> None:
         """Sleep briefly, so that a scrub does not hold the GIL half of the time."""
-        self._never.wait(REST_SECONDS)
+        self._never.wait(SCRUB_PAUSE_SECONDS)
 
 
 class _OneThread:
@@ -197,25 +197,25 @@ class ThreadWorker:
             isolation_level=None,  # Jobs issue BEGIN and COMMIT themselves.
             check_same_thread=False,  # interrupt() comes from the reactor's thread.
             cached_statements=STATEMENTS_KEPT,
-            cp_openfun=self._opened,
+            cp_openfun=self._configure,
             cp_reactor=reactor,
         )
 
     def run(self, job: Callable[[Any], Any]) -> Deferred[Any]:
         assert self._closed is None, "a closed worker has no jobs"
         if not self._read_only:
-            job = partial(self._watched, job)
+            job = partial(self._run_checking_syncs, job)
         done: Deferred[Any] = self._pool.runWithConnection(job)
         return done
 
-    def _watched(self, job: Callable[[Any], Any], connection: Any) -> Any:
+    def _run_checking_syncs(self, job: Callable[[Any], Any], connection: Any) -> Any:
         """Run a write job, and raise :class:`SyncFailed` if an fsync has failed."""
         try:
             result = job(connection)
         except Exception:
             self._syncs.check()
             raise
-        self._syncs.committed()
+        self._syncs.on_commit()
         return result
 
     def interrupt(self) -> None:
@@ -232,9 +232,9 @@ class ThreadWorker:
         self._closed = deferToThreadPool(
             self._reactor, self._pool.threadpool, self._disconnect
         )
-        return self._closed.addBoth(self._ended)
+        return self._closed.addBoth(self._on_closed)
 
-    def _ended(self, result: Any) -> Any:
+    def _on_closed(self, result: Any) -> Any:
         # The thread is idle now, so joining it does not block the reactor.
         self._pool.close()
         if self._writers.get(self._path) is self:
@@ -248,7 +248,7 @@ class ThreadWorker:
             self._pool.disconnect(connection)
         self._syncs.close()
 
-    def _opened(self, connection: Any) -> None:
+    def _configure(self, connection: Any) -> None:
         """Configure a new connection. This runs in its thread."""
         try:
             if self._read_only:

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
 from cartnet.base.limits import DIGEST_ENTRIES, DIGEST_ENTRIES_BATCHED, DIGESTS_KEPT_MAX
-from cartnet.replication.objects.layout import HASH_BYTES, hashed
+from cartnet.replication.objects.layout import HASH_BYTES, hash_row
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.schema import machine_tables
 from cartnet.replication.storage.table_scan import chunks
@@ -33,7 +33,7 @@ DIGITS_SHOWN_MIN: Final = 16
 """The fewest hex digits (64 bits) shown when a digest is abbreviated."""
 
 # Scrubs at start-up run one at a time, because contending for the GIL is slower.
-_ONE_COUNTS: Final = threading.Lock()
+_STARTUP_SCRUB_LOCK: Final = threading.Lock()
 
 _MODULUS: Final = 1 << (8 * HASH_BYTES)
 
@@ -48,7 +48,7 @@ class StateDamaged(journal.Damaged):
 def hasher(table: str) -> Callable[[Row], int]:
     """Return the function that hashes the rows of ``table``."""
     known = TABLES.get(table)
-    return known.hash if known is not None else lambda row: hashed((table, *row))
+    return known.hash if known is not None else lambda row: hash_row((table, *row))
 
 
 def row_hash(row: Row) -> int:
@@ -56,7 +56,7 @@ def row_hash(row: Row) -> int:
     return hasher(row[0])(row[1:])
 
 
-def told_apart(*digests: str) -> list[str]:
+def abbreviate(*digests: str) -> list[str]:
     """Abbreviate digests for display, keeping different digests distinct."""
     digits = DIGITS_SHOWN_MIN
     longest = max(map(len, digests), default=0)
@@ -68,51 +68,53 @@ def told_apart(*digests: str) -> list[str]:
 # --- Maintaining the digest ----------------------------------------------------------
 
 
-def value(cursor: Cursor, tables: Tables) -> str:
+def current_digest(cursor: Cursor, tables: Tables) -> str:
     """Return the digest of the flushed tables, in hex."""
-    stored = _stored(cursor)
-    return in_hex((0 if stored is None else int(stored, 16)) + tables.change)
+    stored = _read_digest(cursor)
+    return to_hex((0 if stored is None else int(stored, 16)) + tables.digest_delta)
 
 
 def save(cursor: Cursor, tables: Tables) -> None:
     """Store the digest of the flushed tables. Call this just before COMMIT."""
-    if tables.change:
-        keep(cursor, value(cursor, tables))
-        tables.change = 0
+    if tables.digest_delta:
+        write_digest(cursor, current_digest(cursor, tables))
+        tables.digest_delta = 0
 
 
 def record(cursor: Cursor, tables: Tables, index: int) -> str:
     """Record and return the digest at ``index``, the last flushed entry."""
-    now = value(cursor, tables)
+    digest = current_digest(cursor, tables)
     cursor.execute(
         "INSERT INTO digests (idx, digest, checksum) VALUES (?, ?, ?)"
         " ON CONFLICT (idx) DO UPDATE"
         " SET digest = excluded.digest, checksum = excluded.checksum",
-        (index, now, journal.checksum(index, now)),
+        (index, digest, journal.checksum(index, digest)),
     )
     cursor.execute(
         "DELETE FROM digests WHERE idx <="
         " (SELECT idx FROM digests ORDER BY idx DESC LIMIT 1 OFFSET ?)",
         (DIGESTS_KEPT_MAX,),
     )
-    return now
+    return digest
 
 
 def replace(tables: Tables, digest: str) -> None:
     """Set the digest after all rows were replaced, and clear the recorded ones."""
     tables.cursor.execute("DELETE FROM digests")
-    keep(tables.cursor, digest)
-    tables.change = 0
+    write_digest(tables.cursor, digest)
+    tables.digest_delta = 0
 
 
-def due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
+def is_due(index: int, command: bytes, version: int = versions.FIRST) -> bool:
     """Return whether to record the digest after this entry.
 
     It is recorded at fixed intervals and after each no-op. No-ops are a leader's first
     entry and the markers that it adds so that a quiet group also compares digests.
     """
-    every = DIGEST_ENTRIES if version < versions.BATCHED else DIGEST_ENTRIES_BATCHED
-    return index % every == 0 or command == journal.NULL_COMMAND
+    interval = (
+        DIGEST_ENTRIES if version < versions.V6_BATCHED_LOG else DIGEST_ENTRIES_BATCHED
+    )
+    return index % interval == 0 or command == journal.NULL_COMMAND
 
 
 def open_tables(
@@ -141,15 +143,15 @@ def open_tables(
         "CREATE TABLE IF NOT EXISTS digests (idx INTEGER PRIMARY KEY,"
         " digest TEXT NOT NULL, checksum INTEGER NOT NULL)"
     )
-    recorded(cursor)
+    read_recorded(cursor)
     if not fresh and bytes_max is not None and _bytes_used(cursor) > bytes_max:
         return False
-    with _ONE_COUNTS:
+    with _STARTUP_SCRUB_LOCK:
         check()
         if fresh:
-            keep(cursor, recount(cursor, check))
+            write_digest(cursor, recompute(cursor, check))
             return True
-        difference = compare(cursor, check).difference
+        difference = scrub(cursor, check).difference
     if difference is not None:
         raise StateDamaged(difference)
     return True
@@ -159,7 +161,7 @@ def open_tables(
 
 
 @dataclass(frozen=True)
-class Comparison:
+class ScrubResult:
     """The stored and the recomputed digest, in hex, from one read transaction.
 
     :ivar stored: the stored digest, or None if its row is missing.
@@ -168,8 +170,8 @@ class Comparison:
     """
 
     applied_index: int
-    kept: str | None
-    counted: str
+    stored: str | None
+    computed: str
     damage: str | None = None
 
     @property
@@ -177,13 +179,13 @@ class Comparison:
         """A description of the problem, or None if the tables are intact."""
         if self.damage is not None:
             return f"the tables are damaged: {self.damage}"
-        if self.kept is None:
+        if self.stored is None:
             return "the digest of the tables is missing"
-        if self.kept != self.counted:
-            counted, kept = told_apart(self.counted, self.kept)
+        if self.stored != self.computed:
+            computed, stored = abbreviate(self.computed, self.stored)
             return (
                 f"the tables differ from what was applied up to index"
-                f" {self.applied_index}: their digest is {counted}, not {kept}"
+                f" {self.applied_index}: their digest is {computed}, not {stored}"
             )
         return None
 
@@ -193,13 +195,13 @@ def digest_at(cursor: Cursor) -> tuple[int, str]:
 
     :raises StateDamaged: if the digest's row is missing.
     """
-    stored = _stored(cursor)
+    stored = _read_digest(cursor)
     if stored is None:
         raise StateDamaged("the digest of the tables is missing")
     return journal.state(cursor).applied_index, stored
 
 
-def recorded(cursor: Cursor, from_index: int = 0) -> tuple[tuple[int, str], ...]:
+def read_recorded(cursor: Cursor, from_index: int = 0) -> tuple[tuple[int, str], ...]:
     """Return the digests recorded from ``from_index`` on, oldest first.
 
     :raises cartnet.replication.storage.journal.Damaged: if one fails its checksum.
@@ -211,11 +213,11 @@ def recorded(cursor: Cursor, from_index: int = 0) -> tuple[tuple[int, str], ...]
     rows = cursor.fetchall()
     for index, digest, expected in rows:
         if journal.checksum(index, digest) != expected:
-            raise journal.Damaged.unlike_its_checksum(f"the digest at index {index}")
+            raise journal.Damaged.bad_checksum(f"the digest at index {index}")
     return tuple((index, digest) for index, digest, _ in rows)
 
 
-def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
+def recompute(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
     """Compute the digest from every row, in hex. Run this in a transaction.
 
     :param check: called between chunks, and may raise to cancel the computation.
@@ -226,25 +228,25 @@ def recount(cursor: Cursor, check: Callable[[], None] = lambda: None) -> str:
         for chunk in chunks(cursor, table):
             check()
             total += sum(map(row_hash, chunk))
-    return in_hex(total)
+    return to_hex(total)
 
 
-def compare(cursor: Cursor, check: Callable[[], None] = lambda: None) -> Comparison:
+def scrub(cursor: Cursor, check: Callable[[], None] = lambda: None) -> ScrubResult:
     """Compare the stored digest with a recomputed one, in the caller's transaction.
 
     SQLite's integrity check runs first. Even if every row is right, a damaged index can
     hide rows from queries, and a damaged free list can reuse a live page.
     """
-    kept = _stored(cursor)
+    stored = _read_digest(cursor)
     index = journal.state(cursor).applied_index
     try:
-        damage = _unsound(cursor)
-        counted = "" if damage else recount(cursor, check)
+        damage = _integrity_error(cursor)
+        computed = "" if damage else recompute(cursor, check)
     except Exception as error:
         if not is_corruption(error):
             raise
-        damage, counted = str(error), ""
-    return Comparison(index, kept, counted, damage)
+        damage, computed = str(error), ""
+    return ScrubResult(index, stored, computed, damage)
 
 
 def is_damage(error: BaseException | None) -> bool:
@@ -266,7 +268,7 @@ def is_corruption(error: BaseException | None) -> bool:
 # --- Helpers -------------------------------------------------------------------------
 
 
-def _unsound(cursor: Cursor) -> str | None:
+def _integrity_error(cursor: Cursor) -> str | None:
     """Return the first error from SQLite's integrity check, or None."""
     cursor.execute("PRAGMA integrity_check(1)")
     (found,) = cursor.fetchone()
@@ -281,13 +283,13 @@ def _bytes_used(cursor: Cursor) -> int:
     return int(cursor.fetchone()[0])
 
 
-def _stored(cursor: Cursor) -> str | None:
+def _read_digest(cursor: Cursor) -> str | None:
     cursor.execute("SELECT digest FROM digest WHERE one = 1")
     row = cursor.fetchone()
     return None if row is None else str(row[0])
 
 
-def keep(cursor: Cursor, digest: str) -> None:
+def write_digest(cursor: Cursor, digest: str) -> None:
     """Write the row that stores the digest."""
     cursor.execute(
         "INSERT INTO digest (one, digest) VALUES (1, ?)"
@@ -303,6 +305,6 @@ def _has_table(cursor: Cursor, name: str) -> bool:
     return cursor.fetchone() is not None
 
 
-def in_hex(total: int) -> str:
+def to_hex(total: int) -> str:
     """Format a sum of row hashes as a digest."""
     return f"{total % _MODULUS:0{2 * HASH_BYTES}x}"

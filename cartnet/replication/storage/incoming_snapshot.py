@@ -11,21 +11,21 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.replication.storage import digest, journal, owner, schema
-from cartnet.replication.storage.apply import upgrade
+from cartnet.replication.storage.apply import migrate
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.base.environment import Cursor
-    from cartnet.replication.raft.messages import Roster
-    from cartnet.replication.storage.transaction import Writer
+    from cartnet.replication.raft.messages import ClusterConfiguration
+    from cartnet.replication.storage.transaction import WriterState
 
 Row = tuple[int | str | None, ...]
 
 _decode = msgspec.json.Decoder(list[tuple[str, list[Row]]]).decode
 
 
-class _Unfit(Exception):
+class _SchemaMismatch(Exception):
     """The snapshot's rows do not fit this database's tables."""
 
 
@@ -37,23 +37,23 @@ def create(cursor: Cursor) -> None:
     )
 
 
-def forget(cursor: Cursor) -> None:
+def discard_staged(cursor: Cursor) -> None:
     """Delete all staged parts."""
     cursor.execute("DELETE FROM incoming")
 
 
-class Incoming:
+class IncomingSnapshot:
     """The snapshot that is being received. Only the writer thread may use it."""
 
     def __init__(self) -> None:
         self._parts = 0
         self._total: int | None = 0
 
-    def stage(self, writer: Writer, part: int, rows: bytes) -> None:
+    def stage(self, writer: WriterState, part: int, rows: bytes) -> None:
         """Store a received part. Part 0 discards all earlier parts."""
         cursor = writer.cursor
         if part == 0:
-            forget(cursor)
+            discard_staged(cursor)
             self._parts = self._total = 0
         cursor.execute(
             "INSERT INTO incoming (part, rows, checksum) VALUES (?, ?, ?)",
@@ -63,22 +63,22 @@ class Incoming:
         try:
             if self._total is not None:
                 self._total += sum(
-                    sum(map(digest.hasher(table), some))
-                    for table, some in _decode(rows)
+                    sum(map(digest.hasher(table), table_rows))
+                    for table, table_rows in _decode(rows)
                 )
         except (msgspec.MsgspecError, UnicodeEncodeError):
             self._total = None  # Undecodable, so the installation will fail.
 
     def install(
         self,
-        writer: Writer,
+        writer: WriterState,
         last_index: int,
         last_term: int,
         founders: dict[str, str],
         expected_digest: str,
         version: int,
         check: Callable[[], None],
-        roster: Roster | None = None,
+        configuration: ClusterConfiguration | None = None,
     ) -> bool:
         """Replace the tables and the log with the staged snapshot.
 
@@ -90,30 +90,30 @@ class Incoming:
             checksum.
         """
         cursor, tables = writer.cursor, writer.tables
-        if self._total is None or digest.in_hex(self._total) != expected_digest:
-            forget(cursor)
+        if self._total is None or digest.to_hex(self._total) != expected_digest:
+            discard_staged(cursor)
             return False
-        upgrade(tables, version)
+        migrate(tables, version)
         tables.flush()
-        tables.forget()
+        tables.clear_cache()
         try:
             self._fill(cursor, check)
-        except _Unfit:
+        except _SchemaMismatch:
             cursor.execute("ROLLBACK")
             cursor.execute("BEGIN IMMEDIATE")
-            tables.change = 0
-            forget(cursor)
+            tables.digest_delta = 0
+            discard_staged(cursor)
             return False
         digest.replace(tables, expected_digest)
-        schema.keep(cursor)
+        schema.save_definitions(cursor)
         journal.replace(cursor, last_index, last_term)
         writer.version = max(writer.version, version)
         writer.applied_index, writer.journal = last_index, None
         if founders:
             owner.save_founders(cursor, founders)
-        if roster is not None:
-            owner.save_roster(cursor, roster)
-        forget(cursor)
+        if configuration is not None:
+            owner.save_configuration(cursor, configuration)
+        discard_staged(cursor)
         return True
 
     def _fill(self, cursor: Cursor, check: Callable[[], None]) -> None:
@@ -132,27 +132,27 @@ class Incoming:
             )
             row = cursor.fetchone()
             if row is None or journal.checksum(part, row[0]) != row[1]:
-                raise journal.Damaged.unlike_its_checksum(f"part {part} of a snapshot")
+                raise journal.Damaged.bad_checksum(f"part {part} of a snapshot")
             for table, rows in _decode(row[0]):
                 # A newer release also sends tables that this one does not know. They
                 # are empty as long as the group is at a version that this release
                 # supports.
                 if rows and table not in tables:
-                    raise _Unfit
+                    raise _SchemaMismatch
                 _insert(cursor, table, rows)
 
 
 def _insert(cursor: Cursor, table: str, rows: list[Row]) -> None:
     if not rows:
         return
-    marks = ", ".join("?" * len(rows[0]))
+    placeholders = ", ".join("?" * len(rows[0]))
     try:
-        cursor.executemany(f"INSERT INTO {table} VALUES ({marks})", rows)  # noqa: S608 # the caller checked the name
+        cursor.executemany(f"INSERT INTO {table} VALUES ({placeholders})", rows)  # noqa: S608 # the caller checked the name
     except Exception as error:
         # Compare PEP 249's class names, because the driver is chosen at start-up.
         # ProgrammingError means rows of unequal length, and "columns" means that the
         # rows do not have the table's width.
         kind = type(error).__name__
         if kind in ("IntegrityError", "ProgrammingError") or "columns" in str(error):
-            raise _Unfit from None
+            raise _SchemaMismatch from None
         raise

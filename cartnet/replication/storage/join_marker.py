@@ -18,11 +18,11 @@ from cartnet.replication.storage.folders import sync_folder
 _SUFFIX: Final = ".joined"
 
 
-class NotMarked(Exception):
+class MarkerWriteError(Exception):
     """The marker could not be written: the disk is full, read-only or failing."""
 
 
-def mark_of(database: Path) -> Path:
+def marker_path(database: Path) -> Path:
     """Return the path of a database's marker."""
     return database.with_suffix(_SUFFIX)
 
@@ -30,14 +30,14 @@ def mark_of(database: Path) -> Path:
 def read(database: Path) -> int | None:
     """Return the marker's epoch: None if there is no marker, 0 if it is damaged."""
     try:
-        return int(mark_of(database).read_bytes())
+        return int(marker_path(database).read_bytes())
     except FileNotFoundError:
         return None
     except ValueError:
         return 0
 
 
-def greatest(folder: Path) -> int:
+def highest_epoch(folder: Path) -> int:
     """Return the highest epoch among a folder's markers, or 0 if there are none."""
     return max((read(mark) or 0 for mark in folder.glob(f"*{_SUFFIX}")), default=0)
 
@@ -64,7 +64,7 @@ def write(database: Path, epoch: int) -> None:
     try:
         _write(database, epoch)
     except OSError as error:
-        raise NotMarked(str(error)) from error
+        raise MarkerWriteError(str(error)) from error
 
 
 def _write(database: Path, epoch: int) -> None:
@@ -73,5 +73,5 @@ def _write(database: Path, epoch: int) -> None:
         file.write(f"{epoch}\n")
         file.flush()
         os.fsync(file.fileno())
-    draft.replace(mark_of(database))
+    draft.replace(marker_path(database))
     sync_folder(database.parent)

@@ -52,15 +52,15 @@ class Damaged(Exception):
     """
 
     @classmethod
-    def unlike_its_checksum(cls, what: str) -> Damaged:
-        return cls(f"{what} does not match its checksum; {_CAUSE}")
+    def bad_checksum(cls, subject: str) -> Damaged:
+        return cls(f"{subject} does not match its checksum; {_CAUSE}")
 
     @classmethod
     def missing(cls, index: int) -> Damaged:
         return cls(f"log entry {index} is missing; {_CAUSE}")
 
     @classmethod
-    def unlike_its_definition(cls, table: str) -> Damaged:
+    def bad_definition(cls, table: str) -> Damaged:
         return cls(f"the table {table} is not defined as it was; {_CAUSE}")
 
 
@@ -70,7 +70,7 @@ def checksum(*values: object) -> int:
 
 
 @dataclass(frozen=True)
-class State:
+class JournalState:
     """The contents of the single row of the ``hard_state`` table.
 
     :ivar commit_index: an index known to be committed. It may lag the true one.
@@ -97,7 +97,7 @@ def create(cursor: Cursor) -> None:
         " applied_index INTEGER NOT NULL, checksum INTEGER NOT NULL)"
     )
     cursor.execute("INSERT INTO hard_state VALUES (1, 0, NULL, 0, 0, 0)")
-    save(cursor, State(HardState(), 0, 0))
+    save(cursor, JournalState(HardState(), 0, 0))
     cursor.execute(
         "CREATE TABLE log_base (one INTEGER PRIMARY KEY CHECK (one = 1),"
         " idx INTEGER NOT NULL, term INTEGER NOT NULL, checksum INTEGER NOT NULL)"
@@ -106,7 +106,7 @@ def create(cursor: Cursor) -> None:
     _set_base(cursor, 0, 0)
 
 
-def state(cursor: Cursor) -> State:
+def state(cursor: Cursor) -> JournalState:
     """Read the hard state, commit index and applied index.
 
     :raises Damaged: if the row fails its checksum.
@@ -114,11 +114,11 @@ def state(cursor: Cursor) -> State:
     cursor.execute(
         "SELECT one, term, vote, commit_index, applied_index, checksum FROM hard_state"
     )
-    _, term, vote, commit_index, applied_index = _only(cursor, "hard_state")
-    return State(HardState(term, vote), commit_index, applied_index)
+    _, term, vote, commit_index, applied_index = _fetch_single_row(cursor, "hard_state")
+    return JournalState(HardState(term, vote), commit_index, applied_index)
 
 
-def save(cursor: Cursor, new: State) -> None:
+def save(cursor: Cursor, new: JournalState) -> None:
     """Write the hard state, commit index and applied index."""
     assert new.applied_index <= new.commit_index, "only what is committed is applied"
     values = (
@@ -134,11 +134,11 @@ def save(cursor: Cursor, new: State) -> None:
     )
 
 
-def _only(cursor: Cursor, table: str) -> tuple[Any, ...]:
+def _fetch_single_row(cursor: Cursor, table: str) -> tuple[Any, ...]:
     """Fetch a table's only row, verify its trailing checksum, and return the rest."""
     rows = cursor.fetchall()
     if len(rows) != 1 or checksum(*rows[0][:-1]) != rows[0][-1]:
-        raise Damaged.unlike_its_checksum(f"the row of {table}")
+        raise Damaged.bad_checksum(f"the row of {table}")
     values: tuple[Any, ...] = rows[0][:-1]
     return values
 
@@ -156,7 +156,7 @@ def base(cursor: Cursor) -> tuple[int, int]:
     :raises Damaged: if the row fails its checksum.
     """
     cursor.execute("SELECT one, idx, term, checksum FROM log_base")
-    _, index, term = _only(cursor, "log_base")
+    _, index, term = _fetch_single_row(cursor, "log_base")
     return index, term
 
 
@@ -246,7 +246,7 @@ def entries(
     assert first_index >= 1, "indexes count from 1"
     if first_index <= base(cursor)[0]:
         return ()
-    stored = _from(cursor, first_index)
+    stored = _iterate_from(cursor, first_index)
     found: list[Entry] = []
     bytes_left = bytes_max
     for index in range(first_index, last_index + 1):
@@ -266,7 +266,7 @@ def tail(cursor: Cursor, entries_max: int, bytes_max: int) -> tuple[Entry, ...]:
     :raises Damaged: if an entry fails its checksum.
     """
     cursor.execute(f"{_ROWS} ORDER BY idx DESC")
-    rows = map(_checked, iter(cursor.fetchone, None))
+    rows = map(_verify_row, iter(cursor.fetchone, None))
     newest: list[Entry] = []
     bytes_left = bytes_max
     for entry in islice(chain.from_iterable(map(reversed, rows)), entries_max):
@@ -282,7 +282,7 @@ def unapplied(cursor: Cursor) -> Iterator[Entry]:
 
     :raises Damaged: if an entry fails its checksum.
     """
-    return _from(cursor, state(cursor).applied_index + 1)
+    return _iterate_from(cursor, state(cursor).applied_index + 1)
 
 
 def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
@@ -294,7 +294,7 @@ def term_runs(cursor: Cursor) -> tuple[tuple[int, int], ...]:
     """
     index, term = base(cursor)
     runs: list[tuple[int, int]] = []
-    for entry in _from(cursor, 0):
+    for entry in _iterate_from(cursor, 0):
         index += 1
         if entry.index != index:
             raise Damaged.missing(index)
@@ -319,10 +319,10 @@ def unchecked(cursor: Cursor, first_index: int = 0) -> Iterator[tuple[Entry, boo
     """
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx", (first_index,))
     for index, term, commands, expected in iter(cursor.fetchone, None):
-        is_sound = checksum(index, term, commands) == expected
+        is_valid = checksum(index, term, commands) == expected
         for entry in _split(index, term, commands):
             if entry.index >= first_index:
-                yield entry, is_sound
+                yield entry, is_valid
 
 
 def unchecked_term(cursor: Cursor, index: int) -> int | None:
@@ -332,25 +332,25 @@ def unchecked_term(cursor: Cursor, index: int) -> int | None:
     return entries[0].term if entries and entries[0].index <= index else None
 
 
-def _from(cursor: Cursor, first_index: int) -> Iterator[Entry]:
+def _iterate_from(cursor: Cursor, first_index: int) -> Iterator[Entry]:
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx", (first_index,))
-    for row in map(_checked, iter(cursor.fetchone, None)):
+    for row in map(_verify_row, iter(cursor.fetchone, None)):
         yield from row[max(0, first_index - row[0].index) :]
 
 
 def _row_of(cursor: Cursor, index: int) -> list[Entry]:
     """Read all entries in the row that contains ``index``."""
     cursor.execute(f"{_ROWS} WHERE idx >= ? ORDER BY idx LIMIT 1", (index,))
-    for row in map(_checked, cursor.fetchall()):
+    for row in map(_verify_row, cursor.fetchall()):
         if row[0].index <= index:
             return row
     raise Damaged.missing(index)
 
 
-def _checked(row: Any) -> list[Entry]:
+def _verify_row(row: Any) -> list[Entry]:
     index, term, commands, expected = row
     if checksum(index, term, commands) != expected:
-        raise Damaged.unlike_its_checksum(f"log entry {index}")
+        raise Damaged.bad_checksum(f"log entry {index}")
     return _split(index, term, commands)
 
 

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 
-class Held(Exception):
+class LockHeldError(Exception):
     """Another process, or another replica in this process, holds the lock.
 
     The message identifies the holder, as in ``pid 12 cluster demo replica s1r0``.
@@ -48,7 +48,7 @@ class FileLock:
         except BlockingIOError:
             holder = os.pread(descriptor, 1024, 0).decode("utf-8", "replace").strip()
             os.close(descriptor)
-            raise Held(holder or "an unknown process") from None
+            raise LockHeldError(holder or "an unknown process") from None
         except BaseException:
             os.close(descriptor)
             raise
@@ -62,7 +62,7 @@ class FileLock:
 
 
 @contextmanager
-def kept_still(path: Path) -> Iterator[None]:
+def shared_lock(path: Path) -> Iterator[None]:
     """Hold a shared lock on ``path``, which keeps its replica from starting.
 
     Nothing is written. If the lock file does not exist, no lock is taken.
@@ -80,7 +80,7 @@ def kept_still(path: Path) -> Iterator[None]:
             fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
         except BlockingIOError:
             holder = os.pread(descriptor, 1024, 0).decode("utf-8", "replace").strip()
-            raise Held(holder or "an unknown process") from None
+            raise LockHeldError(holder or "an unknown process") from None
         yield
     finally:
         os.close(descriptor)

@@ -15,7 +15,7 @@ import msgspec
 
 from cartnet import __version__
 from cartnet.base import versions
-from cartnet.replication.raft.messages import Life, Roster
+from cartnet.replication.raft.messages import ClusterConfiguration, Incarnation
 from cartnet.replication.storage.journal import Damaged, checksum
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ APPLICATION_ID: Final = int.from_bytes(b"cart")
 FILE_ID_BYTES: Final = 16
 
 
-class Replaced(Exception):
+class StorageReplacedError(Exception):
     """The group has admitted another database for this replica. This is an old copy."""
 
 
@@ -53,7 +53,7 @@ class Owner:
     replica: str
     members: tuple[tuple[str, str], ...]
     members_hash: str
-    founds: bool = True
+    can_bootstrap: bool = True
 
     @classmethod
     def of(cls, cluster: str, group: Group, replica: str) -> Owner:
@@ -65,7 +65,7 @@ class Owner:
 
 def is_fresh(cursor: Cursor) -> bool:
     """Return whether the database is still empty."""
-    return not _tables(cursor) and not _is_marked(cursor)
+    return not _tables(cursor) and not _has_application_id(cursor)
 
 
 def create(cursor: Cursor, owner: Owner, token_bytes: Callable[[int], bytes]) -> None:
@@ -96,7 +96,7 @@ def read(cursor: Cursor) -> dict[str, str]:
     """
     meta = _unchecked(cursor)
     if meta.pop("checksum", None) != _checksum(meta):
-        raise Damaged.unlike_its_checksum("the table meta")
+        raise Damaged.bad_checksum("the table meta")
     return meta
 
 
@@ -148,7 +148,7 @@ def founders(meta: dict[str, str]) -> dict[str, str]:
     return found
 
 
-def save_founders(cursor: Cursor, counted: dict[str, str]) -> None:
+def save_founders(cursor: Cursor, admitted: dict[str, str]) -> None:
     """Store the admitted storage ids.
 
     :raises StorageReplacedError: if this database was admitted and no longer is. It
@@ -157,20 +157,22 @@ def save_founders(cursor: Cursor, counted: dict[str, str]) -> None:
     """
     meta = read(cursor)
     own = meta["file_id"]
-    if own in founders(meta).values() and own not in counted.values():
-        raise Replaced(
+    if own in founders(meta).values() and own not in admitted.values():
+        raise StorageReplacedError(
             "the database is an old copy: another file has taken its place in the group"
         )
-    save(cursor, "founders", json.dumps(counted, sort_keys=True))
+    save(cursor, "founders", json.dumps(admitted, sort_keys=True))
 
 
-def roster(meta: dict[str, str]) -> Roster | None:
+def configuration(meta: dict[str, str]) -> ClusterConfiguration | None:
     """Return the last applied cluster configuration, or None if there is none."""
     kept = meta.get("roster")
-    return None if kept is None else msgspec.json.decode(kept, type=Roster)
+    return (
+        None if kept is None else msgspec.json.decode(kept, type=ClusterConfiguration)
+    )
 
 
-def save_roster(cursor: Cursor, applied: Roster) -> None:
+def save_configuration(cursor: Cursor, applied: ClusterConfiguration) -> None:
     """Store a configuration, in the transaction that flushes the tables up to it."""
     save(cursor, "roster", msgspec.json.encode(applied).decode())
 
@@ -191,17 +193,17 @@ def count_start(cursor: Cursor) -> int:
     return starts
 
 
-def lives(meta: dict[str, str]) -> dict[str, Life]:
+def incarnations(meta: dict[str, str]) -> dict[str, Incarnation]:
     """Return the last known incarnation of each other member."""
-    return _decode_lives(meta.get("lives", "{}"))
+    return _decode_incarnations(meta.get("lives", "{}"))
 
 
-def save_lives(cursor: Cursor, lives: dict[str, Life]) -> None:
+def save_incarnations(cursor: Cursor, by_member: dict[str, Incarnation]) -> None:
     """Store the last known incarnation of each other member."""
-    save(cursor, "lives", msgspec.json.encode(lives).decode())
+    save(cursor, "lives", msgspec.json.encode(by_member).decode())
 
 
-_decode_lives = msgspec.json.Decoder(dict[str, Life]).decode
+_decode_incarnations = msgspec.json.Decoder(dict[str, Incarnation]).decode
 
 
 def admit(cursor: Cursor, name: str, file_id: str) -> None:
@@ -219,24 +221,25 @@ def check(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     meta = _read_ours(cursor, path)
     if not versions.FIRST <= int(meta["format"]) <= versions.NEWEST:
-        raise _other_format(path, meta["format"], meta.get("release"))
-    theirs = (meta["replica"], meta["group"], meta["cluster"])
-    ours = (owner.replica, owner.group, owner.cluster)
-    if theirs != ours:
+        raise _unsupported_format(path, meta["format"], meta.get("release"))
+    actual = (meta["replica"], meta["group"], meta["cluster"])
+    expected = (owner.replica, owner.group, owner.cluster)
+    if actual != expected:
         raise StartError(
-            f"{path} belongs to {_who(*theirs)}, not to {_who(*ours)}: move it away, or"
+            f"{path} belongs to {_describe_replica(*actual)}, not to "
+            f"{_describe_replica(*expected)}: move it away, or"
             " change `data` in the configuration"
         )
     # Before the bootstrap, only addresses identify the members.
     if (
         meta["members_hash"] != owner.members_hash
-        and owner.founds
+        and owner.can_bootstrap
         and not founders(meta)
     ):
-        raise _other_members(path, meta, owner)
+        raise _members_mismatch(path, meta, owner)
 
 
-def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
+def check_member_names(cursor: Cursor, owner: Owner, path: str) -> None:
     """Check the configured member names, for a database without a join marker.
 
     :raises StartError: if they differ from the stored ones, and the group cannot have
@@ -246,16 +249,16 @@ def check_founders(cursor: Cursor, owner: Owner, path: str) -> None:
         return
     meta = read(cursor)
     names = founders(meta).keys()
-    if owner.replica not in names or roster(meta) is not None:
+    if owner.replica not in names or configuration(meta) is not None:
         return
     if names == dict(owner.members).keys():
         return
     # The others can change the members alone, but only once every member has upgraded.
-    if len(names) == 1 or int(meta["format"]) < versions.ROSTERS:
-        raise _other_members(path, meta, owner)
+    if len(names) == 1 or int(meta["format"]) < versions.V6_MEMBERSHIP:
+        raise _members_mismatch(path, meta, owner)
 
 
-def _other_members(path: str, meta: dict[str, str], owner: Owner) -> StartError:
+def _members_mismatch(path: str, meta: dict[str, str], owner: Owner) -> StartError:
     return StartError(
         f"{path} was made for other members of group {owner.group}:"
         f" {_difference(meta['members'], owner)}; restore the configuration, or"
@@ -271,23 +274,23 @@ def _read_ours(cursor: Cursor, path: str) -> dict[str, str]:
     :raises Damaged: if it is a cartnet database but is damaged.
     """
     tables = _tables(cursor)
-    if not _is_marked(cursor) and not tables >= {"meta", "log", "hard_state"}:
+    if not _has_application_id(cursor) and not tables >= {"meta", "log", "hard_state"}:
         raise StartError(
             f"{path} is a SQLite database, but not one of cartnet's: move it away, or"
             " change `data` in the configuration"
         )
     cursor.execute("PRAGMA table_info(meta)")
     if [column[1] for column in cursor.fetchall()] != ["key", "value"]:
-        raise Damaged.unlike_its_definition("meta")
+        raise Damaged.bad_definition("meta")
     unchecked = _unchecked(cursor)
     if "checksum" not in unchecked and (
         unchecked.get("format") == FORMAT_WITHOUT_CHECKSUMS
     ):
-        raise _other_format(path, FORMAT_WITHOUT_CHECKSUMS, None)
+        raise _unsupported_format(path, FORMAT_WITHOUT_CHECKSUMS, None)
     return read(cursor)
 
 
-def _is_marked(cursor: Cursor) -> bool:
+def _has_application_id(cursor: Cursor) -> bool:
     cursor.execute("PRAGMA application_id")
     marked: bool = cursor.fetchone()[0] == APPLICATION_ID
     return marked
@@ -298,31 +301,31 @@ def _tables(cursor: Cursor) -> set[str]:
     return {name for (name,) in cursor.fetchall()}
 
 
-def _other_format(path: str, theirs: str, release: str | None) -> StartError:
+def _unsupported_format(path: str, file_format: str, release: str | None) -> StartError:
     """Return the error for an unsupported format.
 
     :param release: the release that wrote the file, or None if it predates 0.1.0.
     """
     maker = "the release that made it" if release is None else f"cartnet {release}"
     return StartError(
-        f"{path} has format {theirs}, this release ({__version__}) reads formats"
+        f"{path} has format {file_format}, this release ({__version__}) reads formats"
         f" {versions.FIRST} to {versions.NEWEST}: start it with {maker}"
     )
 
 
-def _who(replica: str, group: str, cluster: str) -> str:
+def _describe_replica(replica: str, group: str, cluster: str) -> str:
     return f"replica {replica} of group {group} in cluster {cluster}"
 
 
 def _difference(stored: str, owner: Owner) -> str:
     """Describe how the stored members differ from the configured ones."""
-    theirs: dict[str, str] = dict(json.loads(stored))
-    ours = dict(owner.members)
+    actual: dict[str, str] = dict(json.loads(stored))
+    expected = dict(owner.members)
     parts = []
-    for name in sorted(theirs.keys() | ours.keys()):
-        if theirs.get(name) != ours.get(name):
+    for name in sorted(actual.keys() | expected.keys()):
+        if actual.get(name) != expected.get(name):
             parts.append(
-                f"{name} is {theirs.get(name, 'no member')} there and"
-                f" {ours.get(name, 'no member')} in the configuration"
+                f"{name} is {actual.get(name, 'no member')} there and"
+                f" {expected.get(name, 'no member')} in the configuration"
             )
     return ", ".join(parts) or "their order or kind differs"

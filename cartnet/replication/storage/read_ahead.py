@@ -8,17 +8,17 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from cartnet.base.limits import (
-    OBJECTS_KEPT_MAX,
+    OBJECTS_CACHED_MAX,
     ROWS_READ_AHEAD_MAX,
     SESSIONS_READ_AHEAD_MAX,
 )
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.state import Session
+from cartnet.shop.machines.state import SessionRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
-    from cartnet.replication.storage.transaction import Writer
+    from cartnet.replication.storage.transaction import WriterState
 
 
 def newest_sessions(cursor: Cursor) -> list[str]:
@@ -30,13 +30,15 @@ def newest_sessions(cursor: Cursor) -> list[str]:
     return [session for (session,) in reversed(cursor.fetchall())]
 
 
-def read_some(writer: Writer, sessions: list[str]) -> None:
+def read_some(writer: WriterState, sessions: list[str]) -> None:
     """Pop some sessions off the list, and load their carts and idempotency keys."""
     tables, rows = writer.tables, 0
     while sessions and rows < ROWS_READ_AHEAD_MAX:
         rows += 1
-        if (session := tables.get(Session, sessions.pop())) is not None:
+        if (session := tables.get(SessionRow, sessions.pop())) is not None:
             rows += 1 + len(carts.find(tables, session.username).lines)
             rows += idempotency.read_ahead(tables, session.username)
-    if tables.held > OBJECTS_KEPT_MAX // 2:  # Leave half the cache for live traffic.
+    if (
+        tables.extra_size > OBJECTS_CACHED_MAX // 2
+    ):  # Leave half the cache for live traffic.
         sessions.clear()

@@ -7,16 +7,16 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
-from cartnet.base.limits import ENTRIES_A_SECOND_MAX, ENTRIES_LOST_MAX, RECOVERY_TERMS
-from cartnet.replication.cluster.topology import places_of
+from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX, RECOVERY_TERMS
+from cartnet.replication.cluster.topology import count_slots
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
-from cartnet.replication.raft.configurations import rosters_in
+from cartnet.replication.raft.configurations import find_configurations
 from cartnet.replication.raft.messages import (
     Admission,
+    ClusterConfiguration,
     HardState,
-    Roster,
-    group_command,
+    decode_group_command,
 )
 from cartnet.replication.storage import apply, digest, journal, owner, schema
 from cartnet.replication.storage.owner import StartError
@@ -26,24 +26,24 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import Machine
 
 
-def rosters(cursor: Cursor) -> tuple[Roster, ...]:
+def read_configurations(cursor: Cursor) -> tuple[ClusterConfiguration, ...]:
     """Read the applied cluster configuration, if any, and the later ones in the log."""
-    applied = owner.roster(owner.read(cursor))
-    logged = rosters_in(journal.unapplied(cursor))
+    applied = owner.configuration(owner.read(cursor))
+    logged = find_configurations(journal.unapplied(cursor))
     return tuple(logged) if applied is None else (applied, *logged)
 
 
-def latest_roster(cursor: Cursor) -> Roster:
+def latest_configuration(cursor: Cursor) -> ClusterConfiguration:
     """Read the latest cluster configuration, or else the bootstrap members."""
-    if logged := rosters(cursor):
+    if logged := read_configurations(cursor):
         return logged[-1]
     meta = owner.read(cursor)
     addresses = dict(json.loads(meta["members"]))
     members = {name: addresses.get(name, "") for name in owner.founders(meta)}
-    return Roster(members, (), places_of(members), 0)
+    return ClusterConfiguration(members, (), count_slots(members), 0)
 
 
-def behind_gap(last: int, now: int) -> int:
+def index_after_gap(last: int, now: int) -> int:
     """Return an index beyond any that a lost continuation of the log has used.
 
     The lost log may itself have skipped indexes in a recovery, so the result also
@@ -52,17 +52,17 @@ def behind_gap(last: int, now: int) -> int:
     :param last: the last known index.
     :param now: the time in Unix seconds.
     """
-    return max(last + ENTRIES_LOST_MAX, now * ENTRIES_A_SECOND_MAX)
+    return max(last + ENTRIES_LOST_MAX, now * ENTRIES_PER_SECOND_MAX)
 
 
-def take_over(
+def force_single_voter(
     cursor: Cursor,
     machine: Machine,
     now_ms: int,
     members: Mapping[str, str] | None = None,
-    places: int = 0,
+    slot_count: int = 0,
     last: int = 0,
-) -> Roster:
+) -> ClusterConfiguration:
     """Apply the whole log, and make this replica the only voter of a new epoch.
 
     The other members become learners. The log continues after a gap, as after a
@@ -77,38 +77,38 @@ def take_over(
     :raises StartError: if the group cannot be recovered from this database.
     """
     meta, state = owner.read(cursor), journal.state(cursor)
-    name, latest = meta["replica"], latest_roster(cursor)
+    name, latest = meta["replica"], latest_configuration(cursor)
     if not journal.last(cursor)[0]:
         raise StartError(f"the file of {name} is new, and holds nothing yet")
-    if group.version(Tables(cursor)) < versions.ROSTERS:
+    if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
         raise StartError(
-            f"the tables of {name} are older than version {versions.ROSTERS}: see"
+            f"the tables of {name} are older than version {versions.V6_MEMBERSHIP}: see"
             " `Repairing a stopped group` in docs/operations.md"
         )
     tables, founders = Tables(cursor), owner.founders(meta)
     for entry in list(journal.unapplied(cursor)):
         apply.apply(tables, entry.index, bytes(entry.command), machine)
-        if isinstance(command := group_command(bytes(entry.command)), Admission):
+        if isinstance(command := decode_group_command(bytes(entry.command)), Admission):
             founders[command.admit] = command.file
     tables.flush()
     if name not in latest.members or founders.get(name) != meta["file_id"]:
         raise StartError(
             f"the file of {name} does not count in its group: take another member's"
         )
-    everybody = {**latest.members, **(members or {})}
-    index = behind_gap(max(last, journal.last(cursor)[0]), now_ms // 1000)
+    all_members = {**latest.members, **(members or {})}
+    index = index_after_gap(max(last, journal.last(cursor)[0]), now_ms // 1000)
     term = state.hard_state.term + RECOVERY_TERMS
-    roster = Roster(
-        everybody,
-        tuple(each for each in everybody if each != name),
-        max(latest.places, places, places_of(everybody)),
+    configuration = ClusterConfiguration(
+        all_members,
+        tuple(each for each in all_members if each != name),
+        max(latest.places, slot_count, count_slots(all_members)),
         index,
     )
     digest.save(cursor, tables)
-    schema.keep(cursor)
+    schema.save_definitions(cursor)
     journal.replace(cursor, index, term)
-    journal.save(cursor, journal.State(HardState(term), index, index))
+    journal.save(cursor, journal.JournalState(HardState(term), index, index))
     owner.save_founders(cursor, founders)
-    owner.save_roster(cursor, roster)
+    owner.save_configuration(cursor, configuration)
     owner.save_epoch(cursor, max(owner.epoch(meta) + 1, now_ms))
-    return roster
+    return configuration

@@ -41,15 +41,15 @@ def check(cursor: Cursor) -> None:
 
     :raises Damaged: if a table is different, missing or unexpected.
     """
-    kept, found = _decode(owner.read(cursor)["schema"]), _tables(cursor)
+    stored, found = _decode(owner.read(cursor)["schema"]), _tables(cursor)
     for table in DISPENSABLE - found.keys():
-        kept.pop(table, None)
-    for table in (*kept, *found):
-        if found.get(table) != kept.get(table):
-            raise Damaged.unlike_its_definition(table)
+        stored.pop(table, None)
+    for table in (*stored, *found):
+        if found.get(table) != stored.get(table):
+            raise Damaged.bad_definition(table)
 
 
-def keep(cursor: Cursor) -> None:
+def save_definitions(cursor: Cursor) -> None:
     """Store the current definitions. Call this after creating or altering tables."""
     owner.save(cursor, "schema", msgspec.json.encode(_tables(cursor)).decode())
 

@@ -25,7 +25,7 @@ from cartnet.replication.storage.table_scan import chunks
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
-    from cartnet.replication.raft.messages import Roster
+    from cartnet.replication.raft.messages import ClusterConfiguration
 
 Rows = list[tuple[str, list[Row]]]
 """Pairs of a table's name and some of its rows."""
@@ -46,7 +46,7 @@ class Snapshot:
     founders: dict[str, str]
     digest: str
     version: int
-    roster: Roster | None
+    configuration: ClusterConfiguration | None
     _file: IO[bytes]
     _ends: list[int]
 
@@ -95,7 +95,7 @@ def take(cursor: Cursor) -> Snapshot:
         owner.founders(meta),
         digest,
         version(Tables(cursor)),
-        owner.roster(meta),
+        owner.configuration(meta),
         file,
         ends,
     )

@@ -22,7 +22,7 @@ from cartnet.base import versions
 from cartnet.base.limits import (
     CACHE_BYTES_MAX,
     CACHE_ENTRIES_MAX,
-    CHECKED_FIRST_BYTES_MAX,
+    STARTUP_SCRUB_BYTES_MAX,
 )
 from cartnet.replication.objects import group
 from cartnet.replication.objects.layout import create
@@ -36,55 +36,60 @@ from cartnet.replication.storage import (
     schema,
     snapshot,
 )
-from cartnet.replication.storage.digest import Comparison, StateDamaged
+from cartnet.replication.storage.digest import ScrubResult, StateDamaged
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import Owner, StartError
 from cartnet.replication.storage.read_ahead import newest_sessions, read_some
-from cartnet.replication.storage.recovery import rosters
+from cartnet.replication.storage.recovery import read_configurations
 from cartnet.replication.storage.transaction import (
     AppendJob,
-    Applied,
+    AppliedEntry,
     Fence,
     Fenced,
     Flush,
     Job,
     ReaderJob,
     Write,
-    Writer,
+    WriteResult,
     WriterJob,
-    Written,
+    WriterState,
     apply,
     perform,
 )
-from cartnet.shop.machines.state import Cart
+from cartnet.shop.machines.state import CartRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk, Worker
     from cartnet.replication.objects.machine import Machine
-    from cartnet.replication.raft.messages import Entry, HardState, Life, Roster
+    from cartnet.replication.raft.messages import (
+        ClusterConfiguration,
+        Entry,
+        HardState,
+        Incarnation,
+    )
     from cartnet.replication.storage.lock import FileLock
     from cartnet.replication.storage.snapshot import Snapshot
 
 __all__ = [
-    "Applied",
-    "Closed",
+    "AppliedEntry",
     "Damaged",
     "Fenced",
     "Owner",
-    "Recovered",
+    "RecoveredState",
     "StartError",
     "StateDamaged",
     "Storage",
+    "StorageClosedError",
     "Write",
-    "Written",
+    "WriteResult",
 ]
 
 T = TypeVar("T")
 
 
 @dataclass(frozen=True)
-class Recovered:
+class RecoveredState:
     """The state that a database held when it was opened.
 
     :ivar base_index: the last compacted index.
@@ -114,14 +119,14 @@ class Recovered:
     base_index: int = 0
     base_term: int = 0
     starts: int = 1
-    lives: dict[str, Life] = field(default_factory=dict)
+    incarnations: dict[str, Incarnation] = field(default_factory=dict)
     version: int = versions.FIRST
-    rosters: tuple[Roster, ...] = ()
+    configurations: tuple[ClusterConfiguration, ...] = ()
     epoch: int = 0
-    mark: int | None = None
+    marker_epoch: int | None = None
 
 
-def _undecodable(reason: Failure) -> NoReturn:
+def _raise_undecodable(reason: Failure) -> NoReturn:
     """Convert a ``UnicodeDecodeError`` to :class:`Damaged`.
 
     It occurs when an SQLite error quotes a table definition that is not valid text.
@@ -130,7 +135,7 @@ def _undecodable(reason: Failure) -> NoReturn:
     raise Damaged("a definition is no text") from None
 
 
-class Closed(Exception):
+class StorageClosedError(Exception):
     """The storage is closed and accepts no more reads or writes."""
 
 
@@ -153,44 +158,44 @@ class Storage:
         machine: Machine,
         owner: Owner,
         token_bytes: Callable[[int], bytes],
-        checked_first_bytes: int = CHECKED_FIRST_BYTES_MAX,
+        startup_scrub_bytes: int = STARTUP_SCRUB_BYTES_MAX,
     ) -> None:
         """Prepare the storage without touching the disk.
 
         :param token_bytes: the source of a new database's storage id.
         :param startup_scrub_bytes: a larger database is opened without a scrub.
         """
-        self._checked_first_bytes = checked_first_bytes
+        self._startup_scrub_bytes = startup_scrub_bytes
         self._path = path
         self._disk = disk
         self._machine = machine
         self._owner = owner
         self._token_bytes = token_bytes
         self._fence = Fence()
-        self._behind = Writer()
+        self._writer_state = WriterState()
         self.flushed_index = 0
         # The pending writes that use the object cache. The reactor thread must not use
         # it meanwhile.
-        self._taking = 0
+        self._cache_writes = 0
         # The pending writes of incarnations or storage ids. No entry may be applied,
         # and so answered, before they are durable.
-        self._promising = 0
+        self._membership_writes = 0
         # Entries that are applied but not yet in any write, and the last index that was
         # logged early for a flush.
         self._unlogged: list[Entry] = []
         self._logged_index = 0
-        self._cut: tuple[Flush, Deferred[Written]] | None = None
-        self._mark: int | None = None
-        self._unread: list[str] = []
-        self._incoming = incoming_snapshot.Incoming()
+        self._captured_flush: tuple[Flush, Deferred[WriteResult]] | None = None
+        self._marker_epoch: int | None = None
+        self._sessions_to_load: list[str] = []
+        self._incoming = incoming_snapshot.IncomingSnapshot()
         self._writer: Worker | None = None
         self._reader: Worker | None = None
-        self._passing: list[Worker] = []
+        self._scan_workers: list[Worker] = []
         self._lock: FileLock | None = None
-        self._crashed = self.unchecked = False
-        self._ending = False
-        self._ended = False
-        self._waiting_for_end: list[Deferred[None]] = []
+        self._crashed = self.is_unverified = False
+        self._is_closing = False
+        self._is_closed = False
+        self._close_waiters: list[Deferred[None]] = []
 
     def claim(self) -> None:
         """Create the folder, lock the database and check its owner.
@@ -202,41 +207,43 @@ class Storage:
         assert self._lock is None, "a file is claimed once"
         self._lock = claims.claim(self._path, self._owner)
 
-    def open(self) -> Deferred[Recovered]:
+    def open(self) -> Deferred[RecoveredState]:
         """Open or create the database, and read the replica's state.
 
         Fails with :class:`StartError` if the database has another owner, and with
         :class:`Damaged` if it is damaged.
         """
         assert self._writer is None, "a storage is opened once"
-        if self._ending:
-            return self._refuse()
+        if self._is_closing:
+            return self._fail_closed()
         self._writer = self._disk.open(self._path, read_only=False)
         recovered = self._run(self._writer, self._writer_job(self._recover, sync=True))
-        recovered.addErrback(_undecodable)
+        recovered.addErrback(_raise_undecodable)
         return recovered.addCallback(self._open_reader)
 
-    def write(self, write: Write) -> Deferred[Written]:
+    def write(self, write: Write) -> Deferred[WriteResult]:
         """Commit one Ready in one transaction, and apply the committed entries.
 
         Writes commit in the order in which they are requested. If one fails, all later
         ones fail too, and the database keeps the state from before it.
         """
-        if self._ending:
-            return self._refuse()
+        if self._is_closing:
+            return self._fail_closed()
         if write.flush or write.uses_objects:
-            self.write_cut()
-        takes = write.uses_objects or (write.flush and self._taking > 0)
-        flush = self._behind.take() if write.flush and not takes else None
-        written = self._perform(write, flush, takes=takes)
+            self.write_captured()
+        uses_cache = write.uses_objects or (write.flush and self._cache_writes > 0)
+        flush = (
+            self._writer_state.take_flush() if write.flush and not uses_cache else None
+        )
+        written = self._perform(write, flush, uses_cache=uses_cache)
         if write.lives is not None or write.founders is not None:
-            self._promising += 1
-            written.addCallback(self._promised)
+            self._membership_writes += 1
+            written.addCallback(self._on_membership_written)
         return written
 
     def _perform(
-        self, write: Write, flush: Flush | None, *, takes: bool = False
-    ) -> Deferred[Written]:
+        self, write: Write, flush: Flush | None, *, uses_cache: bool = False
+    ) -> Deferred[WriteResult]:
         if write.entries:
             if (logged := self._logged_index - write.entries[0].index + 1) > 0:
                 write = replace(write, entries=write.entries[logged:])
@@ -254,47 +261,49 @@ class Storage:
         )
         if write.entries and write == Write(None, write.entries):
             assert self._writer is not None, "opened first"
-            job = AppendJob(interaction, self._fence, self._behind, write.entries)
+            job = AppendJob(interaction, self._fence, self._writer_state, write.entries)
             return self._run(self._writer, job)
-        begin = self._write_tables if takes else self._write
-        return begin(interaction, sync=write.sync).addCallback(self._written)
+        begin = self._write_tables if uses_cache else self._write
+        return begin(interaction, sync=write.sync).addCallback(self._on_written)
 
-    def _promised(self, written: Written) -> Written:
-        self._promising -= 1
+    def _on_membership_written(self, written: WriteResult) -> WriteResult:
+        self._membership_writes -= 1
         return written
 
-    def cut(self) -> Deferred[Written]:
+    def capture_flush(self) -> Deferred[WriteResult]:
         """Capture the unflushed changes now, and fire once they are written.
 
         They are written by :meth:`write_captured`, or before anything that needs the
         tables.
         """
-        assert not self._taking, "the objects are the reactor's"
-        self.write_cut()
-        written: Deferred[Written] = Deferred()
-        self._cut = self._behind.take(), written
+        assert not self._cache_writes, "the objects are the reactor's"
+        self.write_captured()
+        written: Deferred[WriteResult] = Deferred()
+        self._captured_flush = self._writer_state.take_flush(), written
         return written
 
-    def write_cut(self) -> None:
+    def write_captured(self) -> None:
         """Write the changes from :meth:`capture_flush`, if any are waiting."""
-        if self._cut is not None:
-            (flush, written), self._cut = self._cut, None
+        if self._captured_flush is not None:
+            (flush, written), self._captured_flush = self._captured_flush, None
             self._perform(Write(sync=False, flush=True), flush).chainDeferred(written)
 
-    def mark(self, epoch: int) -> Deferred[None]:
+    def write_join_marker(self, epoch: int) -> Deferred[None]:
         """Write the join marker before all later writes, unless it has this epoch."""
-        if self._mark is not None and self._mark >= epoch:
+        if self._marker_epoch is not None and self._marker_epoch >= epoch:
             return succeed(None)
-        self._mark = epoch
-        return self._write(lambda _: self._disk.mark(self._path, epoch), sync=False)
+        self._marker_epoch = epoch
+        return self._write(
+            lambda _: self._disk.write_join_marker(self._path, epoch), sync=False
+        )
 
-    def _written(self, written: Written) -> Written:
+    def _on_written(self, written: WriteResult) -> WriteResult:
         self.flushed_index = written.flushed_index
         return written
 
     def apply(
         self, entries: Sequence[Entry], written_index: int
-    ) -> tuple[Applied, ...]:
+    ) -> tuple[AppliedEntry, ...]:
         """Apply entries in the reactor thread until one misses the cache.
 
         The rest need a :meth:`write`. Nothing is applied while a write uses the cache.
@@ -302,10 +311,10 @@ class Storage:
         :param written_index: the last index that has been passed to :meth:`write`. The
             next write with entries must include all applied entries after it.
         """
-        if self._taking or self._promising or self._ending:
+        if self._cache_writes or self._membership_writes or self._is_closing:
             return ()
         try:
-            applied = apply(self._behind, entries, self._machine)
+            applied = apply(self._writer_state, entries, self._machine)
         except BaseException:
             self._fence.close()  # The cache may hold a half-applied entry.
             raise
@@ -315,53 +324,57 @@ class Storage:
         return applied
 
     @property
-    def owes_digest(self) -> bool:
+    def is_digest_due(self) -> bool:
         """Whether a flush must record the digest before more entries are applied."""
-        return self._behind.owes_digest
+        return self._writer_state.is_digest_due
 
     @property
     def flushed(self) -> bool:
         """Whether the tables contain all applied entries."""
-        return self.flushed_index == self._behind.applied_index
+        return self.flushed_index == self._writer_state.applied_index
 
-    def flush(self) -> Deferred[Written]:
+    def flush(self) -> Deferred[WriteResult]:
         """Write all applied changes to the tables."""
         return self.write(Write(sync=False, flush=True))
 
-    def _write(self, interaction: Callable[[Writer], T], *, sync: bool) -> Deferred[T]:
-        if self._ending:
-            return self._refuse()
+    def _write(
+        self, interaction: Callable[[WriterState], T], *, sync: bool
+    ) -> Deferred[T]:
+        if self._is_closing:
+            return self._fail_closed()
         assert self._writer is not None, "opened first"
         return self._run(self._writer, self._writer_job(interaction, sync=sync))
 
     def _write_tables(
-        self, interaction: Callable[[Writer], T], *, sync: bool
+        self, interaction: Callable[[WriterState], T], *, sync: bool
     ) -> Deferred[T]:
         """Run a transaction that has exclusive use of the object cache."""
 
         def done(result: T | Failure) -> T | Failure:
-            self._taking -= 1
+            self._cache_writes -= 1
             return result
 
-        self.write_cut()
-        self._taking += 1
+        self.write_captured()
+        self._cache_writes += 1
         return self._write(interaction, sync=sync).addBoth(done)
 
     @property
     def may_read_ahead(self) -> bool:
         """Whether :meth:`read_ahead` has work left and the cache is free."""
-        return bool(self._unread) and not self._taking
+        return bool(self._sessions_to_load) and not self._cache_writes
 
     def read_ahead(self) -> Deferred[None]:
         """Load the next batch of recent sessions into the cache."""
-        return self._write_tables(partial(read_some, sessions=self._unread), sync=False)
+        return self._write_tables(
+            partial(read_some, sessions=self._sessions_to_load), sync=False
+        )
 
-    def glance(self, query: Callable[[Tables], T]) -> T:
+    def read_cached(self, query: Callable[[Tables], T]) -> T:
         """Run a query synchronously on the object cache.
 
         :raises NotInMemory: on a cache miss. Use :meth:`read_objects` then.
         """
-        return self._behind.glance(query)
+        return self._writer_state.read_cached(query)
 
     def read(self, query: Callable[[Cursor], T]) -> Deferred[T]:
         """Run a query in one transaction on the reader connection.
@@ -369,13 +382,13 @@ class Storage:
         It sees only flushed changes. Cancelling the Deferred discards the result but
         does not stop the query. After a write has failed, the Deferred never fires.
         """
-        if self._ending:
-            return self._refuse()
+        if self._is_closing:
+            return self._fail_closed()
         assert self._reader is not None, "opened first"
         return self._run(self._reader, ReaderJob(query, self._fence))
 
     def read_objects(
-        self, query: Callable[[Tables], T], failed: Callable[[Failure], object]
+        self, query: Callable[[Tables], T], on_flush_error: Callable[[Failure], object]
     ) -> Deferred[T]:
         """Flush the applied state, then run a query on the reader connection.
 
@@ -383,21 +396,21 @@ class Storage:
 
         :param on_flush_error: called if the flush fails.
         """
-        objects = self._behind.objects
-        generation = None if self._taking else objects.generation
+        objects = self._writer_state.objects
+        generation = None if self._cache_writes else objects.generation
 
         def run(cursor: Cursor) -> tuple[Tables, T]:
             tables = Tables(cursor)
             return tables, query(tables)
 
-        def keep(ran: tuple[Tables, T]) -> T:
-            if not self._taking and objects.generation == generation:
-                objects.adopt(ran[0])
+        def cache_objects(ran: tuple[Tables, T]) -> T:
+            if not self._cache_writes and objects.generation == generation:
+                objects.merge_cache(ran[0])
             return ran[1]
 
         flushed: Deferred[Any] = succeed(None) if self.flushed else self.flush()
-        flushed.addErrback(failed)
-        return flushed.addCallback(lambda _: self.read(run)).addCallback(keep)
+        flushed.addErrback(on_flush_error)
+        return flushed.addCallback(lambda _: self.read(run)).addCallback(cache_objects)
 
     def read_entries(
         self, first_index: int, last_index: int, bytes_max: int
@@ -425,9 +438,9 @@ class Storage:
 
     def snapshot(self) -> Deferred[Snapshot]:
         """Take a snapshot of the flushed tables, without blocking reads or writes."""
-        return self._pass(snapshot.take)
+        return self._run_scan(snapshot.take)
 
-    def recount(self) -> Deferred[Comparison]:
+    def scrub(self) -> Deferred[ScrubResult]:
         """Verify the tables on disk against their digest.
 
         This takes seconds per million rows, so it runs alongside reads and writes, and
@@ -436,48 +449,50 @@ class Storage:
         """
 
         def check() -> None:
-            self._check_goes_on()
-            self._disk.rest()
+            self._raise_if_stopped()
+            self._disk.yield_to_threads()
 
-        def recounted(comparison: Comparison) -> Comparison:
-            if comparison.difference is None:
-                self.unchecked = False
-            return comparison
+        def on_scrubbed(result: ScrubResult) -> ScrubResult:
+            if result.difference is None:
+                self.is_unverified = False
+            return result
 
-        return self._pass(partial(digest.compare, check=check)).addCallback(recounted)
+        return self._run_scan(partial(digest.scrub, check=check)).addCallback(
+            on_scrubbed
+        )
 
-    def examine(self) -> Deferred[Comparison]:
+    def scrub_after_failure(self) -> Deferred[ScrubResult]:
         """Scrub the tables even if a write has failed and closed the fence."""
 
         def check() -> None:
-            if self._ending:
-                raise Closed
+            if self._is_closing:
+                raise StorageClosedError
 
-        return self._pass(partial(digest.compare, check=check), Fence())
+        return self._run_scan(partial(digest.scrub, check=check), Fence())
 
-    def _check_goes_on(self) -> None:
+    def _raise_if_stopped(self) -> None:
         """Cancel a long job by raising if the storage is fenced or closing."""
         self._fence.check()
-        if self._ending:
-            raise Closed
+        if self._is_closing:
+            raise StorageClosedError
 
-    def _pass(
+    def _run_scan(
         self, query: Callable[[Cursor], T], fence: Fence | None = None
     ) -> Deferred[T]:
         """Run a long query on its own connection and thread."""
-        if self._ending:
-            return self._refuse()
+        if self._is_closing:
+            return self._fail_closed()
         worker = self._disk.open(self._path, read_only=True)
-        self._passing.append(worker)
+        self._scan_workers.append(worker)
 
-        def passed(result: T | Failure) -> Any:
-            if worker not in self._passing:
+        def on_done(result: T | Failure) -> Any:
+            if worker not in self._scan_workers:
                 return result  # The storage is closing, and closes this worker too.
-            self._passing.remove(worker)
+            self._scan_workers.remove(worker)
             return worker.close().addCallback(lambda _: result)
 
-        passing = self._run(worker, ReaderJob(query, fence or self._fence))
-        return passing.addErrback(_undecodable).addBoth(passed)
+        scan = self._run(worker, ReaderJob(query, fence or self._fence))
+        return scan.addErrback(_raise_undecodable).addBoth(on_done)
 
     def stage(self, part: int, rows: bytes) -> Deferred[None]:
         """Store a received snapshot part. Part 0 discards all earlier parts."""
@@ -492,7 +507,7 @@ class Storage:
         founders: dict[str, str],
         expected_digest: str,
         version: int,
-        roster: Roster | None = None,
+        configuration: ClusterConfiguration | None = None,
     ) -> Deferred[bool]:
         """Durably replace the tables and the log with the staged snapshot.
 
@@ -508,21 +523,21 @@ class Storage:
             founders=founders,
             expected_digest=expected_digest,
             version=version,
-            roster=roster,
-            check=self._check_goes_on,
+            configuration=configuration,
+            check=self._raise_if_stopped,
         )
         # Flush in a separate transaction, because an invalid snapshot rolls its own
         # back.
         flushed = self.flush()
-        if roster is not None:
-            flushed.addCallback(lambda _: self.mark(0))
+        if configuration is not None:
+            flushed.addCallback(lambda _: self.write_join_marker(0))
         installed = flushed.addCallback(
             lambda _: self._write_tables(install, sync=True)
         )
-        return installed.addCallback(self._installed)
+        return installed.addCallback(self._on_installed)
 
-    def _installed(self, done: bool) -> bool:
-        self.flushed_index = self._behind.applied_index
+    def _on_installed(self, done: bool) -> bool:
+        self.flushed_index = self._writer_state.applied_index
         return done
 
     def close(self) -> Deferred[None]:
@@ -530,10 +545,10 @@ class Storage:
 
         Later reads and writes fail with :class:`StorageClosedError`.
         """
-        if self._reader is not None and not self._ending:
+        if self._reader is not None and not self._is_closing:
             # This fails harmlessly if an earlier write has failed.
             self.flush().addErrback(lambda _: None)
-        return self._end()
+        return self._shut_down()
 
     def crash(self) -> Deferred[None]:
         """Stop as if the process had been killed.
@@ -544,13 +559,13 @@ class Storage:
         """
         self._crashed = True
         self._fence.close()
-        if not self._ended:
-            for worker in (self._writer, self._reader, *self._passing):
+        if not self._is_closed:
+            for worker in (self._writer, self._reader, *self._scan_workers):
                 if worker is not None:
                     worker.interrupt()
-        return self._end()
+        return self._shut_down()
 
-    def set_aside(self) -> Path:
+    def quarantine(self) -> Path:
         """Rename the closed database so that a new one can be created.
 
         The old one is kept for the operator, and its new path is returned. The database
@@ -558,24 +573,24 @@ class Storage:
         older copy. If a crash leaves the WAL behind, SQLite discards it with the next
         database.
         """
-        assert self._ended, "crashed or closed first"
+        assert self._is_closed, "crashed or closed first"
         for number in count(1):
-            aside = self._path.with_name(f"{self._path.name}.set-aside-{number}")
-            if not aside.exists():
+            target = self._path.with_name(f"{self._path.name}.set-aside-{number}")
+            if not target.exists():
                 break
         for suffix in ("", "-wal", "-shm"):
             source = self._path.with_name(self._path.name + suffix)
             if source.exists():
-                source.rename(aside.with_name(aside.name + suffix))
+                source.rename(target.with_name(target.name + suffix))
         sync_folder(self._path.parent)
-        return aside
+        return target
 
     def _writer_job(
-        self, interaction: Callable[[Writer], T], *, sync: bool
+        self, interaction: Callable[[WriterState], T], *, sync: bool
     ) -> WriterJob[T]:
-        return WriterJob(interaction, self._fence, self._behind, sync=sync)
+        return WriterJob(interaction, self._fence, self._writer_state, sync=sync)
 
-    def _recover(self, writer: Writer) -> Recovered:
+    def _recover(self, writer: WriterState) -> RecoveredState:
         cursor, tables = writer.cursor, writer.tables
         if owner.is_fresh(cursor):
             owner.create(cursor, self._owner, self._token_bytes)
@@ -585,14 +600,14 @@ class Storage:
             owner.check(cursor, self._owner, str(self._path))
             schema.check(cursor)
             owner.renew(cursor, self._owner)
-            incoming_snapshot.forget(cursor)
+            incoming_snapshot.discard_staged(cursor)
         create(cursor, self._machine.kinds)
-        self.unchecked = not digest.open_tables(
-            cursor, bytes_max=self._checked_first_bytes, check=self._check_goes_on
+        self.is_unverified = not digest.open_tables(
+            cursor, bytes_max=self._startup_scrub_bytes, check=self._raise_if_stopped
         )
-        schema.keep(cursor)
-        if Cart in self._machine.kinds:
-            self._unread = newest_sessions(cursor)
+        schema.save_definitions(cursor)
+        if CartRow in self._machine.kinds:
+            self._sessions_to_load = newest_sessions(cursor)
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
         writer.version = group.version(tables)
@@ -608,7 +623,7 @@ class Storage:
             # Each row passes its checksum, but a lost write can leave pages of
             # different ages.
             raise Damaged(f"{self._path}: the row of hard_state is older than the log")
-        return Recovered(
+        return RecoveredState(
             hard_state=state.hard_state,
             base_index=base_index,
             base_term=base_term,
@@ -619,49 +634,49 @@ class Storage:
             applied_index=state.applied_index,
             file_id=meta["file_id"],
             founders=owner.founders(meta),
-            group_id=group.founding_id(tables),
+            group_id=group.original_id(tables),
             starts=starts,
-            lives=owner.lives(meta),
-            rosters=rosters(cursor),
+            incarnations=owner.incarnations(meta),
+            configurations=read_configurations(cursor),
             epoch=owner.epoch(meta),
-            mark=self._disk.marked(self._path),
+            marker_epoch=self._disk.read_join_marker(self._path),
             version=writer.version,
         )
 
-    def _open_reader(self, recovered: Recovered) -> Recovered:
+    def _open_reader(self, recovered: RecoveredState) -> RecoveredState:
         self.flushed_index = recovered.applied_index
-        self._mark = recovered.mark
-        if not self._ending:
+        self._marker_epoch = recovered.marker_epoch
+        if not self._is_closing:
             self._reader = self._disk.open(self._path, read_only=True)
         return recovered
 
     def _run(self, worker: Worker, job: Job[T]) -> Deferred[T]:
         """Run a job, dropping its result after a cancellation or a crash."""
-        heard: Deferred[T] = Deferred()
+        outcome: Deferred[T] = Deferred()
 
         def done(result: T | Failure) -> None:
-            if self._crashed or heard.called:
+            if self._crashed or outcome.called:
                 return
             if not isinstance(result, Failure):
-                heard.callback(result)
+                outcome.callback(result)
             elif not (isinstance(job, ReaderJob) and result.check(Fenced)):
-                heard.errback(result)
+                outcome.errback(result)
             # Otherwise a write has failed, and its error will stop the replica. Drop
             # this read's error, which could arrive first and would hide the cause.
 
         worker.run(job).addBoth(done)
-        return heard
+        return outcome
 
-    def _refuse(self) -> Deferred[Any]:
-        return Deferred() if self._crashed else fail(Closed())
+    def _fail_closed(self) -> Deferred[Any]:
+        return Deferred() if self._crashed else fail(StorageClosedError())
 
-    def _end(self) -> Deferred[None]:
-        if self._ended:
+    def _shut_down(self) -> Deferred[None]:
+        if self._is_closed:
             return succeed(None)
         waiting: Deferred[None] = Deferred()
-        self._waiting_for_end.append(waiting)
-        if not self._ending:
-            self._ending = True
+        self._close_waiters.append(waiting)
+        if not self._is_closing:
+            self._is_closing = True
             Deferred.fromCoroutine(self._close_workers()).addBoth(self._release)
         return waiting
 
@@ -669,8 +684,8 @@ class Storage:
         # Close the readers first. The last connection checkpoints the WAL, which a
         # read-only one cannot do.
         try:
-            while self._passing:
-                await self._passing.pop().close()
+            while self._scan_workers:
+                await self._scan_workers.pop().close()
             if self._reader is not None:
                 await self._reader.close()
         finally:
@@ -678,9 +693,9 @@ class Storage:
                 await self._writer.close()
 
     def _release(self, result: Failure | None) -> None:
-        self._ended = True
+        self._is_closed = True
         if self._lock is not None:
             self._lock.release()
-        waiting, self._waiting_for_end = self._waiting_for_end, []
+        waiting, self._close_waiters = self._close_waiters, []
         for end in waiting:
             end.callback(result)

@@ -29,7 +29,7 @@ class SyncWatch:
         self._descriptor: int | None = None
         self._unchecked = 0
 
-    def committed(self) -> None:
+    def on_commit(self) -> None:
         """Count a successful transaction, and check the WAL periodically.
 
         :raises SyncFailed: if an earlier sync has failed.

@@ -31,23 +31,25 @@ def chunks(cursor: Cursor, table: str) -> Iterator[list[Row]]:
     # index_info returns a table's primary key only if it is WITHOUT ROWID.
     cursor.execute(f"PRAGMA index_info({table})")
     key = [_quoted(row[2]) for row in cursor.fetchall()] or ["rowid"]
-    wanted = list(dict.fromkeys(names + key))
-    order, marks = ", ".join(key), ", ".join("?" * len(key))
+    selected = list(dict.fromkeys(names + key))
+    order, placeholders = ", ".join(key), ", ".join("?" * len(key))
     where = ""
     last: list[object] = []
     while columns := _columns(
         cursor,
-        wanted,
+        selected,
         f"{table} NOT INDEXED {where} ORDER BY {order} LIMIT {SCAN_ROWS_AT_ONCE}",
         last * 2,
     ):
         yield list(zip(*columns[: len(names)], strict=True))
         if len(columns[0]) < SCAN_ROWS_AT_ONCE:
             return
-        last = [columns[wanted.index(name)][-1] for name in key]
+        last = [columns[selected.index(name)][-1] for name in key]
         # The first condition seeks to the key. The second is checked on every row, so
         # that keys that damage has put out of order cannot cause an endless loop.
-        where = f"WHERE ({order}) > ({marks}) AND +(({order}) > ({marks}))"
+        where = (
+            f"WHERE ({order}) > ({placeholders}) AND +(({order}) > ({placeholders}))"
+        )
 
 
 def _columns(

@@ -19,19 +19,24 @@ from cartnet.base import versions
 from cartnet.base.limits import (
     APPLY_BYTES_MAX,
     APPLY_ENTRIES_MAX,
-    OBJECTS_UNWRITTEN_MAX,
+    OBJECTS_DIRTY_MAX,
 )
 from cartnet.replication.objects import group
-from cartnet.replication.objects.tables import Memory, NotInMemory, Tables
-from cartnet.replication.raft.messages import Admission, Roster, Upgrade, group_command
+from cartnet.replication.objects.tables import CacheView, NotInMemory, Tables
+from cartnet.replication.raft.messages import (
+    Admission,
+    ClusterConfiguration,
+    Upgrade,
+    decode_group_command,
+)
 from cartnet.replication.storage import apply as applying
 from cartnet.replication.storage import digest, journal, owner, schema
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Connection, Cursor
-    from cartnet.replication.objects.machine import Answer, Machine
-    from cartnet.replication.objects.rows import Changes
-    from cartnet.replication.raft.messages import Entry, HardState, Life
+    from cartnet.replication.objects.machine import CommandResult, Machine
+    from cartnet.replication.objects.rows import ObjectChanges
+    from cartnet.replication.raft.messages import Entry, HardState, Incarnation
 
 T = TypeVar("T")
 
@@ -58,7 +63,7 @@ class Write(msgspec.Struct, frozen=True):
     commit_index: int = 0
     sync: bool = True
     founders: dict[str, str] | None = None
-    lives: dict[str, Life] | None = None
+    lives: dict[str, Incarnation] | None = None
     compact_through: int = 0
     flush: bool = False
     epoch: int = 0
@@ -77,15 +82,15 @@ class Write(msgspec.Struct, frozen=True):
         ), "what is promised to others is synced"
 
 
-class Applied(msgspec.Struct, frozen=True):
+class AppliedEntry(msgspec.Struct, frozen=True):
     """An applied entry. ``answer`` is None for a no-op or a group command."""
 
     index: int
     term: int
-    answer: Answer | None
+    answer: CommandResult | None
 
 
-class Admitted(msgspec.Struct, frozen=True):
+class AppliedAdmission(msgspec.Struct, frozen=True):
     """An applied admission of a replica's new database, with the entry's term."""
 
     term: int
@@ -93,7 +98,7 @@ class Admitted(msgspec.Struct, frozen=True):
     file_id: str
 
 
-class Written(msgspec.Struct, frozen=True):
+class WriteResult(msgspec.Struct, frozen=True):
     """The result of a :class:`Write`.
 
     At most ``APPLY_ENTRIES_MAX`` entries are applied, and the next write continues.
@@ -106,8 +111,8 @@ class Written(msgspec.Struct, frozen=True):
     """
 
     applied_index: int
-    answers: tuple[Applied, ...]
-    admitted: tuple[Admitted, ...] = ()
+    answers: tuple[AppliedEntry, ...]
+    admitted: tuple[AppliedAdmission, ...] = ()
     digests: tuple[tuple[int, str], ...] = ()
     version: int | None = None
     flushed_index: int = 0
@@ -159,9 +164,9 @@ class WriterJob(Job[T]):
 
     def __init__(
         self,
-        interaction: Callable[[Writer], T],
+        interaction: Callable[[WriterState], T],
         fence: Fence,
-        writer: Writer,
+        writer: WriterState,
         *,
         sync: bool,
     ) -> None:
@@ -174,7 +179,7 @@ class WriterJob(Job[T]):
         self._fence.check()
         cursor = connection.cursor()
         try:
-            self._writer.synchronize(cursor, self.sync)
+            self._writer.set_synchronous(cursor, self.sync)
             cursor.execute("BEGIN IMMEDIATE")
             result = self._interaction(self._writer.begin(cursor))
             # This check decides the race with a crash: either the transaction rolls
@@ -188,7 +193,7 @@ class WriterJob(Job[T]):
             raise
 
 
-class AppendJob(WriterJob[Written]):
+class AppendJob(WriterJob[WriteResult]):
     """A fast path for the most common write, which only appends entries.
 
     If they continue the log's last term, one statement is the whole transaction. Each
@@ -197,15 +202,15 @@ class AppendJob(WriterJob[Written]):
 
     def __init__(
         self,
-        interaction: Callable[[Writer], Written],
+        interaction: Callable[[WriterState], WriteResult],
         fence: Fence,
-        writer: Writer,
+        writer: WriterState,
         entries: tuple[Entry, ...],
     ) -> None:
         super().__init__(interaction, fence, writer, sync=True)
         self._entries = entries
 
-    def __call__(self, connection: Connection) -> Written:
+    def __call__(self, connection: Connection) -> WriteResult:
         writer, first, last = self._writer, self._entries[0], self._entries[-1]
         known = writer.journal
         if (
@@ -215,7 +220,7 @@ class AppendJob(WriterJob[Written]):
         ):
             return super().__call__(connection)
         try:
-            writer.synchronize(writer.cursor, sync=True)
+            writer.set_synchronous(writer.cursor, sync=True)
             row = journal.as_row(self._entries)
             self._fence.check()
             writer.cursor.execute(journal.INSERT, row)
@@ -223,7 +228,7 @@ class AppendJob(WriterJob[Written]):
             self._fence.close()
             raise
         writer.journal = known[0], (last.index, last.term)
-        return Written(0, (), flushed_index=known[0].applied_index)
+        return WriteResult(0, (), flushed_index=known[0].applied_index)
 
 
 class Flush(msgspec.Struct, frozen=True):
@@ -234,11 +239,11 @@ class Flush(msgspec.Struct, frozen=True):
     """
 
     index: int
-    changes: Changes
+    changes: ObjectChanges
     records: bool
 
 
-class Writer:
+class WriterState:
     """The state that belongs to the writer connection.
 
     The reactor thread owns the object cache and its related attributes, except during a
@@ -263,14 +268,14 @@ class Writer:
     def __init__(self) -> None:
         self.applied_index = 0
         self.version = versions.FIRST
-        self.owes_digest = False
-        self.left_index = 0
-        self.journal: tuple[journal.State, tuple[int, int]] | None = None
+        self.is_digest_due = False
+        self.missed_index = 0
+        self.journal: tuple[journal.JournalState, tuple[int, int]] | None = None
         self.entries_begun = self.entries_done = 0
         self._begun = False
         self._sync: bool | None = None
 
-    def begin(self, cursor: Cursor) -> Writer:
+    def begin(self, cursor: Cursor) -> WriterState:
         """Attach the cursor of a transaction that has just begun."""
         if not self._begun:
             self._begun = True
@@ -284,13 +289,15 @@ class Writer:
         self.objects.cursor = self.cursor
         return self.objects
 
-    def take(self) -> Flush:
+    def take_flush(self) -> Flush:
         """Detach the unflushed changes. The caller must own the cache."""
-        flush = Flush(self.applied_index, self.objects.take(), self.owes_digest)
-        self.owes_digest = False
+        flush = Flush(
+            self.applied_index, self.objects.take_changes(), self.is_digest_due
+        )
+        self.is_digest_due = False
         return flush
 
-    def glance(self, query: Callable[[Tables], T]) -> T:
+    def read_cached(self, query: Callable[[Tables], T]) -> T:
         """Run a query on the cache from outside the writer thread.
 
         :raises NotInMemory: on a cache miss, or if the query may have seen a partly
@@ -300,13 +307,13 @@ class Writer:
         if not self._begun or self.entries_done != before:
             raise NotInMemory
         try:
-            return query(Memory(self.objects))
+            return query(CacheView(self.objects))
         finally:
             # Any result or error may stem from a half-applied entry, so discard it.
             if self.entries_begun != before:
                 raise NotInMemory
 
-    def synchronize(self, cursor: Cursor, sync: bool) -> None:
+    def set_synchronous(self, cursor: Cursor, sync: bool) -> None:
         """Set whether the next transaction syncs. Call it between transactions."""
         if sync is not self._sync:
             cursor.execute(f"PRAGMA synchronous = {'FULL' if sync else 'NORMAL'}")
@@ -340,8 +347,12 @@ def roll_back(connection: Any, cursor: Cursor) -> None:
 
 
 def perform(
-    writer: Writer, write: Write, machine: Machine, fence: Fence, flush: Flush | None
-) -> Written:
+    writer: WriterState,
+    write: Write,
+    machine: Machine,
+    fence: Fence,
+    flush: Flush | None,
+) -> WriteResult:
     """Perform a :class:`Write` in the current transaction.
 
     :param flush: changes that the reactor thread has detached. Without them, a write
@@ -362,12 +373,16 @@ def perform(
             _apply_through(writer, write.commit_index, machine, fence, effects)
         tables = writer.tables
         # A search may have flushed some changes. Then the rest must be flushed too.
-        if effects.flush or tables.change or tables.unwritten > OBJECTS_UNWRITTEN_MAX:
-            flush = writer.take()
+        if (
+            effects.flush
+            or tables.digest_delta
+            or tables.dirty_count > OBJECTS_DIRTY_MAX
+        ):
+            flush = writer.take_flush()
     if flush is not None:
-        _follow(writer, flush, effects)
+        _write_flush(writer, flush, effects)
     flushed_index = before.applied_index if flush is None else flush.index
-    after = journal.State(
+    after = journal.JournalState(
         hard_state=write.hard_state or before.hard_state,
         commit_index=max(before.commit_index, write.commit_index, flushed_index),
         applied_index=flushed_index,
@@ -381,11 +396,11 @@ def perform(
     if write.epoch:
         owner.save_epoch(cursor, write.epoch)
     if write.lives is not None:
-        owner.save_lives(cursor, write.lives)
+        owner.save_incarnations(cursor, write.lives)
     if write.compact_through:
         assert write.compact_through <= after.applied_index
         journal.compact(cursor, write.compact_through)
-    return Written(
+    return WriteResult(
         effects.applied_index,
         tuple(effects.answers),
         tuple(effects.admitted),
@@ -395,7 +410,7 @@ def perform(
     )
 
 
-def _follow(writer: Writer, flush: Flush, effects: _Effects) -> None:
+def _write_flush(writer: WriterState, flush: Flush, effects: _Effects) -> None:
     """Write detached changes to the tables, and update the digest."""
     cursor, tables = writer.cursor, writer.objects
     tables.write(cursor, flush.changes)
@@ -413,43 +428,47 @@ class _Effects:
     """
 
     applied_index: int = 0
-    answers: list[Applied] = field(default_factory=list)
-    admitted: list[Admitted] = field(default_factory=list)
+    answers: list[AppliedEntry] = field(default_factory=list)
+    admitted: list[AppliedAdmission] = field(default_factory=list)
     digests: list[tuple[int, str]] = field(default_factory=list)
     version: int | None = None
     flush: bool = False
 
 
 def apply(
-    writer: Writer, entries: Iterable[Entry], machine: Machine
-) -> tuple[Applied, ...]:
+    writer: WriterState, entries: Iterable[Entry], machine: Machine
+) -> tuple[AppliedEntry, ...]:
     """Apply entries in the reactor thread until one needs a transaction.
 
     That is the case for a cache miss, for a group command, and after an entry whose
     digest has yet to be recorded.
     """
     applied = []
-    attempt = writer.objects.attempt
+    attempt = writer.objects.run_in_memory
     for entry in entries:
         index, command = entry.index, bytes(entry.command)
         assert index == writer.applied_index + 1, "entries are applied in order"
-        if writer.owes_digest or index == writer.left_index or group_command(command):
+        if (
+            writer.is_digest_due
+            or index == writer.missed_index
+            or decode_group_command(command)
+        ):
             break
         answer = None
         try:
             if command != journal.NULL_COMMAND:
                 answer = attempt(machine.apply, index, command)
         except NotInMemory:
-            writer.left_index = index
+            writer.missed_index = index
             break
         writer.applied_index = index
-        writer.owes_digest = digest.due(index, command, writer.version)
-        applied.append(Applied(index, entry.term, answer))
+        writer.is_digest_due = digest.is_due(index, command, writer.version)
+        applied.append(AppliedEntry(index, entry.term, answer))
     return tuple(applied)
 
 
 def _apply_through(
-    writer: Writer,
+    writer: WriterState,
     commit_index: int,
     machine: Machine,
     fence: Fence,
@@ -470,7 +489,9 @@ def _apply_through(
         _apply(writer, entry, machine, effects)
 
 
-def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) -> None:
+def _apply(
+    writer: WriterState, entry: Entry, machine: Machine, effects: _Effects
+) -> None:
     tables, command = writer.tables, bytes(entry.command)
     writer.entries_begun += 1
     answer = applying.apply(tables, entry.index, command, machine)
@@ -478,22 +499,22 @@ def _apply(writer: Writer, entry: Entry, machine: Machine, effects: _Effects) ->
     # tables lag behind it.
     writer.applied_index = effects.applied_index = entry.index
     writer.entries_done += 1
-    effects.answers.append(Applied(entry.index, entry.term, answer))
-    if digest.due(entry.index, command, writer.version):
+    effects.answers.append(AppliedEntry(entry.index, entry.term, answer))
+    if digest.is_due(entry.index, command, writer.version):
         # Record now, because replicas compare the state after exactly this entry.
         tables.flush()
         recorded = digest.record(writer.cursor, tables, entry.index)
         effects.digests.append((entry.index, recorded))
         effects.flush = True
-    match group_command(command):
+    match decode_group_command(command):
         case Admission(admit=name, file=file_id):
             owner.admit(writer.cursor, name, file_id)
-            effects.admitted.append(Admitted(entry.term, name, file_id))
+            effects.admitted.append(AppliedAdmission(entry.term, name, file_id))
             effects.flush = True  # It must not be replayed.
-        case Roster() as roster:
-            owner.save_roster(writer.cursor, roster)
+        case ClusterConfiguration() as configuration:
+            owner.save_configuration(writer.cursor, configuration)
             effects.flush = True
         case Upgrade():
-            schema.keep(writer.cursor)
+            schema.save_definitions(writer.cursor)
             effects.version = writer.version = group.version(tables)
             effects.flush = True

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.machines.state import Order, OrderEvent
+from cartnet.shop.machines.state import OrderEventRow, OrderRow
 from cartnet.shop.orders import events
 
 if TYPE_CHECKING:
@@ -32,11 +32,11 @@ def adopt(tables: Tables, now: int, guest_session: str, username: str) -> None:
     if guest is None or not is_guest(guest):
         return
     newest = "username = ? AND placed_at IS NOT NULL ORDER BY log_index DESC LIMIT ?"
-    for order in tables.select(Order, newest, guest, ORDERS_MAX):
+    for order in tables.select(OrderRow, newest, guest, ORDERS_MAX):
         # The idempotency key was the guest's. The account may use the same one again.
         tables.put(replace(order, username=username, key=None))
         if order.changes == 0:
             continue
-        for event in tables.select(OrderEvent, events.OF_ORDER, order.log_index):
+        for event in tables.select(OrderEventRow, events.BY_ORDER, order.log_index):
             if event.by == guest:
                 tables.put(replace(event, by=username))

@@ -11,34 +11,34 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.limits import (
-    ORDER_UNDER_WAY_SECONDS_MAX,
-    ORDERS_FORGOTTEN_AT_ONCE_MAX,
+    OPEN_ORDER_SECONDS_MAX,
+    ORDERS_ANONYMISED_AT_ONCE_MAX,
 )
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.results import AccountDeleted, Refusal
+from cartnet.shop.machines.results import AccountDeleted, CommandRejected
 from cartnet.shop.machines.state import (
-    Account,
-    Cart,
-    LookAlike,
-    Order,
-    OrderEvent,
-    Reset,
-    Session,
+    AccountRow,
+    CartRow,
+    LookAlikeRow,
+    OrderEventRow,
+    OrderRow,
+    ResetTokenRow,
+    SessionRow,
 )
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
-GUEST: Final = "~"
+GUEST_PREFIX: Final = "~"
 """The prefix of every guest's username, which no account may use.
 
 On its own, it is the username that the orders of deleted accounts are given.
 """
 
-_SHOWN_MAX: Final = 10
+_OPEN_ORDERS_LISTED_MAX: Final = 10
 
-_UNDER_WAY: Final = (
+_OPEN_ORDERS: Final = (
     "username = ? AND (placed_at IS NULL OR status = 'unpaid'"
     " OR (status IS NULL AND (delivery IS NULL OR delivery = 'packed')"
     " AND placed_at > ?)"
@@ -52,62 +52,70 @@ _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
 def is_guest(username: str) -> bool:
     """Return whether a username belongs to a customer without an account."""
-    return username.startswith(GUEST)
+    return username.startswith(GUEST_PREFIX)
 
 
-def left(tables: Tables, username: str) -> None:
+def on_session_ended(tables: Tables, username: str) -> None:
     """Erase a guest whose session has ended. Do nothing for a registered user."""
     if not is_guest(username):
         return
     cart = carts.find(tables, username)
     if cart.pending is None:
-        forget(tables, username)
+        erase_user(tables, username)
     else:
-        tables.put(replace(cart, version=carts.LEFT))
+        tables.put(replace(cart, version=carts.ABANDONED_VERSION))
 
 
-def delete(tables: Tables, now: int, username: str) -> AccountDeleted | Refusal:
+def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandRejected:
     """Anonymise a batch of a user's orders, and after the last one delete the account.
 
     The command is rejected while the user has open orders. The caller repeats it until
     the result says that it is done.
     """
-    if username == GUEST:
+    if username == GUEST_PREFIX:
         return AccountDeleted(done=True)
-    needed = tables.select(
-        Order, _UNDER_WAY, username, now - ORDER_UNDER_WAY_SECONDS_MAX, _SHOWN_MAX
+    open_orders = tables.select(
+        OrderRow,
+        _OPEN_ORDERS,
+        username,
+        now - OPEN_ORDER_SECONDS_MAX,
+        _OPEN_ORDERS_LISTED_MAX,
     )
-    if needed:
-        return Refusal(
+    if open_orders:
+        return CommandRejected(
             "conflict",
             "There are orders that are under way: the account can be deleted once they"
             " are sent or cancelled, and what is owed is paid back.",
-            {"orders": [order.order_id for order in needed]},
+            {"orders": [order.order_id for order in open_orders]},
         )
-    some = username, ORDERS_FORGOTTEN_AT_ONCE_MAX
-    own = f"order_index IN (SELECT log_index FROM orders WHERE {_OLDEST}) AND by = ?"  # noqa: S608 (made of constants)
-    for event in tables.select(OrderEvent, own, *some, username):
-        tables.put(replace(event, by=GUEST, note=None))
-    orders = tables.select(Order, _OLDEST, *some)
+    batch = username, ORDERS_ANONYMISED_AT_ONCE_MAX
+    own_events = (
+        f"order_index IN (SELECT log_index FROM orders WHERE {_OLDEST}) AND by = ?"  # noqa: S608 (made of constants)
+    )
+    for event in tables.select(OrderEventRow, own_events, *batch, username):
+        tables.put(replace(event, by=GUEST_PREFIX, note=None))
+    orders = tables.select(OrderRow, _OLDEST, *batch)
     for order in orders:
-        nobodys = replace(order, username=GUEST, key=None, contact=None, found_by=None)
-        tables.put(replace(nobodys, access_key=None))
-    if len(orders) == ORDERS_FORGOTTEN_AT_ONCE_MAX:
+        anonymised = replace(
+            order, username=GUEST_PREFIX, key=None, contact=None, found_by=None
+        )
+        tables.put(replace(anonymised, access_key=None))
+    if len(orders) == ORDERS_ANONYMISED_AT_ONCE_MAX:
         return AccountDeleted(done=False)
-    forget(tables, username)
+    erase_user(tables, username)
     return AccountDeleted(done=True)
 
 
-def forget(tables: Tables, username: str) -> None:
+def erase_user(tables: Tables, username: str) -> None:
     """Remove all of a user's data except their orders."""
-    idempotency.forget_user(tables, username)
-    found = [
-        tables.get(Account, username),
-        tables.get(Cart, username),
-        *tables.select(Session, "username = ?", username),
-        *tables.select(Reset, "username = ?", username),
-        *tables.select(LookAlike, "username = ?", username),
+    idempotency.delete_for_user(tables, username)
+    rows = [
+        tables.get(AccountRow, username),
+        tables.get(CartRow, username),
+        *tables.select(SessionRow, "username = ?", username),
+        *tables.select(ResetTokenRow, "username = ?", username),
+        *tables.select(LookAlikeRow, "username = ?", username),
     ]
-    for each in found:
+    for each in rows:
         if each is not None:
             tables.remove(each)

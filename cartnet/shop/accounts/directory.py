@@ -15,59 +15,62 @@ from cartnet.replication.objects import group
 from cartnet.shop.machines.commands import (
     AssignShard,
     DirectoryCommand,
-    Found,
-    NoteAhead,
-    Stamped,
+    InitGroup,
+    RecordClockSkew,
+    TimestampedCommand,
 )
-from cartnet.shop.machines.results import Answer, Assigned, Nothing
-from cartnet.shop.machines.state import Group, Home
+from cartnet.shop.machines.results import CommandResult, NoResult, ShardAssigned
+from cartnet.shop.machines.state import GroupRow, ShardAssignmentRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
-_DECODER = msgspec.json.Decoder(Stamped[DirectoryCommand])
+_DECODER = msgspec.json.Decoder(TimestampedCommand[DirectoryCommand])
 
 
 def locate(tables: Tables, username: str) -> str | None:
     """Return the shard that ``username`` is assigned to, or ``None``."""
-    home = tables.get(Home, username)
-    return None if home is None else home.shard
+    assignment = tables.get(ShardAssignmentRow, username)
+    return None if assignment is None else assignment.shard
 
 
 def shards_in_use(tables: Tables) -> list[str]:
     """Return the names of the shards that at least one username is assigned to."""
-    homes = tables.select(
-        Home, "username IN (SELECT MIN(username) FROM homes GROUP BY shard)"
+    assignments = tables.select(
+        ShardAssignmentRow,
+        "username IN (SELECT MIN(username) FROM homes GROUP BY shard)",
     )
-    return sorted(home.shard for home in homes)
+    return sorted(assignment.shard for assignment in assignments)
 
 
 class Directory:
     """The state machine of the balancers' group."""
 
-    kinds = (Group, Home)
+    kinds = (GroupRow, ShardAssignmentRow)
 
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         """Apply one command, and return its result."""
         stamped = _DECODER.decode(payload)
         group.advance(tables, stamped.time)
         command = stamped.command
         match command:
-            case NoteAhead():
-                group.note_ahead(tables, command.by)
-                return Nothing()
-            case Found():
-                group.found(tables, command.group_id)
-                return Nothing()
+            case RecordClockSkew():
+                group.record_clock_skew(tables, command.by)
+                return NoResult()
+            case InitGroup():
+                group.initialise(tables, command.group_id)
+                return NoResult()
             case AssignShard():
                 return _assign(tables, command)
             case _:
                 assert_never(command)
 
 
-def _assign(tables: Tables, command: AssignShard) -> Assigned:
-    home = locate(tables, command.username)
-    if home is None:
-        home = command.shard
-        tables.put(Home(command.username, home))
-    return Assigned(home)
+def _assign(tables: Tables, command: AssignShard) -> ShardAssigned:
+    shard = locate(tables, command.username)
+    if shard is None:
+        shard = command.shard
+        tables.put(ShardAssignmentRow(command.username, shard))
+    return ShardAssigned(shard)

@@ -6,22 +6,22 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 from urllib.parse import quote
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX, RESET_MAILS_PER_HOUR_MAX
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import shard_rules
-from cartnet.shop.accounts.deletion import GUEST, is_guest
-from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hashed, new_token
+from cartnet.shop.accounts.deletion import GUEST_PREFIX, is_guest
+from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hash_token, new_token
 from cartnet.shop.accounts.usernames import is_plain, skeleton
 from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.machines.commands import (
-    AllowReset,
     ChangeAccount,
     CreateAccount,
+    CreateGuest,
+    CreateResetToken,
     DeleteAccount,
     EndSessions,
-    OpenGuest,
     RevokeResets,
     SetPassword,
 )
@@ -31,14 +31,14 @@ from cartnet.shop.notifications.mail_addresses import is_address
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.base.environment import Seams
-    from cartnet.config.shop import Shop
+    from cartnet.base.environment import Environment
+    from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.logins import Logins
-    from cartnet.shop.api.dispatcher import Answering
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.machines import results
-    from cartnet.shop.machines.state import Account
+    from cartnet.shop.machines.state import AccountRow
 
 GUEST_LETTERS: Final = 16
 """The number of random letters in a guest's name, enough to make it unique."""
@@ -49,7 +49,7 @@ MailLink: TypeAlias = "Callable[[str, str, str], None]"
 """Mails a password reset link. The arguments are email address, username and link."""
 
 
-class OwnAccount:
+class CommonAccountHandlers:
     """The account calls that customers and the operator have in common.
 
     :ivar dispatcher: Set by the owner after construction, because the dispatcher is
@@ -59,81 +59,85 @@ class OwnAccount:
     :ivar internal: The handlers that only balancers may call, by call name.
     """
 
-    answering: Answering
+    dispatcher: Dispatcher
     logins: Logins
 
     def __init__(self) -> None:
-        self.public: Mapping[str, Method] = {
+        self.public: Mapping[str, Handler] = {
             "get_account": self._get,
             "end_sessions": self._end_sessions,
         }
-        self.internal: Mapping[str, Method] = {"change_password": self._change_password}
+        self.internal: Mapping[str, Handler] = {
+            "change_password": self._change_password
+        }
 
-    async def account(self, asked: Asked) -> Account:
+    async def find_account(self, context: RequestContext) -> AccountRow:
         """Return the session's account or, in a staff call, the account named by
         ``user``.
 
         :raises Refused: ``unauthenticated`` or ``not_found``.
         """
-        if getattr(asked.args, "by", None) is None:
-            user = self.answering.user(asked)
+        if getattr(context.args, "by", None) is None:
+            user = self.dispatcher.user_query(context)
         else:
-            named = asked.args.user
+            username = context.args.user
 
             def user(_: Tables) -> str:
-                return str(named)
+                return str(username)
 
-        return await self.answering.read_now(
-            asked,
+        return await self.dispatcher.read_linearizable(
+            context,
             lambda tables: (
-                accounts.find(tables, user(tables)) or accounts.UNKNOWN.raise_()
+                accounts.find(tables, user(tables)) or accounts.UNKNOWN_ACCOUNT.raise_()
             ),
         )
 
-    async def _get(self, asked: Asked) -> results.Account:
-        account, now = await self.account(asked), self.answering.store.now()
-        return await self.answering.read_now(
-            asked,
-            lambda tables: accounts.shown(tables, account, time_at(tables, now)),
+    async def _get(self, context: RequestContext) -> results.AccountDetails:
+        account, now = await self.find_account(context), self.dispatcher.store.now()
+        return await self.dispatcher.read_linearizable(
+            context,
+            lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
         )
 
-    async def _change_password(self, asked: Asked) -> object:
+    async def _change_password(self, context: RequestContext) -> object:
         """Change the password. If the new one is already set, treat the call as a
         retry.
         """
-        account, args = await self.account(asked), asked.args
+        account, args = await self.find_account(context), context.args
         if is_guest(account.username):
-            raise Refused("forbidden", "a guest has no password: create an account")
-        right = await self.logins.prove_own(
-            asked, account, args.password, args.new_password
+            raise ApiError("forbidden", "a guest has no password: create an account")
+        matched = await self.logins.confirm_password(
+            context, account, args.password, args.new_password
         )
-        if right != args.password:
-            return await self._get(asked)
+        if matched != args.password:
+            return await self._get(context)
         command = SetPassword(
             username=account.username,
-            password_hash=await self.logins.hash(asked, args.new_password),
+            password_hash=await self.logins.hash_password(context, args.new_password),
             was=account.password_hash,
-            session=self.answering.session(asked),
+            session=self.dispatcher.session_hash(context),
         )
-        return await self.answering.propose(command, asked.deadline)
+        return await self.dispatcher.propose(command, context.deadline)
 
-    async def _end_sessions(self, asked: Asked) -> object:
-        account = await self.account(asked)
-        await self.answering.propose(EndSessions(account.username), asked.deadline)
+    async def _end_sessions(self, context: RequestContext) -> object:
+        account = await self.find_account(context)
+        await self.dispatcher.propose(EndSessions(account.username), context.deadline)
         return {}
 
 
-class AccountCalls(OwnAccount):
+class CustomerAccountHandlers(CommonAccountHandlers):
     """The account calls of a shard, which has customers' accounts."""
 
-    def __init__(self, seams: Seams, shop: Shop, mail_link: MailLink | None) -> None:
+    def __init__(
+        self, environment: Environment, shop: ShopConfig, mail_link: MailLink | None
+    ) -> None:
         """:param mail_link: None if the shop sends no mail."""
         super().__init__()
-        self._token_bytes = seams.token_bytes
+        self._token_bytes = environment.token_bytes
         self._shop = shop
         self._mail_link = mail_link
-        self._mails = RateLimit(
-            seams.clock,
+        self._mail_limit = RateLimit(
+            environment.clock,
             count_max=RESET_MAILS_PER_HOUR_MAX,
             seconds=3600,
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,
@@ -152,163 +156,171 @@ class AccountCalls(OwnAccount):
 
     # --- Creating accounts -----------------------------------------------------------
 
-    async def _create(self, asked: Asked) -> object:
-        username, key = asked.args.username, asked.request.key
-        store, email = self.answering.store, self._email(asked)
-        account = await self.answering.read_now(
-            asked, lambda tables: accounts.find(tables, username)
+    async def _create(self, context: RequestContext) -> object:
+        username, key = context.args.username, context.request.key
+        store, email = self.dispatcher.store, self._email(context)
+        account = await self.dispatcher.read_linearizable(
+            context, lambda tables: accounts.find(tables, username)
         )
         same_key = (
             account is not None and key is not None and key == account.creation_key
         )
-        if account is not None and not (same_key and store.settles):
+        if account is not None and not (same_key and store.atomic_checkout):
             exists = AccountExists(username, account.password_hash, same_key)
-            await self._recognise(asked, exists)
+            await self._require_retry_by_creator(context, exists)
         else:
-            looks = skeleton(username)
+            name_skeleton = skeleton(username)
             command = CreateAccount(
                 username=username,
-                password_hash=await self.logins.hash(asked, asked.args.password),
+                password_hash=await self.logins.hash_password(
+                    context, context.args.password
+                ),
                 key=key,
                 email=email,
-                skeleton=None if looks == username else looks,
-                guest_session=self._guest_session(asked),
+                skeleton=None if name_skeleton == username else name_skeleton,
+                guest_session=self._guest_session(context),
             )
-            answer = await self.answering.propose(command, asked.deadline)
-            if isinstance(answer, AccountExists):
-                await self._recognise(asked, answer)
+            result = await self.dispatcher.propose(command, context.deadline)
+            if isinstance(result, AccountExists):
+                await self._require_retry_by_creator(context, result)
             else:
-                assert isinstance(answer, AccountCreated)
+                assert isinstance(result, AccountCreated)
         return {"user": username, "shard": store.group.name}
 
-    def _guest_session(self, asked: Asked) -> str | None:
+    def _guest_session(self, context: RequestContext) -> str | None:
         """Return the session whose orders are to move to the new account, if any."""
-        session = asked.request.session
-        if not asked.args.keep_orders or self.answering.store.version < versions.V7:
+        session = context.request.session
+        if not context.args.keep_orders or self.dispatcher.store.version < versions.V7:
             return None
-        return None if session is None else hashed(session)
+        return None if session is None else hash_token(session)
 
-    def _email(self, asked: Asked) -> str | None:
+    def _email(self, context: RequestContext) -> str | None:
         """Return the email address for a new account, or None if it has none.
 
         :raises Refused: ``unavailable`` if the address or the username needs a newer
             format version.
         """
-        username, email = asked.args.username, asked.args.email
-        if self.answering.store.version >= versions.DESCRIBED:
+        username, email = context.args.username, context.args.email
+        if self.dispatcher.store.version >= versions.V5_ITEM_DETAILS:
             return email or (username if is_address(username) else None)
         if email is None and is_plain(username):
             return None
-        raise Refused(
+        raise ApiError(
             "unavailable",
             "until this shard's upgrade has ended a username is of a-z 0-9 . _ - and an"
             " account has no email",
         )
 
-    async def _recognise(self, asked: Asked, exists: AccountExists) -> None:
+    async def _require_retry_by_creator(
+        self, context: RequestContext, exists: AccountExists
+    ) -> None:
         """Accept a retry by the account's creator, and reject everyone else."""
         if not exists.same_key:
-            raise Refused("username_taken", "This username is taken: choose another.")
+            raise ApiError("username_taken", "This username is taken: choose another.")
         # The password is not stored with the key, because neither it nor a fast hash of
         # it may enter the log. Compare it with the account's slow hash instead.
-        password = asked.args.password
-        if not await self.logins.prove(asked, exists.password_hash, password):
-            raise Refused(
+        password = context.args.password
+        if not await self.logins.verify_password(
+            context, exists.password_hash, password
+        ):
+            raise ApiError(
                 "conflict",
                 "This key made the account with another password: use a new key.",
             )
 
-    async def _create_guest(self, asked: Asked) -> object:
+    async def _create_guest(self, context: RequestContext) -> object:
         """Open a guest session. An unused one expires and leaves no data."""
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
-        username = GUEST + "".join(letters)
-        drawn = self._token_bytes(TOKEN_BYTES)
-        token = new_token(self.answering.store.group.name, drawn, "")
-        await self.answering.propose(OpenGuest(username, hashed(token)), asked.deadline)
+        username = GUEST_PREFIX + "".join(letters)
+        random_bytes = self._token_bytes(TOKEN_BYTES)
+        token = new_token(self.dispatcher.store.group.name, random_bytes, "")
+        await self.dispatcher.propose(
+            CreateGuest(username, hash_token(token)), context.deadline
+        )
         return {"session": token, "user": username}
 
     # --- Changing and deleting accounts ----------------------------------------------
 
-    async def _change(self, asked: Asked) -> object:
+    async def _change(self, context: RequestContext) -> object:
         # The email address can reset the password, so changing it needs the password.
-        account = await self._own_or_staffs(asked)
-        command = ChangeAccount(account.username, asked.args.email)
-        return await self.answering.propose(command, asked.deadline)
+        account = await self._account_to_change(context)
+        command = ChangeAccount(account.username, context.args.email)
+        return await self.dispatcher.propose(command, context.deadline)
 
-    async def _delete(self, asked: Asked) -> object:
-        if asked.args.by is None:
-            username = (await self._own_or_staffs(asked)).username
+    async def _delete(self, context: RequestContext) -> object:
+        if context.args.by is None:
+            username = (await self._account_to_change(context)).username
         else:
             # Do not look the account up. A guest may have only orders left, and a retry
             # finds the account already deleted.
-            username = asked.args.user
+            username = context.args.user
         while True:
-            answer = await self.answering.propose(
-                DeleteAccount(username), asked.deadline
+            result = await self.dispatcher.propose(
+                DeleteAccount(username), context.deadline
             )
-            assert isinstance(answer, AccountDeleted)
-            if answer.done:
+            assert isinstance(result, AccountDeleted)
+            if result.done:
                 return {}
 
-    async def _own_or_staffs(self, asked: Asked) -> Account:
+    async def _account_to_change(self, context: RequestContext) -> AccountRow:
         """Return the account to change. Its owner must give the password; staff need
         not.
         """
-        account, args = await self.account(asked), asked.args
+        account, args = await self.find_account(context), context.args
         if args.by is not None or is_guest(account.username):
             return account
         if args.password is None:
-            raise Refused(
+            raise ApiError(
                 "bad_request", "password is missing: it must be the account's"
             )
-        await self.logins.prove_own(asked, account, args.password)
+        await self.logins.confirm_password(context, account, args.password)
         return account
 
     # --- Password resets -------------------------------------------------------------
 
-    async def _request_reset(self, asked: Asked) -> object:
+    async def _request_reset(self, context: RequestContext) -> object:
         """Mail a reset link if the account exists and has an email address.
 
         Neither the response nor its timing reveals whether the account exists.
         """
         if self._mail_link is None:
-            raise Refused(
+            raise ApiError(
                 "forbidden",
                 "this shop sends no mail: ask it for a link to a new password",
             )
-        username = asked.args.username
+        username = context.args.username
         try:
-            self._mails.admit(username)
-        except Refused:
+            self._mail_limit.admit(username)
+        except ApiError:
             return {}  # Enough mails were sent recently; do not reveal that.
-        token = await self._allow_reset(asked, username)
+        token = await self._create_reset_token(context, username)
         # Read the address after storing the token, so that a later change of address
         # revokes the token.
-        account = await self.answering.read_now(
-            asked, lambda tables: accounts.find(tables, username)
+        account = await self.dispatcher.read_linearizable(
+            context, lambda tables: accounts.find(tables, username)
         )
         if account is not None and account.email is not None:
             self._mail_link(account.email, username, self._link(username, token) or "")
         return {}
 
-    async def _create_reset(self, asked: Asked) -> object:
-        username = (await self.account(asked)).username
+    async def _create_reset(self, context: RequestContext) -> object:
+        username = (await self.find_account(context)).username
         if is_guest(username):
-            accounts.UNKNOWN.raise_()
-        token = await self._allow_reset(asked, username)
+            accounts.UNKNOWN_ACCOUNT.raise_()
+        token = await self._create_reset_token(context, username)
         return {"user": username, "token": token, "url": self._link(username, token)}
 
-    async def _allow_reset(self, asked: Asked, username: str) -> str:
+    async def _create_reset_token(self, context: RequestContext, username: str) -> str:
         token = new_token("", self._token_bytes(TOKEN_BYTES), "")[1:]
-        await self.answering.propose(
-            AllowReset(username, hashed(token)), asked.deadline
+        await self.dispatcher.propose(
+            CreateResetToken(username, hash_token(token)), context.deadline
         )
         return token
 
-    async def _revoke_resets(self, asked: Asked) -> object:
-        if self.answering.store.version >= versions.V7:
-            command = RevokeResets(asked.args.username)
-            await self.answering.propose(command, asked.deadline)
+    async def _revoke_resets(self, context: RequestContext) -> object:
+        if self.dispatcher.store.version >= versions.V7:
+            command = RevokeResets(context.args.username)
+            await self.dispatcher.propose(command, context.deadline)
         return {}
 
     def _link(self, username: str, token: str) -> str | None:
@@ -316,11 +328,11 @@ class AccountCalls(OwnAccount):
             return None
         return f"{self._shop.url.rstrip('/')}/#/reset/{quote(username, '')}/{token}"
 
-    async def _reset_password(self, asked: Asked) -> object:
-        args, now = asked.args, self.answering.store.now()
-        reset = hashed(args.reset_token)
-        account, stands = await self.answering.read_now(
-            asked,
+    async def _reset_password(self, context: RequestContext) -> object:
+        args, now = context.args, self.dispatcher.store.now()
+        reset = hash_token(args.reset_token)
+        account, is_valid = await self.dispatcher.read_linearizable(
+            context,
             lambda tables: (
                 accounts.find(tables, args.username),
                 shard_rules.may_reset(
@@ -328,16 +340,16 @@ class AccountCalls(OwnAccount):
                 ),
             ),
         )
-        if stands:
+        if is_valid:
             command = SetPassword(
                 username=args.username,
-                password_hash=await self.logins.hash(asked, args.password),
+                password_hash=await self.logins.hash_password(context, args.password),
                 reset=reset,
             )
-            await self.answering.propose(command, asked.deadline)
+            await self.dispatcher.propose(command, context.deadline)
             return {}
         # The token is used up. If the new password is already set, this is a retry.
-        known = None if account is None else account.password_hash
-        if not await self.logins.prove(asked, known, args.password):
-            shard_rules.RESET_UNKNOWN.raise_()
+        current_hash = None if account is None else account.password_hash
+        if not await self.logins.verify_password(context, current_hash, args.password):
+            shard_rules.INVALID_RESET_LINK.raise_()
         return {}

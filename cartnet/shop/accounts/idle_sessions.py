@@ -14,12 +14,12 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import SESSION_LEAD_SHARE, SESSIONS_REMEMBERED_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import SESSION_IDLE_SLACK_SHARE, SESSIONS_CACHED_MAX
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.session_tokens import hashed
-from cartnet.shop.machines.commands import KeepSession
+from cartnet.shop.accounts.session_tokens import hash_token
+from cartnet.shop.machines.commands import ExtendSession
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Mapping
@@ -27,10 +27,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.objects.store import Store
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.api.request_context import Handler, RequestContext
 
 
-class Idleness:
+class SessionKeepAlive:
     """Extends the sessions of one group while they are in use.
 
     :param minutes: the idle timeout, or None if idle sessions do not expire.
@@ -39,51 +39,51 @@ class Idleness:
     def __init__(self, store: Store, clock: IReactorTime, minutes: int | None) -> None:
         self._store = store
         self._clock = clock
-        self._idle = 60 * (minutes or 0)
-        self._lead = round(self._idle * SESSION_LEAD_SHARE)
+        self._idle_seconds = 60 * (minutes or 0)
+        self._margin_seconds = round(self._idle_seconds * SESSION_IDLE_SLACK_SHARE)
         # For each session, the time until which it does not need to be extended.
-        self._quiet_until: OrderedDict[str, float] = OrderedDict()
+        self._fresh_until: OrderedDict[str, float] = OrderedDict()
 
     @property
-    def seconds(self) -> int | None:
+    def lifetime_seconds(self) -> int | None:
         """The lifetime to give a session now, or None if there is no idle timeout."""
-        if not self._idle or self._store.version < versions.IDLE:
+        if not self._idle_seconds or self._store.version < versions.V6_IDLE_SESSIONS:
             return None
-        return self._idle + self._lead
+        return self._idle_seconds + self._margin_seconds
 
-    def around(self, methods: Mapping[str, Method]) -> Mapping[str, Method]:
+    def wrap(self, methods: Mapping[str, Handler]) -> Mapping[str, Handler]:
         """Wrap call handlers so that each call counts as a use of its session."""
-        if not self._idle:
+        if not self._idle_seconds:
             return methods
-        return {name: partial(self._do, method) for name, method in methods.items()}
+        return {name: partial(self._call, method) for name, method in methods.items()}
 
-    def _do(self, method: Method, asked: Asked) -> Awaitable[object]:
-        token, seconds = asked.request.session, self.seconds
-        if token is not None and seconds is not None and self._store.leads:
-            session, now = hashed(token), self._clock.seconds()
-            if now >= self._quiet_until.get(session, now):
-                self._quiet(session, now + self._lead)
-                Deferred.fromCoroutine(self._keep(session, seconds))
-        return method(asked)
+    def _call(self, method: Handler, context: RequestContext) -> Awaitable[object]:
+        token, seconds = context.request.session, self.lifetime_seconds
+        if token is not None and seconds is not None and self._store.is_leader:
+            session, now = hash_token(token), self._clock.seconds()
+            if now >= self._fresh_until.get(session, now):
+                self._mark_fresh(session, now + self._margin_seconds)
+                Deferred.fromCoroutine(self._extend(session, seconds))
+        return method(context)
 
-    def _quiet(self, session: str, until: float) -> None:
-        self._quiet_until[session] = until
-        self._quiet_until.move_to_end(session)
-        if len(self._quiet_until) > SESSIONS_REMEMBERED_MAX:
-            self._quiet_until.popitem(last=False)
+    def _mark_fresh(self, session: str, until: float) -> None:
+        self._fresh_until[session] = until
+        self._fresh_until.move_to_end(session)
+        if len(self._fresh_until) > SESSIONS_CACHED_MAX:
+            self._fresh_until.popitem(last=False)
 
-    async def _keep(self, session: str, seconds: int) -> None:
-        began, now = self._clock.seconds(), self._store.now()
+    async def _extend(self, session: str, seconds: int) -> None:
+        started_at, now = self._clock.seconds(), self._store.now()
         try:
             # Read first, so that a made-up token cannot cause a log entry.
-            left = await self._store.read(
+            remaining = await self._store.read(
                 lambda tables: accounts.time_left(tables, session, time_at(tables, now))
             )
-            if left is None:
+            if remaining is None:
                 return
-            if self._idle < left <= seconds:
-                self._quiet(session, began + left - self._idle)
+            if self._idle_seconds < remaining <= seconds:
+                self._mark_fresh(session, started_at + remaining - self._idle_seconds)
             else:
-                await self._store.propose(KeepSession(session, seconds))
-        except (Refused, CancelledError):
-            self._quiet_until.pop(session, None)  # The next call tries again.
+                await self._store.propose(ExtendSession(session, seconds))
+        except (ApiError, CancelledError):
+            self._fresh_until.pop(session, None)  # The next call tries again.

@@ -8,23 +8,28 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.logs.rate_limit import Ration
-from cartnet.replication.objects.group import FORMING, time_at
+from cartnet.base.errors import ApiError
+from cartnet.base.logs.rate_limit import LogRateLimit
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.passwords import is_weak
-from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hashed, is_of, new_token
-from cartnet.shop.api.throttle import Attempt, LoginFailures
+from cartnet.shop.accounts.session_tokens import (
+    TOKEN_BYTES,
+    hash_token,
+    new_token,
+    was_issued_for,
+)
+from cartnet.shop.api.throttle import LoginAttempt, LoginFailures
 from cartnet.shop.machines.commands import CloseSession, OpenSession
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.dispatcher import Answering
-    from cartnet.shop.api.request_context import Asked
-    from cartnet.shop.machines.state import Account
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.machines.state import AccountRow
 
 
 class Logins:
@@ -36,56 +41,63 @@ class Logins:
 
     def __init__(
         self,
-        answering: Answering,
+        dispatcher: Dispatcher,
         passwords: Passwords,
         shard: str | None,
         logger: Logger,
     ) -> None:
-        self._answering = answering
+        self._dispatcher = dispatcher
         self._passwords = passwords
         self._shard = shard
-        self._failures = LoginFailures(answering.seams.clock)
+        self._failures = LoginFailures(dispatcher.environment.clock)
         self._logger = logger
-        self._ration = Ration(logger, answering.seams.clock)
+        self._log_limit = LogRateLimit(logger, dispatcher.environment.clock)
 
-    async def login(self, asked: Asked) -> object:
+    async def login(self, context: RequestContext) -> object:
         """Check a username and password, and open a session.
 
         An unknown username takes the same time and gets the same response as a wrong
         password. Logins have no idempotency key: if the response is lost, nobody knows
         the session's token, and it simply expires.
         """
-        username, password = asked.args.username, asked.args.password
-        account = await self._answering.read_now(
-            asked, lambda tables: accounts.find(tables, username)
+        username, password = context.args.username, context.args.password
+        account = await self._dispatcher.read_linearizable(
+            context, lambda tables: accounts.find(tables, username)
         )
         if account is None and self._shard is None:
             # The operator's account is created just after the group's bootstrap. Until
             # then, do not report a correct password as wrong.
-            FORMING.raise_()
-        known = None if account is None else account.password_hash
-        if not await self.prove(asked, known, password):
+            NOT_BOOTSTRAPPED.raise_()
+        stored_hash = None if account is None else account.password_hash
+        if not await self.verify_password(context, stored_hash, password):
             accounts.WRONG_CREDENTIALS.raise_()
-        assert known is not None
-        renewed = None
-        if is_weak(known) and self._answering.store.version >= versions.DESCRIBED:
+        assert stored_hash is not None
+        new_hash = None
+        if (
+            is_weak(stored_hash)
+            and self._dispatcher.store.version >= versions.V5_ITEM_DETAILS
+        ):
             # A login is the only time that the password is available to rehash.
-            renewed = await self.hash(asked, password)
-        drawn = self._answering.seams.token_bytes(TOKEN_BYTES)
-        token = new_token(self._answering.store.group.name, drawn, renewed or known)
-        seconds = self._answering.idleness.seconds
-        opened = OpenSession(username, known, hashed(token), renewed, seconds)
+            new_hash = await self.hash_password(context, password)
+        random_bytes = self._dispatcher.environment.token_bytes(TOKEN_BYTES)
+        token = new_token(
+            self._dispatcher.store.group.name, random_bytes, new_hash or stored_hash
+        )
+        seconds = self._dispatcher.idleness.lifetime_seconds
+        command = OpenSession(
+            username, stored_hash, hash_token(token), new_hash, seconds
+        )
         try:
-            await self._answering.propose(opened, asked.deadline)
-        except Refused as refused:
+            await self._dispatcher.propose(command, context.deadline)
+        except ApiError as refused:
             if refused.code != "unauthenticated":
                 raise
             # The stored hash has changed, perhaps because another login rehashed it.
-            return await self.login(asked)
+            return await self.login(context)
         return {"session": token, "user": username}
 
-    async def prove(
-        self, asked: Asked, password_hash: str | None, password: str
+    async def verify_password(
+        self, context: RequestContext, password_hash: str | None, password: str
     ) -> bool:
         """Return whether a password is correct, throttling repeated failures.
 
@@ -93,84 +105,103 @@ class Logins:
         :raises Refused: ``rate_limited`` after too many failures, or ``overloaded`` if
             the request's deadline passes first.
         """
-        attempt = _attempt(asked, password_hash)
-        return await self._prove(asked, attempt, password_hash, password) is not None
+        attempt = _login_attempt(context, password_hash)
+        return (
+            await self._find_correct_password(context, attempt, password_hash, password)
+            is not None
+        )
 
-    async def prove_own(self, asked: Asked, account: Account, *passwords: str) -> str:
+    async def confirm_password(
+        self, context: RequestContext, account: AccountRow, *passwords: str
+    ) -> str:
         """Return the first of ``passwords`` that is correct for a logged-in user.
 
         :raises Refused: as :meth:`verify_password` does, or ``forbidden`` if none is
             correct. It is not ``unauthenticated``, because the session is valid.
         """
-        device = self._answering.session(asked)
-        attempt = Attempt(account.username, asked.args.address, device)
-        right = await self._prove(asked, attempt, account.password_hash, *passwords)
-        if right is None:
-            raise Refused("forbidden", "The password is wrong.")
-        return right
+        device = self._dispatcher.session_hash(context)
+        attempt = LoginAttempt(account.username, context.args.address, device)
+        correct = await self._find_correct_password(
+            context, attempt, account.password_hash, *passwords
+        )
+        if correct is None:
+            raise ApiError("forbidden", "The password is wrong.")
+        return correct
 
-    async def _prove(
-        self, asked: Asked, attempt: Attempt, password_hash: str | None, *passwords: str
+    async def _find_correct_password(
+        self,
+        context: RequestContext,
+        attempt: LoginAttempt,
+        password_hash: str | None,
+        *passwords: str,
     ) -> str | None:
-        allowed = partial(self._failures.check, attempt)
-        allowed()
-        right = None
+        check_allowed = partial(self._failures.check, attempt)
+        check_allowed()
+        correct = None
         for password in passwords:
-            verifying = self._passwords.verify(password_hash, password, allowed)
-            if await self._answering.until(
-                asked.deadline, Deferred.fromCoroutine(verifying), _too_busy
+            verifying = self._passwords.verify(password_hash, password, check_allowed)
+            if await self._dispatcher.wait_until(
+                context.deadline, Deferred.fromCoroutine(verifying), _overloaded_error
             ):
-                right = password
+                correct = password
                 break
-        is_right = right is not None
-        (self._failures.succeeded if is_right else self._failures.failed)(attempt)
-        if self._shard is None and (is_right or self._ration.admits()):
+        is_correct = correct is not None
+        (
+            self._failures.record_success
+            if is_correct
+            else self._failures.record_failure
+        )(attempt)
+        if self._shard is None and (is_correct or self._log_limit.allow()):
             self._logger.info(
                 "{call} as {user} from {address}: {outcome}",
-                call=asked.request.call,
+                call=context.request.call,
                 user=attempt.username,
                 address=attempt.address or "an unknown address",
-                outcome="ok" if is_right else "wrong password",
+                outcome="ok" if is_correct else "wrong password",
             )
-        return right
+        return correct
 
-    async def hash(self, asked: Asked, password: str) -> str:
+    async def hash_password(self, context: RequestContext, password: str) -> str:
         """Hash a password, or fail with ``overloaded`` at the request's deadline."""
         hashing = self._passwords.hash(password)
-        return await self._answering.until(
-            asked.deadline, Deferred.fromCoroutine(hashing), _too_busy
+        return await self._dispatcher.wait_until(
+            context.deadline, Deferred.fromCoroutine(hashing), _overloaded_error
         )
 
-    async def logout(self, asked: Asked) -> object:
+    async def logout(self, context: RequestContext) -> object:
         """End the request's session."""
-        session = self._answering.session(asked)
-        await self._answering.propose(CloseSession(session=session), asked.deadline)
+        session = self._dispatcher.session_hash(context)
+        await self._dispatcher.propose(CloseSession(session=session), context.deadline)
         return {}
 
-    async def whoami(self, asked: Asked) -> object:
+    async def whoami(self, context: RequestContext) -> object:
         """Return the session's user and, in the inventory, their rights."""
-        answer: dict[str, object] = {"shard": self._shard}
+        response: dict[str, object] = {"shard": self._shard}
         if self._shard is None:
-            session = self._answering.session(asked)
-            now = self._answering.store.now()
-            found = await self._answering.read(
-                asked,
+            session = self._dispatcher.session_hash(context)
+            now = self._dispatcher.store.now()
+            staff = await self._dispatcher.read(
+                context,
                 lambda tables: staff_rules.find(tables, session, time_at(tables, now)),
             )
-            if found is None:
+            if staff is None:
                 accounts.UNAUTHENTICATED.raise_()
-            answer |= {"user": found.user, "rights": found.rights}
+            response |= {"user": staff.user, "rights": staff.rights}
         else:
-            user = self._answering.user(asked)
-            answer["user"] = await self._answering.read(asked, user)
-        return {**answer, "stale": True} if asked.request.stale else answer
+            user = self._dispatcher.user_query(context)
+            response["user"] = await self._dispatcher.read(context, user)
+        return {**response, "stale": True} if context.request.stale else response
 
 
-def _attempt(asked: Asked, password_hash: str | None) -> Attempt:
-    session, args = asked.request.session or "", asked.args
-    known = is_of(session, password_hash or "") and password_hash is not None
-    return Attempt(args.username, args.address, hashed(session) if known else None)
+def _login_attempt(context: RequestContext, password_hash: str | None) -> LoginAttempt:
+    session, args = context.request.session or "", context.args
+    is_known_device = (
+        was_issued_for(session, password_hash or "") and password_hash is not None
+    )
+    return LoginAttempt(
+        args.username, args.address, hash_token(session) if is_known_device else None
+    )
 
 
-def _too_busy() -> Refused:
-    return Refused("overloaded", "too many passwords to check: try later")
+def _overloaded_error() -> ApiError:
+    return ApiError("overloaded", "too many passwords to check: try later")

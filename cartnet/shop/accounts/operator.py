@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final, ParamSpec, Protocol, TypeVar
 
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base.errors import Refused
-from cartnet.base.timeouts import within
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts.rules import OPERATOR, find
 from cartnet.shop.machines.inventory_commands import SetOperatorPassword
 
@@ -18,11 +18,11 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.machines.state import Account
+    from cartnet.shop.machines.state import AccountRow
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -31,23 +31,23 @@ PASSWORD_BYTES: Final = 15
 """The random bytes in a generated password, which encode to 20 characters."""
 
 
-class FirstPassword(Protocol):
+class InitialPasswordStore(Protocol):
     """Stores a generated password so that it survives a crash.
 
     See :mod:`cartnet.shop.accounts.password_file`. The methods may block on the disk,
     and may raise :class:`OSError`.
     """
 
-    def proposed(self) -> str | None:
+    def read_pending(self) -> str | None:
         """Return the password that this replica proposed, if its outcome is unknown."""
 
-    def propose(self, password: str) -> None:
+    def write_pending(self, password: str) -> None:
         """Store a password durably before it is proposed."""
 
-    def keep(self) -> None:
+    def publish(self) -> None:
         """Publish the pending password, which has become the operator's."""
 
-    def drop(self) -> None:
+    def discard(self) -> None:
         """Discard the pending password, because another one was applied."""
 
 
@@ -66,156 +66,168 @@ class OperatorAccount:
     def __init__(
         self,
         store: Store,
-        seams: Seams,
+        environment: Environment,
         passwords: Passwords,
         request_timeout: float,
         logger: Logger,
         broken: Callable[[Failure], None],
         *,
         password: str | None,
-        first: FirstPassword,
+        password_store: InitialPasswordStore,
     ) -> None:
         self._store = store
-        self._seams = seams
+        self._environment = environment
         self._passwords = passwords
         self._request_timeout = request_timeout
         self._logger = logger
-        self._broken = broken
+        self._on_fatal_error = broken
         self._password = password
-        self._first = first
-        self._made: str | None = None
-        self._settled = password is not None
-        self._looking: Deferred[None] | None = None
+        self._password_store = password_store
+        self._generated: str | None = None
+        self._resolved = password is not None
+        self._check: Deferred[None] | None = None
         self._stopped = False
 
-    async def make(self) -> None:
+    async def ensure_exists(self) -> None:
         """Create the account if it does not exist. Call this on the leader.
 
         :raises Refused: if the caller should try again.
         """
-        account = await self._timely(self._store.read(_operator))
+        account = await self._with_timeout(self._store.read(_find_operator))
         if account is None:
-            password_hash = await self._timely(self._hashed(await self._new()))
+            password_hash = await self._with_timeout(
+                self._hash(await self._choose_password())
+            )
             command = SetOperatorPassword(password_hash=password_hash)
-            await self._timely(self._store.propose(command))
-            account = await self._timely(self._store.read(_operator))
+            await self._with_timeout(self._store.propose(command))
+            account = await self._with_timeout(self._store.read(_find_operator))
         if account is not None:
-            await self._conclude(account)
+            await self._resolve_pending(account)
 
-    async def renew(self) -> str | None:
+    async def reset_password(self) -> str | None:
         """Reset the operator's password, which ends all their sessions.
 
         :returns: the generated password, which also replaces the one in the password
             file, or None if the configured password was restored.
         :raises Refused: if the caller should try again.
         """
-        password = self._password or self._drawn()
-        command = SetOperatorPassword(await self._timely(self._hashed(password)), True)
-        await self._timely(self._store.propose(command))
+        password = self._password or self._generate_password()
+        command = SetOperatorPassword(
+            await self._with_timeout(self._hash(password)), True
+        )
+        await self._with_timeout(self._store.propose(command))
         if self._password is not None:
             return None
-        await self._on_disk(self._first.propose, password)
-        await self._on_disk(self._first.keep)
+        await self._on_disk(self._password_store.write_pending, password)
+        await self._on_disk(self._password_store.publish)
         return password
 
     def applied(self) -> None:
         """Check whether this replica's pending password has been decided."""
-        if self._settled or self._looking is not None or self._stopped:
+        if self._resolved or self._check is not None or self._stopped:
             return
-        self._looking = Deferred.fromCoroutine(self._look())
-        self._looking.addErrback(self._failed)
-        if self._looking.called:
-            self._looking = None
+        self._check = Deferred.fromCoroutine(self._check_pending())
+        self._check.addErrback(self._on_check_failed)
+        if self._check.called:
+            self._check = None
         else:
-            self._looking.addBoth(self._looked)
+            self._check.addBoth(self._on_check_done)
 
     def stop(self) -> None:
         """Cancel any running check, and start no more."""
         self._stopped = True
-        if self._looking is not None:
-            self._looking.cancel()
+        if self._check is not None:
+            self._check.cancel()
 
-    async def _new(self) -> str:
+    async def _choose_password(self) -> str:
         """Return the password to propose, first writing a generated one to disk."""
         if self._password is not None:
             return self._password
-        password = await self._of_mine()
+        password = await self._pending_password()
         if password is None:
-            password = self._made = self._drawn()
-        self._settled = False
-        await self._on_disk(self._first.propose, password)
+            password = self._generated = self._generate_password()
+        self._resolved = False
+        await self._on_disk(self._password_store.write_pending, password)
         return password
 
-    def _drawn(self) -> str:
-        drawn = self._seams.token_bytes(PASSWORD_BYTES)
-        return base64.urlsafe_b64encode(drawn).decode()
+    def _generate_password(self) -> str:
+        random_bytes = self._environment.token_bytes(PASSWORD_BYTES)
+        return base64.urlsafe_b64encode(random_bytes).decode()
 
-    async def _of_mine(self) -> str | None:
+    async def _pending_password(self) -> str | None:
         """Return the password that this replica generated, even before a restart."""
-        if self._made is None:
-            proposed = await self._on_disk(self._first.proposed)
+        if self._generated is None:
+            proposed = await self._on_disk(self._password_store.read_pending)
             # A password may have been generated while the file was being read.
-            self._made = self._made or proposed
-        return self._made
+            self._generated = self._generated or proposed
+        return self._generated
 
-    async def _look(self) -> None:
+    async def _check_pending(self) -> None:
         try:
-            if await self._of_mine() is None:
+            if await self._pending_password() is None:
                 # Nothing is pending, unless this replica later leads and generates one.
-                self._settled = True
+                self._resolved = True
                 return
-            account = await self._timely(self._store.read(_operator, stale=True))
+            account = await self._with_timeout(
+                self._store.read(_find_operator, stale=True)
+            )
             if account is not None:
-                await self._conclude(account)
-        except Refused as refused:
+                await self._resolve_pending(account)
+        except ApiError as refused:
             # The next applied entry triggers another check.
             self._logger.info(
                 "cannot see to the operator's password: {message}",
                 message=refused.message,
             )
 
-    async def _conclude(self, account: Account) -> None:
+    async def _resolve_pending(self, account: AccountRow) -> None:
         """Publish the pending password if it matches the account, or discard it."""
-        if self._settled:
+        if self._resolved:
             return
-        password = await self._of_mine()
+        password = await self._pending_password()
         if password is not None:
             verifying = self._passwords.verify(account.password_hash, password)
-            if await self._timely(Deferred.fromCoroutine(verifying)):
-                await self._on_disk(self._first.keep)
+            if await self._with_timeout(Deferred.fromCoroutine(verifying)):
+                await self._on_disk(self._password_store.publish)
             else:
-                await self._on_disk(self._first.drop)
-        self._made = None
-        self._settled = True
+                await self._on_disk(self._password_store.discard)
+        self._generated = None
+        self._resolved = True
 
-    def _hashed(self, password: str) -> Deferred[str]:
+    def _hash(self, password: str) -> Deferred[str]:
         return Deferred.fromCoroutine(self._passwords.hash(password))
 
-    async def _on_disk(self, do: Callable[P, T], *args: P.args, **kw: P.kwargs) -> T:
+    async def _on_disk(
+        self, function: Callable[P, T], *args: P.args, **kw: P.kwargs
+    ) -> T:
         try:
-            done: T = await self._timely(self._seams.in_thread(do, *args, **kw))
+            result: T = await self._with_timeout(
+                self._environment.in_thread(function, *args, **kw)
+            )
         except OSError as error:
-            raise Refused(
+            raise ApiError(
                 "unavailable", f"the operator's password cannot be kept: {error}"
             ) from error
-        return done
+        return result
 
-    def _looked(self, _: None) -> None:
-        self._looking = None
+    def _on_check_done(self, _: None) -> None:
+        self._check = None
 
-    def _failed(self, failure: Failure) -> None:
+    def _on_check_failed(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
         self._logger.failure("the operator's account broke", failure)
-        self._broken(failure)
+        self._on_fatal_error(failure)
 
-    def _timely(self, waited: Deferred[T]) -> Deferred[T]:
-        return within(self._seams.clock, self._request_timeout, waited, _late)
+    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+        return with_timeout(
+            self._environment.clock, self._request_timeout, deferred, _timeout_error
+        )
 
 
-def _operator(tables: Tables) -> Account | None:
+def _find_operator(tables: Tables) -> AccountRow | None:
     return find(tables, OPERATOR)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timeout_error() -> ApiError:
+    return ApiError("timeout", "no answer in time")

@@ -22,45 +22,45 @@ class PasswordFile:
         :param replica: this replica's name, which is the suffix of its pending file.
         """
         self._path = path
-        self._proposed = path.with_name(f"{path.name}.{replica}")
+        self._pending_path = path.with_name(f"{path.name}.{replica}")
 
-    def proposed(self) -> str | None:
+    def read_pending(self) -> str | None:
         """Return the pending password, or None if there is none.
 
         :raises OSError: if the file cannot be read.
         """
         try:
-            text = self._proposed.read_text("ascii", errors="replace")
+            text = self._pending_path.read_text("ascii", errors="replace")
         except FileNotFoundError:
             return None
         # A partly written password was never proposed.
         return text.removesuffix("\n") if text.endswith("\n") else None
 
-    def propose(self, password: str) -> None:
+    def write_pending(self, password: str) -> None:
         """Write the pending file, and sync it to disk.
 
         :raises OSError: if the file cannot be written.
         """
         flags = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
-        descriptor = os.open(self._proposed, flags, 0o600)
+        descriptor = os.open(self._pending_path, flags, 0o600)
         with open(descriptor, "w", encoding="ascii") as file:
             file.write(f"{password}\n")
             file.flush()
             os.fsync(file.fileno())
         sync_folder(self._path.parent)
 
-    def keep(self) -> None:
+    def publish(self) -> None:
         """Rename the pending file to the operator's file. This is idempotent.
 
         :raises OSError: if the file cannot be renamed.
         """
         with suppress(FileNotFoundError):
-            self._proposed.replace(self._path)
+            self._pending_path.replace(self._path)
         sync_folder(self._path.parent)
 
-    def drop(self) -> None:
+    def discard(self) -> None:
         """Delete the pending file, because the account has a different password.
 
         :raises OSError: if the file cannot be deleted.
         """
-        self._proposed.unlink(missing_ok=True)
+        self._pending_path.unlink(missing_ok=True)

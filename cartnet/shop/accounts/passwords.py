@@ -8,9 +8,9 @@ from argon2 import PasswordHasher, extract_parameters
 from argon2.exceptions import InvalidHashError, VerificationError
 from twisted.internet.defer import Deferred, maybeDeferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import HASHES_AT_ONCE_MAX, HASHES_WAITING_MAX
-from cartnet.base.timeouts import Turns
+from cartnet.base.timeouts import IterativeSemaphore
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -26,10 +26,10 @@ LANES: Final = 1
 def is_weak(password_hash: str) -> bool:
     """Return whether a hash has lower cost parameters than new hashes have."""
     try:
-        made = extract_parameters(password_hash)
+        parameters = extract_parameters(password_hash)
     except InvalidHashError:
         return False  # Tests use another hasher.
-    return made.memory_cost * made.time_cost < MEMORY_KIB * PASSES
+    return parameters.memory_cost * parameters.time_cost < MEMORY_KIB * PASSES
 
 
 class Hasher(Protocol):
@@ -86,12 +86,14 @@ class Passwords:
         self._hasher = hasher
         self._in_thread = in_thread
         self._token_bytes = token_bytes
-        self._turns = Turns(HASHES_AT_ONCE_MAX)
+        self._slots = IterativeSemaphore(HASHES_AT_ONCE_MAX)
 
     async def hash(self, password: str) -> str:
         """Hash a new password, or raise ``overloaded`` if the queue is full."""
         salt = self._token_bytes(SALT_BYTES)
-        result = await self._turn(self._in_thread, self._hasher.hash, password, salt)
+        result = await self._run_limited(
+            self._in_thread, self._hasher.hash, password, salt
+        )
         assert isinstance(result, str)
         return result
 
@@ -99,7 +101,7 @@ class Passwords:
         self,
         password_hash: str | None,
         password: str,
-        allowed: Callable[[], None] | None = None,
+        check_allowed: Callable[[], None] | None = None,
     ) -> bool:
         """Return whether a password matches a hash. A missing hash takes equally long.
 
@@ -107,34 +109,34 @@ class Passwords:
         and may raise. That lets the failures of earlier attempts throttle those that
         were sent at the same time.
         """
-        against = self._hasher.dummy if password_hash is None else password_hash
+        expected = self._hasher.dummy if password_hash is None else password_hash
 
         def verify() -> Deferred[Any]:
-            if allowed is not None:
-                allowed()
-            return self._in_thread(self._hasher.verify, against, password)
+            if check_allowed is not None:
+                check_allowed()
+            return self._in_thread(self._hasher.verify, expected, password)
 
-        return bool(await self._turn(verify)) and password_hash is not None
+        return bool(await self._run_limited(verify)) and password_hash is not None
 
-    def _turn(self, work: Callable[..., Deferred[Any]], *arguments: Any) -> Any:
+    def _run_limited(self, work: Callable[..., Deferred[Any]], *arguments: Any) -> Any:
         """Run ``work`` when a slot is free, and fire with its result.
 
         Cancelling stops the wait. A thread that has started cannot be stopped, and
         keeps its slot until it finishes.
         """
-        if len(self._turns.waiting) >= HASHES_WAITING_MAX:
-            raise Refused("overloaded", "too many passwords to check: try later")
-        turn = self._turns.acquire()
-        result: Deferred[Any] = Deferred(lambda _: turn.cancel())
+        if len(self._slots.waiting) >= HASHES_WAITING_MAX:
+            raise ApiError("overloaded", "too many passwords to check: try later")
+        slot = self._slots.acquire()
+        result: Deferred[Any] = Deferred(lambda _: slot.cancel())
 
-        def begin(turns: Turns) -> None:
-            maybeDeferred(work, *arguments).addBoth(end, turns)
+        def begin(slots: IterativeSemaphore) -> None:
+            maybeDeferred(work, *arguments).addBoth(end, slots)
 
-        def end(outcome: Any, turns: Turns) -> None:
-            turns.release()
+        def end(outcome: Any, slots: IterativeSemaphore) -> None:
+            slots.release()
             # If the caller has cancelled, drop the outcome, even a failure.
             if not result.called:
                 result.callback(outcome)
 
-        turn.addCallbacks(begin, result.errback)
+        slot.addCallbacks(begin, result.errback)
         return result

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.staff_rules import FORBIDDEN, RIGHTS, Right
 
 if TYPE_CHECKING:
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 
-class Staff(msgspec.Struct):
+class CallerRights(msgspec.Struct):
     """A caller's username and staff rights.
 
     :ivar rights: defaults to all, because release 0.1.0 omits the field and has only
@@ -26,18 +26,18 @@ class Staff(msgspec.Struct):
     rights: tuple[str, ...] = RIGHTS
 
 
-class Shopper(msgspec.Struct):
+class AccountIdentity(msgspec.Struct):
     """Identifies an account, even if its username is later registered again."""
 
     user: str
     created_at: int
 
 
-_STAFF = msgspec.json.Decoder(Staff)
-_SHOPPER = msgspec.json.Decoder(Shopper)
+_RIGHTS_DECODER = msgspec.json.Decoder(CallerRights)
+_IDENTITY_DECODER = msgspec.json.Decoder(AccountIdentity)
 
 
-class Rights:
+class RightsChecker:
     """Checks that callers have the staff rights that their calls need.
 
     :param inventory: the group that stores the operator's sessions, API tokens and the
@@ -49,50 +49,52 @@ class Rights:
         self._inventory = inventory
         self._shards = shards
 
-    def concern(self, session: str | None) -> bool:
+    def is_inventory_session(self, session: str | None) -> bool:
         """Return whether a session is the operator's or is an API token."""
         return (
             session is not None
             and session.partition(".")[0] == self._inventory.group.name
         )
 
-    async def find(self, session: str | None, deadline: float) -> Staff:
+    async def find(self, session: str | None, deadline: float) -> CallerRights:
         """Return the user and the rights of a session.
 
         :raises Refused: ``unauthenticated`` if the session is invalid, or
             ``unavailable`` or ``timeout`` if a group does not respond.
         """
         if session is None:
-            raise Refused("unauthenticated", "log in first: this call needs a session")
-        if self.concern(session):
-            answer = await self._inventory.call(
+            raise ApiError("unauthenticated", "log in first: this call needs a session")
+        if self.is_inventory_session(session):
+            response = await self._inventory.call(
                 "whoami", session=session, resend=True, deadline=deadline
             )
-            return _STAFF.decode(answer)
+            return _RIGHTS_DECODER.decode(response)
         shard = self._shards.get(session.partition(".")[0])
         if shard is None:
-            raise Refused("unauthenticated", "that is no session: log in")
+            raise ApiError("unauthenticated", "that is no session: log in")
         try:
-            answer = await shard.call(
+            response = await shard.call(
                 "get_account", {}, session=session, resend=True, deadline=deadline
             )
-            shopper = _SHOPPER.decode(answer)
-            return Staff(shopper.user, await self.of(shopper, deadline))
-        except Refused as refused:
+            account = _IDENTITY_DECODER.decode(response)
+            return CallerRights(account.user, await self.rights_of(account, deadline))
+        except ApiError as refused:
             if refused.code != "bad_request":
                 raise
             # An older release rejects the call. It has no staff accounts.
-            return Staff("", ())
+            return CallerRights("", ())
 
-    async def of(self, shopper: Shopper, deadline: float) -> tuple[str, ...]:
+    async def rights_of(
+        self, account: AccountIdentity, deadline: float
+    ) -> tuple[str, ...]:
         """Return the staff rights of a customer's account."""
-        answer = await self._inventory.call(
+        response = await self._inventory.call(
             "find_staff",
-            {"user": shopper.user, "created_at": shopper.created_at},
+            {"user": account.user, "created_at": account.created_at},
             resend=True,
             deadline=deadline,
         )
-        return _STAFF.decode(answer).rights
+        return _RIGHTS_DECODER.decode(response).rights
 
     async def confirm(self, session: str | None, right: Right, deadline: float) -> str:
         """Check a right as :meth:`require` does, and return the caller's username."""
@@ -100,7 +102,7 @@ class Rights:
 
     async def require(
         self, session: str | None, right: Right, deadline: float
-    ) -> Staff:
+    ) -> CallerRights:
         """Check that the caller has a right, and return the caller.
 
         :raises Refused: as :meth:`find` does, or ``forbidden`` if the caller lacks the
@@ -108,7 +110,7 @@ class Rights:
         """
         staff = await self.find(session, deadline)
         if not staff.rights:
-            raise Refused("forbidden", "this is for the operator")
+            raise ApiError("forbidden", "this is for the operator")
         if right not in staff.rights:
             FORBIDDEN.raise_()
         return staff

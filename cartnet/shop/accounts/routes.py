@@ -7,17 +7,17 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     REGISTRATION_ADDRESSES_MAX,
     REGISTRATIONS_PER_MINUTE_MAX,
     RESET_REQUESTS_PER_MINUTE_MAX,
 )
-from cartnet.replication.cluster.address import is_loopback, subscriber
+from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.accounts.rights import Shopper
-from cartnet.shop.accounts.rules import UNKNOWN
-from cartnet.shop.accounts.shard_locator import Homes
+from cartnet.shop.accounts.rights import AccountIdentity
+from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
+from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.staff_rules import FORBIDDEN
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.arguments import OPERATOR
@@ -28,91 +28,96 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.config.shop import Shop
+    from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
-    from cartnet.shop.accounts.rights import Rights
-    from cartnet.shop.accounts.shard_locator import Located
-    from cartnet.shop.api.forwarder import Routing
-    from cartnet.shop.api.request_context import Asked
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.accounts.shard_locator import LocalLookup
+    from cartnet.shop.api.forwarder import Forwarder
+    from cartnet.shop.api.request_context import RequestContext
 
-_SHOPPER: Final = msgspec.json.Decoder(Shopper)
+_SHOPPER: Final = msgspec.json.Decoder(AccountIdentity)
 
 
 class AccountRoutes:
     """Routes account calls to the username's shard, and checks staff rights.
 
     :ivar methods: The handlers, by call name.
-    :param located: Looks a username up in this balancer's own copy of the directory.
+    :param locate_locally: Looks a username up in this balancer's own copy of the
+        directory.
     """
 
     def __init__(
         self,
-        routing: Routing,
-        rights: Rights,
-        shop: Shop,
+        forwarder: Forwarder,
+        rights: RightsChecker,
+        shop: ShopConfig,
         clock: IReactorTime,
-        located: Located | None,
+        locate_locally: LocalLookup | None,
     ) -> None:
-        self._routing = routing
+        self._forwarder = forwarder
         self._rights = rights
         self._shop = shop
-        self._homes = Homes(routing.balancers, located)
-        self._registrations = _limit(clock, REGISTRATIONS_PER_MINUTE_MAX)
-        self._guests = _limit(clock, REGISTRATIONS_PER_MINUTE_MAX)
-        self._resets = _limit(clock, RESET_REQUESTS_PER_MINUTE_MAX)
-        self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
+        self._locator = ShardLocator(forwarder.balancers, locate_locally)
+        self._registration_limit = _per_minute_limit(
+            clock, REGISTRATIONS_PER_MINUTE_MAX
+        )
+        self._guest_limit = _per_minute_limit(clock, REGISTRATIONS_PER_MINUTE_MAX)
+        self._reset_limit = _per_minute_limit(clock, RESET_REQUESTS_PER_MINUTE_MAX)
+        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "create_account": self._create_account,
             "create_guest": self._create_guest,
             "login": self._login,
             "logout": self._logout,
             "get_rights": self._get_rights,
-            "change_password": self._own,
+            "change_password": self._forward_to_issuer,
             "request_reset": self._reset,
             "reset_password": self._reset,
         }
 
-    async def _create_account(self, asked: Asked) -> object:
-        _admit(self._registrations, asked)
+    async def _create_account(self, context: RequestContext) -> object:
+        _admit(self._registration_limit, context)
         # Orders cannot move between shards, so the account goes where they are.
-        session = asked.request.session if asked.args.keep_orders else None
-        wanted = None if session is None else session.partition(".")[0]
-        if wanted not in self._routing.shards:
-            wanted = session = None
-        home = await self._homes.assign(asked.args.username, asked.deadline, wanted)
-        answer = await self._routing.shards.home(home).call(
+        session = context.request.session if context.args.keep_orders else None
+        preferred_shard = None if session is None else session.partition(".")[0]
+        if preferred_shard not in self._forwarder.shards:
+            preferred_shard = session = None
+        shard_name = await self._locator.assign(
+            context.args.username, context.deadline, preferred_shard
+        )
+        response = await self._forwarder.shards.assigned(shard_name).call(
             "create_account",
-            _addressed(asked),
+            _args_with_address(context),
             session=session,
-            key=asked.request.key or self._routing.new_key(),
+            key=context.request.key or self._forwarder.new_key(),
             resend=True,
-            deadline=asked.deadline,
+            deadline=context.deadline,
         )
-        return {"user": msgspec.json.decode(answer)["user"], "shard": home}
+        return {"user": msgspec.json.decode(response)["user"], "shard": shard_name}
 
-    async def _create_guest(self, asked: Asked) -> object:
+    async def _create_guest(self, context: RequestContext) -> object:
         if not self._shop.guests:
-            raise Refused("forbidden", "this shop sells to accounts: create one")
-        _admit(self._guests, asked)
+            raise ApiError("forbidden", "this shop sells to accounts: create one")
+        _admit(self._guest_limit, context)
         # Any shard will do. Retrying is safe, because an unused session is harmless.
-        home = self._home_of_nobody(self._routing.new_key())
-        return await self._routing.shards.home(home).call(
-            "create_guest", {}, resend=True, deadline=asked.deadline
+        shard_name = self._shard_by_hash(self._forwarder.new_key())
+        return await self._forwarder.shards.assigned(shard_name).call(
+            "create_guest", {}, resend=True, deadline=context.deadline
         )
 
-    async def _login(self, asked: Asked) -> object:
-        username = asked.args.username
+    async def _login(self, context: RequestContext) -> object:
+        username = context.args.username
         if username == OPERATOR:
-            group = self._routing.inventory
+            group = self._forwarder.inventory
         else:
-            group = await self._shard_of(username, asked.deadline)
-        answer = await group.call(
+            group = await self._shard_of(username, context.deadline)
+        response = await group.call(
             "login",
-            _addressed(asked),
-            session=asked.request.session,
+            _args_with_address(context),
+            session=context.request.session,
             resend=True,  # An extra session that nobody uses is harmless.
-            deadline=asked.deadline,
+            deadline=context.deadline,
         )
-        return msgspec.json.decode(answer)
+        return msgspec.json.decode(response)
 
     async def _shard_of(self, username: str, deadline: float) -> Client:
         """Return the username's shard, or a stand-in shard for an unknown username.
@@ -121,86 +126,99 @@ class AccountRoutes:
         password verification, always on the same shard, which counts its failed
         attempts.
         """
-        home = await self._homes.locate(username, deadline)
-        return self._routing.shards.home(home or self._home_of_nobody(username))
+        shard_name = await self._locator.locate(username, deadline)
+        return self._forwarder.shards.assigned(
+            shard_name or self._shard_by_hash(username)
+        )
 
-    def _home_of_nobody(self, username: str) -> str:
-        names = list(self._routing.shards.configured)
+    def _shard_by_hash(self, username: str) -> str:
+        names = list(self._forwarder.shards.configured)
         return names[zlib.crc32(username.encode()) % len(names)]
 
-    async def _logout(self, asked: Asked) -> object:
+    async def _logout(self, context: RequestContext) -> object:
         # Send it as a write, with a key. A rejection that follows an attempt with an
         # unknown outcome is then reported as unknown too.
-        group = self._routing.group_of(asked.request)
-        await self._routing.forward(asked, group, write=True)
+        group = self._forwarder.group_of(context.request)
+        await self._forwarder.forward(context, group, write=True)
         return {}
 
-    async def _get_rights(self, asked: Asked) -> object:
-        staff = await self._rights.find(asked.request.session, asked.deadline)
+    async def _get_rights(self, context: RequestContext) -> object:
+        staff = await self._rights.find(context.request.session, context.deadline)
         return {"rights": staff.rights}
 
-    async def _reset(self, asked: Asked) -> object:
+    async def _reset(self, context: RequestContext) -> object:
         """Forward a password reset call without revealing if the account exists."""
-        _admit(self._resets, asked)
-        shard = await self._shard_of(asked.args.username, asked.deadline)
+        _admit(self._reset_limit, context)
+        shard = await self._shard_of(context.args.username, context.deadline)
         return await shard.call(
-            asked.request.call, _addressed(asked), resend=True, deadline=asked.deadline
+            context.request.call,
+            _args_with_address(context),
+            resend=True,
+            deadline=context.deadline,
         )
 
     # --- Existing accounts -----------------------------------------------------------
 
-    async def _own(self, asked: Asked) -> object:
+    async def _forward_to_issuer(self, context: RequestContext) -> object:
         """Forward the request to the group that issued the session."""
-        group = self._routing.group_of(asked.request)
-        return await self._routing.forward(asked, group, _addressed(asked), write=True)
+        group = self._forwarder.group_of(context.request)
+        return await self._forwarder.forward(
+            context, group, _args_with_address(context), write=True
+        )
 
-    async def pass_on(self, asked: Asked) -> object:
+    async def forward(self, context: RequestContext) -> object:
         """Forward a call about the caller's account, or one that staff name."""
-        user, call, session = asked.args.user, asked.request.call, asked.request.session
+        user, call, session = (
+            context.args.user,
+            context.request.call,
+            context.request.session,
+        )
         if user is None and call in ("get_account", "end_sessions"):
-            return await self._own(asked)
-        if user is None and self._rights.concern(session):
-            raise Refused("forbidden", "name whose account: the operator's stays")
+            return await self._forward_to_issuer(context)
+        if user is None and self._rights.is_inventory_session(session):
+            raise ApiError("forbidden", "name whose account: the operator's stays")
         if user is None and call != "delete_account":
-            return await self._own(asked)
-        staff = await self._rights.find(session, asked.deadline)
+            return await self._forward_to_issuer(context)
+        staff = await self._rights.find(session, context.deadline)
         if user is None:
-            _refuse_staffs(staff.rights)
-            return await self._leave(asked, staff.user)
+            _require_no_rights(staff.rights)
+            return await self._delete_own_account(context, staff.user)
         if "customers" not in staff.rights:
             FORBIDDEN.raise_()
-        args = {**msgspec.to_builtins(asked.args), "by": staff.user}
+        args = {**msgspec.to_builtins(context.args), "by": staff.user}
         if is_guest(user):
-            return await self._of_guest(asked, args)
-        shard, found = await self.look_up(user, asked.deadline)
+            return await self._forward_for_guest(context, args)
+        shard, found = await self.look_up(user, context.deadline)
         args["user"] = found.user
         if call != "get_account":
             # Staff could take this account over, so it must not have rights that they
             # lack.
-            rights = await self._rights.of(found, asked.deadline)
+            rights = await self._rights.rights_of(found, context.deadline)
             if not set(rights) <= set(staff.rights):
                 FORBIDDEN.raise_()
             if call == "delete_account":
-                _refuse_staffs(rights)
-        return await shard.call(call, args, resend=True, deadline=asked.deadline)
+                _require_no_rights(rights)
+        return await shard.call(call, args, resend=True, deadline=context.deadline)
 
-    async def _leave(self, asked: Asked, user: str) -> object:
+    async def _delete_own_account(self, context: RequestContext, user: str) -> object:
         """Delete the caller's account. A retry that finds it gone succeeds."""
         try:
-            return await self._own(asked)
-        except Refused as refused:
-            if refused.code != "unauthenticated":
+            return await self._forward_to_issuer(context)
+        except ApiError as error:
+            if error.code != "unauthenticated":
                 raise
-            ended = refused
+            session_error = error
         try:
-            await self.look_up(user, asked.deadline)
-        except Refused as other:
+            await self.look_up(user, context.deadline)
+        except ApiError as other:
             if other.code == "not_found":
                 return {}
             raise
-        raise ended
+        raise session_error
 
-    async def look_up(self, user: str, deadline: float) -> tuple[Client, Shopper]:
+    async def look_up(
+        self, user: str, deadline: float
+    ) -> tuple[Client, AccountIdentity]:
         """Return the shard that holds an account, and the account.
 
         :raises Refused: ``not_found``.
@@ -208,54 +226,56 @@ class AccountRoutes:
         try:
             username = canonical_username(user)
         except ValueError:
-            raise UNKNOWN.refused() from None
-        home = await self._homes.locate(username, deadline)
-        if home is None:
-            UNKNOWN.raise_()
-        shard = self._routing.shards.home(home)
+            raise UNKNOWN_ACCOUNT.to_error() from None
+        shard_name = await self._locator.locate(username, deadline)
+        if shard_name is None:
+            UNKNOWN_ACCOUNT.raise_()
+        shard = self._forwarder.shards.assigned(shard_name)
         args = {"user": username, "by": OPERATOR}
-        answer = await shard.call("get_account", args, resend=True, deadline=deadline)
-        return shard, _SHOPPER.decode(answer)
+        response = await shard.call("get_account", args, resend=True, deadline=deadline)
+        return shard, _SHOPPER.decode(response)
 
-    async def _of_guest(self, asked: Asked, args: dict[str, Any]) -> object:
+    async def _forward_for_guest(
+        self, context: RequestContext, args: dict[str, Any]
+    ) -> object:
         """Send a call about a guest to all shards, because guests are not in the
         directory.
         """
-        answer: object = None
-        for shard in self._routing.shards.values():
+        response: object = None
+        for shard in self._forwarder.shards.values():
             try:
-                answer = await shard.call(
-                    asked.request.call, args, resend=True, deadline=asked.deadline
+                response = await shard.call(
+                    context.request.call, args, resend=True, deadline=context.deadline
                 )
-            except Refused as refused:
-                if refused.code != "not_found":
+            except ApiError as error:
+                if error.code != "not_found":
                     raise
-        return answer or UNKNOWN.raise_()
+        return response or UNKNOWN_ACCOUNT.raise_()
 
 
-def _limit(clock: IReactorTime, count_max: int) -> RateLimit:
+def _per_minute_limit(clock: IReactorTime, count_max: int) -> RateLimit:
     return RateLimit(
         clock, count_max=count_max, seconds=60, keys_max=REGISTRATION_ADDRESSES_MAX
     )
 
 
-def _admit(limit: RateLimit, asked: Asked) -> None:
-    if not is_loopback(asked.caller.address):
-        limit.admit(subscriber(asked.caller.address))
+def _admit(limit: RateLimit, context: RequestContext) -> None:
+    if not is_loopback(context.caller.address):
+        limit.admit(client_network(context.caller.address))
 
 
-def _refuse_staffs(rights: tuple[str, ...]) -> None:
+def _require_no_rights(rights: tuple[str, ...]) -> None:
     if rights:
-        raise Refused(
+        raise ApiError(
             "conflict",
             "this account has rights: the operator has to take them away first",
         )
 
 
-def _addressed(asked: Asked) -> dict[str, Any]:
+def _args_with_address(context: RequestContext) -> dict[str, Any]:
     """Return the call's arguments, with the client's address if the call takes one."""
-    plain: dict[str, Any] = msgspec.to_builtins(asked.args)
-    address = subscriber(asked.caller.address)
-    if address and hasattr(asked.args, "address"):
-        plain["address"] = address
-    return plain
+    args: dict[str, Any] = msgspec.to_builtins(context.args)
+    address = client_network(context.caller.address)
+    if address and hasattr(context.args, "address"):
+        args["address"] = address
+    return args

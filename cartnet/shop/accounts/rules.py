@@ -23,17 +23,17 @@ from cartnet.shop.machines import idempotency, results
 from cartnet.shop.machines.results import (
     AccountCreated,
     AccountExists,
-    Refusal,
+    CommandRejected,
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.machines.state import Account, LookAlike, Session
+from cartnet.shop.machines.state import AccountRow, LookAlikeRow, SessionRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import (
         CreateAccount,
-        OpenGuest,
+        CreateGuest,
         OpenSession,
         SetPassword,
     )
@@ -41,21 +41,21 @@ if TYPE_CHECKING:
 OPERATOR: Final = "operator"
 """The username of the operator's account, which lives in the inventory group."""
 
-UNAUTHENTICATED: Final = Refusal(
+UNAUTHENTICATED: Final = CommandRejected(
     "unauthenticated", "The session is unknown or has ended; log in again."
 )
-WRONG_CREDENTIALS: Final = Refusal(
+WRONG_CREDENTIALS: Final = CommandRejected(
     "unauthenticated", "The username or the password is wrong."
 )
-CHANGED: Final = Refusal(
+PASSWORD_CHANGED: Final = CommandRejected(
     "conflict", "The password has been changed meanwhile: log in with that one."
 )
-UNKNOWN: Final = Refusal("not_found", "There is no such account.")
+UNKNOWN_ACCOUNT: Final = CommandRejected("not_found", "There is no such account.")
 
 
-def find(tables: Tables, username: str) -> Account | None:
+def find(tables: Tables, username: str) -> AccountRow | None:
     """Return the account of ``username``, or ``None``."""
-    return tables.get(Account, username)
+    return tables.get(AccountRow, username)
 
 
 def session_user(tables: Tables, session: str | None, now: int) -> str | None:
@@ -64,15 +64,17 @@ def session_user(tables: Tables, session: str | None, now: int) -> str | None:
     :param session: the SHA-256 of the token, in hex.
     :param now: the current time, in Unix seconds.
     """
-    found = tables.get(Session, session)
-    return None if found is None or found.ends_at <= now else found.username
+    row = tables.get(SessionRow, session)
+    return None if row is None or row.ends_at <= now else row.username
 
 
-def shown(tables: Tables, account: Account, now: int) -> results.Account:
+def to_response(
+    tables: Tables, account: AccountRow, now: int
+) -> results.AccountDetails:
     """Return an account as the API shows it, counting the sessions valid at ``now``."""
     condition = "username = ? AND ends_at > ?"
-    sessions = tables.select(Session, condition, account.username, now)
-    return results.Account(
+    sessions = tables.select(SessionRow, condition, account.username, now)
+    return results.AccountDetails(
         account.username, account.created_at, len(sessions), account.email
     )
 
@@ -83,33 +85,33 @@ def create_account(
     """Create an account, unless one exists with the same or a confusable name."""
     username, key = command.username, command.key
     skeleton = username if command.skeleton is None else command.skeleton
-    taken = tables.get(LookAlike, skeleton)
-    name = username if taken is None else taken.username
+    look_alike = tables.get(LookAlikeRow, skeleton)
+    name = username if look_alike is None else look_alike.username
     account = find(tables, name) or find(tables, skeleton)
     if account is not None:
         same = account.username == username and key is not None
         same_key = same and key == account.creation_key
         return AccountExists(account.username, account.password_hash, same_key)
     if skeleton != username:
-        tables.put(LookAlike(skeleton, username))
-    tables.put(Account(username, command.password_hash, key, now, command.email))
+        tables.put(LookAlikeRow(skeleton, username))
+    tables.put(AccountRow(username, command.password_hash, key, now, command.email))
     return AccountCreated(username)
 
 
 def open_guest(
-    tables: Tables, index: int, now: int, command: OpenGuest
+    tables: Tables, index: int, now: int, command: CreateGuest
 ) -> SessionOpened:
     """Create a guest's account and session. Repeating the command changes nothing."""
-    if tables.get(Session, command.session) is None:
-        tables.put(Account(command.username, "", None, now))
+    if tables.get(SessionRow, command.session) is None:
+        tables.put(AccountRow(command.username, "", None, now))
         ends_at = now + SESSION_SECONDS_MAX
-        tables.put(Session(command.session, command.username, index, ends_at))
+        tables.put(SessionRow(command.session, command.username, index, ends_at))
     return SessionOpened(command.username)
 
 
 def set_password(
-    tables: Tables, now: int, command: SetPassword, *, allowed: bool = False
-) -> results.Account | Refusal:
+    tables: Tables, now: int, command: SetPassword, *, is_reset: bool = False
+) -> results.AccountDetails | CommandRejected:
     """Change an account's password, and end all its sessions except the command's.
 
     :param is_reset: whether a valid reset link was presented, so that the old password
@@ -117,22 +119,22 @@ def set_password(
     """
     account = find(tables, command.username)
     if account is None:
-        return UNKNOWN
+        return UNKNOWN_ACCOUNT
     # An equal hash means a repeated command, since salts make hashes unique.
     if account.password_hash != command.password_hash:
-        if not allowed and account.password_hash != command.was:
-            return CHANGED
+        if not is_reset and account.password_hash != command.was:
+            return PASSWORD_CHANGED
         account = replace(account, password_hash=command.password_hash)
         tables.put(account)
         end_sessions(tables, command.username, command.session)
-    return shown(tables, account, now)
+    return to_response(tables, account, now)
 
 
-def end_sessions(tables: Tables, username: str, but: str | None = None) -> None:
+def end_sessions(tables: Tables, username: str, keep: str | None = None) -> None:
     """End all sessions of a user, except ``keep`` if it is given."""
-    for session in tables.select(Session, "username = ?", username):
-        if session.session != but:
-            _end(tables, session)
+    for session in tables.select(SessionRow, "username = ?", username):
+        if session.session != keep:
+            _end_session(tables, session)
 
 
 def set_operator_password(
@@ -144,7 +146,7 @@ def set_operator_password(
     """
     account = find(tables, OPERATOR)
     if account is None:
-        tables.put(Account(OPERATOR, password_hash, None, now))
+        tables.put(AccountRow(OPERATOR, password_hash, None, now))
     elif not replaced:
         return AccountExists(OPERATOR, account.password_hash, same_key=False)
     else:
@@ -155,7 +157,7 @@ def set_operator_password(
 
 def open_session(
     tables: Tables, index: int, now: int, command: OpenSession
-) -> SessionOpened | Refusal:
+) -> SessionOpened | CommandRejected:
     """Log in, unless the password has changed since the leader verified it.
 
     If the user then has more than ``SESSIONS_PER_USER_MAX`` sessions, the oldest ends.
@@ -166,16 +168,16 @@ def open_session(
         return WRONG_CREDENTIALS
     if command.renewed is not None:
         tables.put(replace(account, password_hash=command.renewed))
-    known = tables.get(Session, command.session)
-    if known is not None:
+    existing = tables.get(SessionRow, command.session)
+    if existing is not None:
         # This login was proposed twice. Random tokens do not collide between users.
-        assert known.username == username, "a session token belongs to one user"
+        assert existing.username == username, "a session token belongs to one user"
         return SessionOpened(username)
-    tables.put(Session(command.session, username, index, now + SESSION_SECONDS_MAX))
+    tables.put(SessionRow(command.session, username, index, now + SESSION_SECONDS_MAX))
     if command.seconds is not None:
-        keep_session(tables, now, command.session, command.seconds)
+        extend_session(tables, now, command.session, command.seconds)
     for surplus in tables.select(
-        Session,
+        SessionRow,
         "username = ? ORDER BY opened_index DESC LIMIT 1 OFFSET ?",
         username,
         SESSIONS_PER_USER_MAX,
@@ -189,38 +191,40 @@ def time_left(tables: Tables, session: str, now: int) -> int | None:
 
     A guest's session has no idle timeout, because a guest cannot log in again.
     """
-    found = tables.get(Session, session)
-    if found is None or found.ends_at <= now or deletion.is_guest(found.username):
+    row = tables.get(SessionRow, session)
+    if row is None or row.ends_at <= now or deletion.is_guest(row.username):
         return None
-    return found.ends_at - now
+    return row.ends_at - now
 
 
-def keep_session(tables: Tables, now: int, session: str, seconds: int) -> None:
+def extend_session(tables: Tables, now: int, session: str, seconds: int) -> None:
     """Make a session expire in ``seconds``, but not beyond its maximum lifetime."""
-    found = tables.get(Session, session)
-    if found is None or time_left(tables, session, now) is None:
+    row = tables.get(SessionRow, session)
+    if row is None or time_left(tables, session, now) is None:
         return
-    latest = found.latest or found.ends_at
+    latest = row.latest or row.ends_at
     ends_at = min(now + seconds, latest)
-    tables.put(replace(found, ends_at=ends_at, latest=latest))
+    tables.put(replace(row, ends_at=ends_at, latest=latest))
     # Bring the cached earliest expiry forward. A replica that has just started has no
     # cached value, and all replicas must drop the session at the same entry.
-    tables.note(Session, min(ends_at, tables.notes.get(Session, 0)))
+    tables.note(SessionRow, min(ends_at, tables.notes.get(SessionRow, 0)))
 
 
-def close_session(tables: Tables, now: int, session: str) -> SessionClosed | Refusal:
+def close_session(
+    tables: Tables, now: int, session: str
+) -> SessionClosed | CommandRejected:
     """Log out. An unknown or expired session is rejected as ``unauthenticated``."""
     if session_user(tables, session, now) is None:
         return UNAUTHENTICATED
-    found = tables.get(Session, session)
-    assert found is not None
-    _end(tables, found)
+    row = tables.get(SessionRow, session)
+    assert row is not None
+    _end_session(tables, row)
     return SessionClosed()
 
 
-def _end(tables: Tables, session: Session) -> None:
+def _end_session(tables: Tables, session: SessionRow) -> None:
     tables.remove(session)
-    deletion.left(tables, session.username)
+    deletion.on_session_ended(tables, session.username)
 
 
 def advance(tables: Tables, stamped: int) -> int:
@@ -230,23 +234,25 @@ def advance(tables: Tables, stamped: int) -> int:
     """
     now, later = group.advance(tables, stamped)
     if later:
-        forget_ended(tables, now)
-        idempotency.forget_lapsed(tables, now)
+        delete_expired_sessions(tables, now)
+        idempotency.delete_expired(tables, now)
     return now
 
 
-def forget_ended(tables: Tables, now: int) -> None:
+def delete_expired_sessions(tables: Tables, now: int) -> None:
     """Delete a batch of expired sessions. The others are invalid even while stored."""
-    if now < tables.notes.get(Session, 0):
+    if now < tables.notes.get(SessionRow, 0):
         return
-    for ended in tables.select(
-        Session,
+    for expired in tables.select(
+        SessionRow,
         "ends_at <= ? ORDER BY ends_at, session LIMIT ?",
         now,
         SESSIONS_ENDED_AT_ONCE_MAX,
     ):
-        _end(tables, ended)
-    left = tables.select(Session, "TRUE ORDER BY ends_at LIMIT 1")
+        _end_session(tables, expired)
+    remaining = tables.select(SessionRow, "TRUE ORDER BY ends_at LIMIT 1")
     # Cache the earliest expiry. A new session either expires later or updates the
     # cache.
-    tables.note(Session, left[0].ends_at if left else now + SESSION_SECONDS_MAX)
+    tables.note(
+        SessionRow, remaining[0].ends_at if remaining else now + SESSION_SECONDS_MAX
+    )

@@ -10,42 +10,42 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import CancelledError
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import SESSIONS_REMEMBERED_MAX
-from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import SESSIONS_CACHED_MAX
+from cartnet.shop.accounts.session_tokens import hash_token
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
 
-    from cartnet.shop.api.request_context import Asked
+    from cartnet.shop.api.request_context import RequestContext
 
 
-class Users:
+class SessionUserCache:
     """A bounded map from the most recent sessions to their usernames.
 
-    :param look_up: returns the user of a request's session, or raises ``Refused``.
+    :param look_up: returns the user of a request's session, or raises ``ApiError``.
     """
 
-    def __init__(self, ask: Callable[[Asked], Awaitable[str]]) -> None:
-        self._ask = ask
+    def __init__(self, look_up: Callable[[RequestContext], Awaitable[str]]) -> None:
+        self._look_up = look_up
         self._users: OrderedDict[str, str] = OrderedDict()
 
-    def note(self, token: str, user: str) -> None:
+    def put(self, token: str, user: str) -> None:
         """Remember the user of a session."""
-        self._users[hashed(token)] = user
-        if len(self._users) > SESSIONS_REMEMBERED_MAX:
+        self._users[hash_token(token)] = user
+        if len(self._users) > SESSIONS_CACHED_MAX:
             self._users.popitem(last=False)
 
-    def known(self, token: str | None) -> str | None:
+    def get(self, token: str | None) -> str | None:
         """Return the user of a session, or None if it is not cached."""
-        return None if token is None else self._users.get(hashed(token))
+        return None if token is None else self._users.get(hash_token(token))
 
-    async def learn(self, asked: Asked) -> None:
+    async def load(self, context: RequestContext) -> None:
         """Look up and cache the user of a request's session, ignoring failures."""
-        token = asked.request.session
-        if token is None or self.known(token) is not None:
+        token = context.request.session
+        if token is None or self.get(token) is not None:
             return
         try:
-            self.note(token, await self._ask(asked))
-        except (Refused, CancelledError):
+            self.put(token, await self._look_up(context))
+        except (ApiError, CancelledError):
             return

@@ -13,34 +13,34 @@ import hmac
 from typing import Final
 
 TOKEN_BYTES: Final = 32
-MARK_BYTES: Final = 8
+MAC_BYTES: Final = 8
 """The length of the MAC at the end of a token. The other bytes are random."""
 
 
-def new_token(group: str, drawn: bytes, password_hash: str) -> str:
+def new_token(group: str, random_bytes: bytes, password_hash: str) -> str:
     """Create a token, prefixed with the name of the group that issues it.
 
     :param random_bytes: ``TOKEN_BYTES`` random bytes.
     """
-    secret = drawn[MARK_BYTES:]
-    marked = base64.urlsafe_b64encode(secret + _mark(secret, password_hash))
-    return f"{group}.{marked.decode().rstrip('=')}"
+    secret = random_bytes[MAC_BYTES:]
+    signed = base64.urlsafe_b64encode(secret + _mac(secret, password_hash))
+    return f"{group}.{signed.decode().rstrip('=')}"
 
 
-def is_of(token: str, password_hash: str) -> bool:
+def was_issued_for(token: str, password_hash: str) -> bool:
     """Return whether a token, expired or not, was issued for this password hash."""
     try:
-        marked = base64.urlsafe_b64decode(token.partition(".")[2] + "=")
+        signed = base64.urlsafe_b64decode(token.partition(".")[2] + "=")
     except ValueError:
         return False
-    secret, mark = marked[:-MARK_BYTES], marked[-MARK_BYTES:]
-    return hmac.compare_digest(mark, _mark(secret, password_hash))
+    secret, mac = signed[:-MAC_BYTES], signed[-MAC_BYTES:]
+    return hmac.compare_digest(mac, _mac(secret, password_hash))
 
 
-def hashed(token: str) -> str:
+def hash_token(token: str) -> str:
     """Hash a token for storage. Tokens are random, so a fast hash is safe."""
     return hashlib.sha256(token.encode()).hexdigest()
 
 
-def _mark(secret: bytes, password_hash: str) -> bytes:
-    return hmac.digest(password_hash.encode(), secret, "sha256")[:MARK_BYTES]
+def _mac(secret: bytes, password_hash: str) -> bytes:
+    return hmac.digest(password_hash.encode(), secret, "sha256")[:MAC_BYTES]

@@ -8,24 +8,24 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOCATED_USERS_MAX
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 
-Located = Callable[[str], Coroutine[Any, Any, str | None]]
+LocalLookup = Callable[[str], Coroutine[Any, Any, str | None]]
 
 
-class _Home(msgspec.Struct):
+class _LocateResponse(msgspec.Struct):
     shard: str | None
 
 
-_HOME = msgspec.json.Decoder(_Home)
+_RESPONSE_DECODER = msgspec.json.Decoder(_LocateResponse)
 
 
-class Homes:
+class ShardLocator:
     """A balancer's client of the directory.
 
     An assignment never changes, so it is cached without expiry. The absence of an
@@ -39,17 +39,17 @@ class Homes:
     def __init__(
         self,
         directory: Client,
-        located: Located | None = None,
+        local_lookup: LocalLookup | None = None,
         users_max: int = LOCATED_USERS_MAX,
     ) -> None:
         self._directory = directory
-        self._located = located
+        self._local_lookup = local_lookup
         self._users_max = users_max
-        self._known: OrderedDict[str, str] = OrderedDict()
+        self._cache: OrderedDict[str, str] = OrderedDict()
 
     async def locate(self, username: str, deadline: float) -> str | None:
         """Return the shard that ``username`` is assigned to, or None."""
-        return await self._known_here(username) or await self._ask(
+        return await self._find_locally(username) or await self._call_directory(
             "locate", {"username": username}, deadline
         )
 
@@ -64,36 +64,38 @@ class Homes:
         args = {"username": username}
         if preferred is not None:
             args["preferred_shard"] = preferred
-        shard = await self._known_here(username) or await self._ask(
+        shard = await self._find_locally(username) or await self._call_directory(
             "assign", args, deadline
         )
         assert shard is not None, "the directory assigns or refuses"
         return shard
 
-    async def _known_here(self, username: str) -> str | None:
-        shard = self._known.get(username)
+    async def _find_locally(self, username: str) -> str | None:
+        shard = self._cache.get(username)
         if shard is not None:
-            self._known.move_to_end(username)
-        elif self._located is not None:
+            self._cache.move_to_end(username)
+        elif self._local_lookup is not None:
             try:
-                shard = await self._located(username)
-            except Refused:
+                shard = await self._local_lookup(username)
+            except ApiError:
                 return None  # The local replica is unavailable, so ask the leader.
             if shard is not None:
                 self._remember(username, shard)
         return shard
 
     def _remember(self, username: str, shard: str) -> None:
-        self._known[username] = shard
-        if len(self._known) > self._users_max:
-            self._known.popitem(last=False)
+        self._cache[username] = shard
+        if len(self._cache) > self._users_max:
+            self._cache.popitem(last=False)
 
-    async def _ask(
+    async def _call_directory(
         self, call: str, args: dict[str, str], deadline: float
     ) -> str | None:
         # Resending is safe, because the first assignment wins.
-        answer = await self._directory.call(call, args, resend=True, deadline=deadline)
-        shard = _HOME.decode(answer).shard
+        response = await self._directory.call(
+            call, args, resend=True, deadline=deadline
+        )
+        shard = _RESPONSE_DECODER.decode(response).shard
         if shard is not None:
             self._remember(args["username"], shard)
         return shard

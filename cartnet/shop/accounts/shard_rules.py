@@ -16,46 +16,48 @@ from cartnet.replication.objects import group
 from cartnet.shop.accounts import adoption, deletion
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.machines.commands import (
-    AllowReset,
     ChangeAccount,
     CloseSession,
     CreateAccount,
+    CreateGuest,
+    CreateResetToken,
     DeleteAccount,
     EndSessions,
-    KeepSession,
-    OpenGuest,
+    ExtendSession,
     OpenSession,
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.machines.results import AccountCreated, Nothing, Refusal
-from cartnet.shop.machines.state import Reset
+from cartnet.shop.machines.results import AccountCreated, CommandRejected, NoResult
+from cartnet.shop.machines.state import ResetTokenRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines import results
-    from cartnet.shop.machines.results import Answer
+    from cartnet.shop.machines.results import CommandResult
 
 AccountCommand = (
     CreateAccount
-    | OpenGuest
+    | CreateGuest
     | SetPassword
-    | AllowReset
+    | CreateResetToken
     | RevokeResets
     | ChangeAccount
     | EndSessions
     | DeleteAccount
     | OpenSession
-    | KeepSession
+    | ExtendSession
     | CloseSession
 )
 
-RESET_UNKNOWN: Final = Refusal(
+INVALID_RESET_LINK: Final = CommandRejected(
     "not_found", "This link was used before, or is too old: ask for another."
 )
 
 
-def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
+def apply_account_command(
+    tables: Tables, index: int, now: int, command: AccountCommand
+) -> CommandResult:
     """Apply a command that concerns an account or its sessions."""
     match command:
         case CreateAccount():
@@ -63,37 +65,37 @@ def do(tables: Tables, index: int, now: int, command: AccountCommand) -> Answer:
             if isinstance(created, AccountCreated) and command.guest_session:
                 adoption.adopt(tables, now, command.guest_session, command.username)
             return created
-        case OpenGuest():
+        case CreateGuest():
             return accounts.open_guest(tables, index, now, command)
         case OpenSession():
             return accounts.open_session(tables, index, now, command)
-        case KeepSession():
-            accounts.keep_session(tables, now, command.session, command.seconds)
-            return Nothing()
+        case ExtendSession():
+            accounts.extend_session(tables, now, command.session, command.seconds)
+            return NoResult()
         case CloseSession():
             return accounts.close_session(tables, now, command.session)
         case SetPassword():
             return _set_password(tables, now, command)
-        case AllowReset():
+        case CreateResetToken():
             _allow_reset(tables, now, command)
-            return Nothing()
+            return NoResult()
         case RevokeResets():
             _revoke_resets(tables, command.username)
-            return Nothing()
+            return NoResult()
         case ChangeAccount():
             account = accounts.find(tables, command.username)
             if account is None:
-                return accounts.UNKNOWN
+                return accounts.UNKNOWN_ACCOUNT
             if command.email != account.email and group.version(tables) >= versions.V7:
                 _revoke_resets(tables, command.username)
             account = replace(account, email=command.email)
             tables.put(account)
-            return accounts.shown(tables, account, now)
+            return accounts.to_response(tables, account, now)
         case EndSessions():
             accounts.end_sessions(tables, command.username)
             if group.version(tables) >= versions.V7:
                 _revoke_resets(tables, command.username)
-            return Nothing()
+            return NoResult()
         case DeleteAccount():
             return deletion.delete(tables, now, command.username)
         case _:
@@ -105,41 +107,41 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 
     :param token: the SHA-256 of the token, in hex.
     """
-    reset = None if token is None else tables.get(Reset, token)
+    reset = None if token is None else tables.get(ResetTokenRow, token)
     return reset is not None and reset.username == username and reset.ends_at > now
 
 
 def _set_password(
     tables: Tables, now: int, command: SetPassword
-) -> results.Account | Refusal:
+) -> results.AccountDetails | CommandRejected:
     """Set a password, given the old one or a reset token, and revoke all resets."""
-    allowed = may_reset(tables, now, command.username, command.reset)
-    answer = accounts.set_password(tables, now, command, allowed=allowed)
-    if isinstance(answer, Refusal):
-        return answer if command.reset is None else RESET_UNKNOWN
+    is_reset = may_reset(tables, now, command.username, command.reset)
+    result = accounts.set_password(tables, now, command, is_reset=is_reset)
+    if isinstance(result, CommandRejected):
+        return result if command.reset is None else INVALID_RESET_LINK
     _revoke_resets(tables, command.username)
-    return answer
+    return result
 
 
 def _revoke_resets(tables: Tables, username: str) -> None:
-    for reset in tables.select(Reset, "username = ?", username):
+    for reset in tables.select(ResetTokenRow, "username = ?", username):
         tables.remove(reset)
 
 
-def _allow_reset(tables: Tables, now: int, command: AllowReset) -> None:
+def _allow_reset(tables: Tables, now: int, command: CreateResetToken) -> None:
     """Store a reset token. The result does not reveal whether the account exists."""
-    for ended in tables.select(
-        Reset,
+    for expired in tables.select(
+        ResetTokenRow,
         "ends_at <= ? ORDER BY ends_at, token LIMIT ?",
         now,
         SESSIONS_ENDED_AT_ONCE_MAX,
     ):
-        tables.remove(ended)
+        tables.remove(expired)
     if accounts.find(tables, command.username) is None:
         return
-    tables.put(Reset(command.token, command.username, now + RESET_SECONDS_MAX))
+    tables.put(ResetTokenRow(command.token, command.username, now + RESET_SECONDS_MAX))
     for surplus in tables.select(
-        Reset,
+        ResetTokenRow,
         "username = ? ORDER BY ends_at DESC, token LIMIT 1 OFFSET ?",
         command.username,
         RESETS_PER_USER_MAX,

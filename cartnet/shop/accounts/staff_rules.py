@@ -9,7 +9,7 @@ from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.machines import results, state
 from cartnet.shop.machines.inventory_commands import CreateToken, PutStaff, RemoveToken
-from cartnet.shop.machines.results import Refusal, Tokens
+from cartnet.shop.machines.results import CommandRejected, Tokens
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -18,37 +18,41 @@ Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]
 
 RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
 
-FORBIDDEN: Final = Refusal("forbidden", "You do not have the right for that.")
-NAME_TAKEN: Final = Refusal(
+FORBIDDEN: Final = CommandRejected("forbidden", "You do not have the right for that.")
+NAME_TAKEN: Final = CommandRejected(
     "conflict", "There is a token of this name: remove it first, or choose another."
 )
-TOO_MANY: Final = Refusal("too_large", f"There are at most {TOKENS_MAX} tokens.")
-STAFF_TOO_MANY: Final = Refusal(
+TOO_MANY_TOKENS: Final = CommandRejected(
+    "too_large", f"There are at most {TOKENS_MAX} tokens."
+)
+TOO_MANY_STAFF: Final = CommandRejected(
     "too_large", f"At most {STAFF_MAX} shoppers have rights: take some away first."
 )
-UNKNOWN: Final = Refusal("not_found", "There is no token of this name.")
+UNKNOWN_TOKEN: Final = CommandRejected("not_found", "There is no token of this name.")
 
 _DAY_SECONDS: Final = 24 * 3600
 
 
-class Staff(NamedTuple):
+class Principal(NamedTuple):
     """The operator or an API token, with its rights."""
 
     user: str
     rights: tuple[str, ...]
 
 
-def find(tables: Tables, session: str | None, now: int) -> Staff | None:
+def find(tables: Tables, session: str | None, now: int) -> Principal | None:
     """Return the operator or API token that ``session`` identifies, or ``None``."""
     if accounts.session_user(tables, session, now) == OPERATOR:
-        return Staff(OPERATOR, RIGHTS)
-    token = None if session is None else tables.get(state.Token, session)
+        return Principal(OPERATOR, RIGHTS)
+    token = None if session is None else tables.get(state.ApiTokenRow, session)
     if token is None or token.ends_at <= now:
         return None
-    return Staff(token.name, tuple(token.rights.split()))
+    return Principal(token.name, tuple(token.rights.split()))
 
 
-def refuse(tables: Tables, session: str | None, now: int) -> Refusal | None:
+def reject_unless_operator(
+    tables: Tables, session: str | None, now: int
+) -> CommandRejected | None:
     """Return ``None`` for the operator's session, and the rejection for any other."""
     if accounts.session_user(tables, session, now) == OPERATOR:
         return None
@@ -56,9 +60,9 @@ def refuse(tables: Tables, session: str | None, now: int) -> Refusal | None:
     return FORBIDDEN if known else accounts.UNAUTHENTICATED
 
 
-def manage(
+def apply_staff_command(
     tables: Tables, now: int, command: CreateToken | RemoveToken | PutStaff
-) -> Tokens | results.Staff | Refusal:
+) -> Tokens | results.Staff | CommandRejected:
     """Apply one of the operator's commands about API tokens or staff."""
     match command:
         case CreateToken():
@@ -66,27 +70,27 @@ def manage(
         case RemoveToken():
             return remove_token(tables, now, command)
         case PutStaff():
-            return put(tables, command)
+            return put_staff(tables, command)
         case _:
             assert_never(command)
 
 
-def put(tables: Tables, command: PutStaff) -> results.Staff | Refusal:
+def put_staff(tables: Tables, command: PutStaff) -> results.Staff | CommandRejected:
     """Replace a user's rights. A user without any is removed from the staff."""
-    known = tables.get(state.StaffMember, command.user)
+    known = tables.get(state.StaffMemberRow, command.user)
     if command.rights:
-        if known is None and len(listing(tables).staff) >= STAFF_MAX:
-            return STAFF_TOO_MANY
+        if known is None and len(list_staff(tables).staff) >= STAFF_MAX:
+            return TOO_MANY_STAFF
         rights = " ".join(command.rights)
-        tables.put(state.StaffMember(command.user, rights, command.created_at))
+        tables.put(state.StaffMemberRow(command.user, rights, command.created_at))
     elif known is not None:
         tables.remove(known)
-    return listing(tables)
+    return list_staff(tables)
 
 
-def listing(tables: Tables) -> results.Staff:
+def list_staff(tables: Tables) -> results.Staff:
     """Return all staff members, ordered by username."""
-    found = tables.select(state.StaffMember, "TRUE ORDER BY username")
+    found = tables.select(state.StaffMemberRow, "TRUE ORDER BY username")
     members = [
         results.StaffMember(each.username, tuple(each.rights.split())) for each in found
     ]
@@ -99,40 +103,44 @@ def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]
     :param created_at: when the account was created. This stops a new account from
         inheriting the rights of a deleted one with the same name.
     """
-    found = tables.get(state.StaffMember, username)
+    found = tables.get(state.StaffMemberRow, username)
     if found is None or found.created_at != created_at:
         return ()
     return tuple(found.rights.split())
 
 
-def create_token(tables: Tables, now: int, command: CreateToken) -> Tokens | Refusal:
+def create_token(
+    tables: Tables, now: int, command: CreateToken
+) -> Tokens | CommandRejected:
     """Create an API token. Repeating the command changes nothing."""
-    if tables.get(state.Token, command.token) is None:
-        for ended in tables.select(state.Token, "ends_at <= ?", now):
-            tables.remove(ended)
-        names = [each.name for each in tokens(tables, now).tokens]
+    if tables.get(state.ApiTokenRow, command.token) is None:
+        for expired in tables.select(state.ApiTokenRow, "ends_at <= ?", now):
+            tables.remove(expired)
+        names = [each.name for each in list_tokens(tables, now).tokens]
         if command.name in names:
             return NAME_TAKEN
         if len(names) >= TOKENS_MAX:
-            return TOO_MANY
+            return TOO_MANY_TOKENS
         ends_at = now + command.days * _DAY_SECONDS
         rights = " ".join(command.rights)
-        tables.add(state.Token(command.token, command.name, rights, now, ends_at))
-    return tokens(tables, now)
+        tables.add(state.ApiTokenRow(command.token, command.name, rights, now, ends_at))
+    return list_tokens(tables, now)
 
 
-def remove_token(tables: Tables, now: int, command: RemoveToken) -> Tokens | Refusal:
+def remove_token(
+    tables: Tables, now: int, command: RemoveToken
+) -> Tokens | CommandRejected:
     """Revoke an API token."""
-    found = tables.select(state.Token, "name = ?", command.name)
+    found = tables.select(state.ApiTokenRow, "name = ?", command.name)
     if not found:
-        return UNKNOWN
+        return UNKNOWN_TOKEN
     tables.remove(found[0])
-    return tokens(tables, now)
+    return list_tokens(tables, now)
 
 
-def tokens(tables: Tables, now: int) -> Tokens:
+def list_tokens(tables: Tables, now: int) -> Tokens:
     """Return all API tokens that are valid at log time ``now``."""
-    found = tables.select(state.Token, "ends_at > ? ORDER BY name", now)
+    found = tables.select(state.ApiTokenRow, "ends_at > ? ORDER BY name", now)
     return Tokens(
         tuple(
             [

@@ -16,10 +16,10 @@ from cartnet.base.limits import USERNAME_CHARACTERS_MAX
 _PLAIN: Final = "abcdefghijklmnopqrstuvwxyz0123456789._-"
 """The only characters that the first releases allowed in a username."""
 
-_MARKS: Final = frozenset("._-+@")
+_PUNCTUATION: Final = frozenset("._-+@")
 _DIGITS: Final = frozenset("0123456789")
 
-_ONE_SCRIPT: Final = frozenset({"CJK", "HIRAGANA", "KATAKANA", "BOPOMOFO", "HANGUL"})
+_CJK_SCRIPTS: Final = frozenset({"CJK", "HIRAGANA", "KATAKANA", "BOPOMOFO", "HANGUL"})
 """Scripts that count as one, because Japanese, Chinese or Korean text mixes them."""
 
 _SCRIPTS: Final = frozenset(
@@ -51,7 +51,7 @@ _SCRIPTS: Final = frozenset(
 )
 """The other allowed scripts, as the first word of their letters' Unicode names."""
 
-_ODD: Final = {
+_SCRIPT_OVERRIDES: Final = {
     "々": "CJK",
     "ー": "CJK",
     "\u0640": "",  # The Arabic tatweel only stretches a word.
@@ -60,7 +60,7 @@ _ODD: Final = {
 }
 """The script of letters whose Unicode name misleads. An empty string forbids one."""
 
-_LOOKS: Final = {
+_CONFUSABLES: Final = {
     "a": "аαɑ",
     "b": "ьƅ",
     "c": "с",
@@ -101,7 +101,11 @@ _LOOKS: Final = {
 Similar letters within one script are left out, since its readers can tell them apart.
 """
 
-_LIKE: Final = {ord(each): looks for looks, like in _LOOKS.items() for each in like}
+_SKELETON_TABLE: Final = {
+    ord(each): letter
+    for letter, confusables in _CONFUSABLES.items()
+    for each in confusables
+}
 
 
 def canonical_username(text: str) -> str:
@@ -113,7 +117,7 @@ def canonical_username(text: str) -> str:
     if len(text) <= USERNAME_CHARACTERS_MAX:
         folded = unicodedata.normalize("NFKC", text).casefold()
         if not folded.isascii():
-            folded = _folded(folded)
+            folded = _finish_folding(folded)
         if 1 <= len(folded) <= USERNAME_CHARACTERS_MAX and (
             is_plain(folded) or all(map(_is_of_one_script, folded.split("@")))
         ):
@@ -133,23 +137,23 @@ def skeleton(username: str) -> str:
     """
     if username.isascii():
         return username
-    apart = unicodedata.normalize("NFD", username)
-    return unicodedata.normalize("NFC", apart.translate(_LIKE))
+    decomposed = unicodedata.normalize("NFD", username)
+    return unicodedata.normalize("NFC", decomposed.translate(_SKELETON_TABLE))
 
 
-def home_name(username: str) -> str:
+def directory_key(username: str) -> str:
     """Return the directory's key for a username and all that look like it.
 
     Directory entries are never deleted, so a name that could be an e-mail address is
     hashed.
     """
-    known = skeleton(username)
-    if is_plain(known):
-        return known
-    return f"#{sha256(known.encode()).hexdigest()}"
+    key = skeleton(username)
+    if is_plain(key):
+        return key
+    return f"#{sha256(key.encode()).hexdigest()}"
 
 
-def _folded(text: str) -> str:
+def _finish_folding(text: str) -> str:
     """Reapply NFKC, which case folding can undo, and convert digits to ASCII."""
     text = unicodedata.normalize("NFKC", text.replace("i\u0307", "i"))
     return "".join(
@@ -160,20 +164,22 @@ def _folded(text: str) -> str:
 def _is_of_one_script(text: str) -> bool:
     """Return whether a text has only digits, punctuation and letters of one script."""
     scripts = {
-        _script(each) for each in text if each not in _MARKS and each not in _DIGITS
+        _script(each)
+        for each in text
+        if each not in _PUNCTUATION and each not in _DIGITS
     }
     return not scripts or (len(scripts) == 1 and "" not in scripts)
 
 
 def _script(character: str) -> str:
     """Return the script of a letter, or an empty string if it is not allowed."""
-    odd = _ODD.get(character)
-    if odd is not None:
-        return odd
+    override = _SCRIPT_OVERRIDES.get(character)
+    if override is not None:
+        return override
     is_known = unicodedata.ucd_3_2_0.category(character)[0] in "LM"
     script, _, rest = unicodedata.name(character, "").partition(" ")
     if not is_known or (script == "HANGUL" and not rest.startswith("SYLLABLE")):
         return ""
-    if script in _ONE_SCRIPT:
+    if script in _CJK_SCRIPTS:
         return "CJK"
     return script if script in _SCRIPTS else ""

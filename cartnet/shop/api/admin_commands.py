@@ -10,7 +10,7 @@ RUN_REPLICA: Final = "twistd -n --pidfile= cartnet --replica"
 
 
 @dataclass(frozen=True)
-class Verb:
+class AdminCommand:
     """The definition of one admin command.
 
     :ivar description: Its line in the output of ``help``.
@@ -22,16 +22,16 @@ class Verb:
     """
 
     usage: str
-    does: str
+    description: str
     note: str = ""
-    changes: bool = True
-    past: str | None = None
+    is_write: bool = True
+    past_tense: str | None = None
     event: str | None = None
 
 
 _ALL: Final = (
-    Verb("help [COMMAND]", "lists the commands", changes=False),
-    Verb(
+    AdminCommand("help [COMMAND]", "lists the commands", is_write=False),
+    AdminCommand(
         "list",
         "shows every replica: address, state, role, log",
         "The state is `alive`, `dead` (with what it waits for, if it comes back by"
@@ -41,89 +41,97 @@ _ALL: Final = (
         " which members a leader waits for before the next one (see"
         " [Upgrading](#upgrading)). `removed` and `not added` mark replicas that only"
         " the configuration names",
-        changes=False,
+        is_write=False,
     ),
-    Verb(
+    AdminCommand(
         "kill NAME",
         "stops a replica at once, as a crash would",
         "A process that runs only this one ends",
-        past="killed",
+        past_tense="killed",
         event="died",
     ),
-    Verb(
+    AdminCommand(
         "start NAME",
         "brings a dead replica back",
         "Its process has to be there still",
-        past="started",
+        past_tense="started",
     ),
-    Verb(
+    AdminCommand(
         "restart NAME",
         "kills a replica if it lives, and starts it",
         "Its process has to be there still",
-        past="restarted",
+        past_tense="restarted",
         event="started",
     ),
-    Verb(
+    AdminCommand(
         "status [NAME|GROUP]",
         "shows replicas in detail",
         "First and last entry of the log, newest digest of the tables, uptime, writes"
         " answered and the latency of the last seconds' writes, followers' lag,"
         " database size, connections, queue",
-        changes=False,
+        is_write=False,
     ),
-    Verb(
+    AdminCommand(
         "pause NAME",
         "makes a replica hang: messages to it wait",
         "It keeps its sockets and answers nothing",
-        past="paused",
+        past_tense="paused",
     ),
-    Verb("resume NAME", "lets a paused replica go on", past="resumed"),
-    Verb(
+    AdminCommand("resume NAME", "lets a paused replica go on", past_tense="resumed"),
+    AdminCommand(
         "isolate NAME",
         "cuts a replica off: messages from and to it are lost",
-        past="isolated",
+        past_tense="isolated",
     ),
-    Verb("heal [NAME]", "ends that, for one replica or for all", past="healed"),
-    Verb(
+    AdminCommand(
+        "heal [NAME]", "ends that, for one replica or for all", past_tense="healed"
+    ),
+    AdminCommand(
         "transfer GROUP NAME",
         "moves leadership to a replica",
         "Gracefully; with `prefer = lexical` it goes back some seconds later",
     ),
-    Verb(
+    AdminCommand(
         "leader GROUP",
         "names the replica that leads a group",
         "The groups are `lb`, `s1`, ..., `it`",
-        changes=False,
+        is_write=False,
     ),
-    Verb(
+    AdminCommand(
         "add-replica GROUP HOST:PORT",
         "gives a group another member, and tells its name",
         "It votes once it has caught up; see [Changing members](members.md)",
     ),
-    Verb(
+    AdminCommand(
         "remove-replica NAME",
         "takes a replica out of its group, for good",
         "Alive or dead; its process is not stopped",
     ),
-    Verb("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
-    Verb("reset-inventory", "puts A, B and C back, 100 of each; other items go"),
-    Verb(
+    AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
+    AdminCommand(
+        "reset-inventory", "puts A, B and C back, 100 of each; other items go"
+    ),
+    AdminCommand(
         "reset-operator-password",
         "gives the operator a new password, and tells it",
         "For whoever has lost it; all sessions of the operator end. Where `[operator]"
         " password` is set, that one counts again",
     ),
-    Verb("json COMMAND", "gives a command's reply as one line of JSON"),
-    Verb("password SECRET", "opens the other commands, if one is set", changes=False),
-    Verb("quit", "closes this connection", changes=False),
-    Verb(
+    AdminCommand("json COMMAND", "gives a command's reply as one line of JSON"),
+    AdminCommand(
+        "password SECRET", "opens the other commands, if one is set", is_write=False
+    ),
+    AdminCommand("quit", "closes this connection", is_write=False),
+    AdminCommand(
         "exit",
         "stops every replica of this process, and the process",
         "From another machine: `exit CLUSTER`",
     ),
 )
 
-VERBS: Final = {verb.usage.split()[0]: verb for verb in _ALL}
+ADMIN_COMMANDS: Final = {command.usage.split()[0]: command for command in _ALL}
 
-CONTROLS: Final = tuple(name for name, verb in VERBS.items() if verb.past)
+REPLICA_CONTROLS: Final = tuple(
+    name for name, command in ADMIN_COMMANDS.items() if command.past_tense
+)
 """The names of the commands that act on one replica."""

@@ -13,6 +13,7 @@ from typing import Annotated, Any, ClassVar, Final, get_args
 import msgspec
 from msgspec import Meta
 
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
     CART_LINES_MAX,
     HISTORY_SECONDS_MAX,
@@ -21,64 +22,69 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
     TOKEN_DAYS_DEFAULT,
 )
-from cartnet.base.quoting import shown
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.field_types import (
     OPERATOR,
     Address,
     Batch,
+    CommandName,
     ControlCommand,
-    Cursor,
     Days,
     Delivery,
     Description,
     Email,
-    EmailOrNone,
+    EmailOrEmpty,
+    FeedCursor,
     Flag,
     GroupId,
     GroupName,
     Hash,
     Host,
     Index,
-    Instant,
     ItemId,
     ItemName,
     Label,
-    Line,
     LinkSecret,
     LogLines,
-    Mark,
     Note,
     OrderId,
     OrdersLimit,
     OrderStatus,
-    Part,
-    Parts,
+    PageCursor,
+    PartCount,
+    PartNumber,
     Password,
     Picture,
     Price,
     Quantity,
     QuantityChange,
-    QuantityOrNone,
+    QuantityOrZero,
     ReplicaAddress,
     ReplicaName,
     RequestId,
     Revision,
     Rights,
-    RightsOrNone,
+    RightsOrEmpty,
+    SingleLine,
     Stock,
     Tax,
+    Timestamp,
     TokenName,
     Total,
     Tracking,
     Username,
-    Word,
 )
 from cartnet.shop.machines import commands, inventory_commands, results
-from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
 from cartnet.shop.notifications.mail_addresses import encode_address, is_address
 
-__all__ = ["OPERATOR", "Arguments", "canonical_username", "described", "told_to"]
+__all__ = [
+    "OPERATOR",
+    "Arguments",
+    "canonical_username",
+    "describe_type",
+    "downgrade_arguments",
+]
 
 
 class Arguments(
@@ -89,14 +95,14 @@ class Arguments(
     :cvar command_type: The command that is built from the fields of the same names.
     """
 
-    logged_as: ClassVar[type[commands.KeyedCommand] | None] = None
+    command_type: ClassVar[type[commands.KeyedCommand] | None] = None
 
 
-class Nothing(Arguments, frozen=True):
+class NoArguments(Arguments, frozen=True):
     """The call takes no arguments."""
 
 
-class Credentials(Arguments, frozen=True):
+class CredentialsArgs(Arguments, frozen=True):
     """A username in canonical form, and a password.
 
     Only balancers may set ``address``. It is the client's address, which is used to
@@ -108,10 +114,10 @@ class Credentials(Arguments, frozen=True):
     address: Host | None = None
 
     def __post_init__(self) -> None:
-        _fold(self, self.username)
+        _canonicalise_username(self, self.username)
 
 
-class CreateAccount(Credentials, frozen=True):
+class CreateAccountArgs(CredentialsArgs, frozen=True):
     """With ``keep_orders`` and a guest's session, the guest's orders move to the
     account.
     """
@@ -121,7 +127,7 @@ class CreateAccount(Credentials, frozen=True):
 
     def __post_init__(self) -> None:
         typed = self.username
-        if _fold(self, typed) == OPERATOR:
+        if _canonicalise_username(self, typed) == OPERATOR:
             raise ValueError(f"username must not be {OPERATOR}, which is reserved")
         _check_email("email", self.email)
         if self.email is None and not typed.isascii() and is_address(typed):
@@ -130,11 +136,11 @@ class CreateAccount(Credentials, frozen=True):
             msgspec.structs.force_setattr(self, "email", typed)
 
 
-class Login(Credentials, frozen=True):
+class LoginArgs(CredentialsArgs, frozen=True):
     pass
 
 
-class ChangePassword(Arguments, frozen=True):
+class ChangePasswordArgs(Arguments, frozen=True):
     """Only balancers may set ``address``, which is the client's address."""
 
     password: Password
@@ -142,79 +148,79 @@ class ChangePassword(Arguments, frozen=True):
     address: Host | None = None
 
 
-class OfAccount(Arguments, frozen=True):
+class AccountArgs(Arguments, frozen=True):
     """Selects the caller's own account or, for staff, the account of ``user``.
 
     Only balancers may set ``by``. It names the staff member whose rights they have
     checked.
     """
 
-    user: Line | None = None
-    by: Line | None = None
+    user: SingleLine | None = None
+    by: SingleLine | None = None
 
 
-class DeleteAccount(OfAccount, frozen=True):
+class DeleteAccountArgs(AccountArgs, frozen=True):
     """Users must give their ``password`` to change or delete their own account."""
 
     password: Password | None = None
     address: Host | None = None
 
 
-class ChangeAccount(DeleteAccount, frozen=True, kw_only=True):
-    email: EmailOrNone
+class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
+    email: EmailOrEmpty
 
     def __post_init__(self) -> None:
         _check_email("email", self.email)
 
 
-class RequestReset(Arguments, frozen=True):
+class RequestResetArgs(Arguments, frozen=True):
     """Only balancers may set ``address``, which is the client's address."""
 
     username: Username
     address: Host | None = None
 
     def __post_init__(self) -> None:
-        _fold(self, self.username)
+        _canonicalise_username(self, self.username)
 
 
-class ResetPassword(RequestReset, frozen=True, kw_only=True):
+class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
     """``reset_token`` is the last path segment of the reset link."""
 
     reset_token: LinkSecret
     password: Password
 
 
-class CreateReset(Arguments, frozen=True):
-    user: Line
-    by: Line | None = None
+class CreateResetArgs(Arguments, frozen=True):
+    user: SingleLine
+    by: SingleLine | None = None
 
 
-class GetInventory(Arguments, frozen=True):
+class GetInventoryArgs(Arguments, frozen=True):
     """``all`` includes hidden items, and needs the right ``catalogue``."""
 
     all: Flag = False
 
 
-class GetItem(Arguments, frozen=True):
+class GetItemArgs(Arguments, frozen=True):
     item: ItemId
     all: Flag = False
 
 
-class WatchInventory(Arguments, frozen=True):
+class WatchInventoryArgs(Arguments, frozen=True):
     from_revision: Revision | None = None
     all: Flag = False
 
 
-class ListOrders(Arguments, frozen=True):
+class ListOrdersArgs(Arguments, frozen=True):
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
     before: OrderId | None = None
 
 
-class GetOrder(Arguments, frozen=True):
+class GetOrderArgs(Arguments, frozen=True):
     order: OrderId
 
 
-class ViewOrder(GetOrder, frozen=True):
+class ViewOrderArgs(GetOrderArgs, frozen=True):
     access_key: LinkSecret
 
 
@@ -223,39 +229,39 @@ class FindOrders(Arguments, frozen=True):
 
     status: OrderStatus | None = None
     delivery: Delivery | None = None
-    user: Line | None = None
-    text: Line | None = None
-    since: Instant | None = None
-    until: Instant | None = None
+    user: SingleLine | None = None
+    text: SingleLine | None = None
+    since: Timestamp | None = None
+    until: Timestamp | None = None
     refund: Flag = False
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
-    before: Mark | None = None
+    before: PageCursor | None = None
 
 
-class WatchOrders(Arguments, frozen=True):
-    after: Cursor | None = None
+class WatchOrdersArgs(Arguments, frozen=True):
+    after: FeedCursor | None = None
 
 
-class ListOrderEvents(Arguments, frozen=True):
-    after: Cursor | None = None
+class ListOrderEventsArgs(Arguments, frozen=True):
+    after: FeedCursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
 
-class ResumeReceiver(Arguments, frozen=True):
-    name: Line
+class ResumeSubscriberArgs(Arguments, frozen=True):
+    name: SingleLine
 
 
-class MailOfOrder(Arguments, frozen=True):
+class OrderMailArgs(Arguments, frozen=True):
     """The mails of one order or, without ``order``, of all orders."""
 
     order: OrderId | None = None
 
 
-class ListItems(Arguments, frozen=True):
+class ListItemsArgs(Arguments, frozen=True):
     """Selects the page of items whose ids come after ``after``."""
 
     after: ItemId | None = None
-    by: Line | None = None
+    by: SingleLine | None = None
 
 
 class Cancel(Arguments, frozen=True):
@@ -264,7 +270,7 @@ class Cancel(Arguments, frozen=True):
 
 # --- Arguments derived from commands ---------------------------------------------
 
-FORMS: Final[Mapping[str, Any]] = {
+FIELD_TYPES: Final[Mapping[str, Any]] = {
     "item": ItemId,
     "quantity": Quantity,
     "name": ItemName,
@@ -275,17 +281,17 @@ FORMS: Final[Mapping[str, Any]] = {
     "picture": Picture,
     "tax": Tax,
     "batch": Batch,
-    "part": Part,
-    "parts": Parts,
+    "part": PartNumber,
+    "parts": PartCount,
     "order": OrderId,
     "delivery": Delivery,
     "tracking": Tracking,
     "group_id": GroupId,
     "shard": GroupName,
-    "created_at": Instant,
+    "created_at": Timestamp,
     **dict.fromkeys(("category", "group", "option"), Label),
     **dict.fromkeys(("note", "internal_note", "reason"), Note),
-    **dict.fromkeys(("by", "user", "reference"), Line),
+    **dict.fromkeys(("by", "user", "reference"), SingleLine),
     **dict.fromkeys(
         ("amount", "expected_total", "shipping", "shipping_free_from"), Total
     ),
@@ -299,11 +305,11 @@ changes.
 """
 
 
-def of(
+def arguments_for(
     command: type[msgspec.Struct],
     check: Callable[[Any], None] | None = None,
     defaults: Mapping[str, object] | None = None,
-    **forms: Any,
+    **field_types: Any,
 ) -> type[Arguments]:
     """Derive an arguments class from a command. Nullable fields become optional.
 
@@ -323,32 +329,32 @@ def of(
         if name in ("unknown_item", "unknown_items"):
             optional.append(("unchecked", Flag, False))
         elif name not in commands.KeyedCommand.__struct_fields__:
-            form = forms.get(name) or FORMS[name]
+            field_type = field_types.get(name) or FIELD_TYPES[name]
             default = (defaults or {}).get(name, field.default)
             if default is None or type(None) in get_args(field.type):
-                optional.append((name, form | None, None))
+                optional.append((name, field_type | None, None))
             elif default is msgspec.NODEFAULT:
-                required.append((name, form))
+                required.append((name, field_type))
             else:
-                optional.append((name, form, default))
+                optional.append((name, field_type, default))
     namespace: dict[str, Any] = {"__post_init__": check} if check else {}
     if issubclass(command, commands.KeyedCommand):
-        namespace["logged_as"] = command
-    made = msgspec.defstruct(
+        namespace["command_type"] = command
+    cls = msgspec.defstruct(
         command.__name__,
         [*required, *optional],
         bases=(Arguments,),
         module=__name__,
         namespace=namespace,
     )
-    assert issubclass(made, Arguments)
-    return made
+    assert issubclass(cls, Arguments)
+    return cls
 
 
-def _list_of(part: type[msgspec.Struct], count_max: int, what: str) -> Any:
-    description = f"a list of 1 to {count_max} {what}"
+def _list_of(part: type[msgspec.Struct], count_max: int, noun: str) -> Any:
+    description = f"a list of 1 to {count_max} {noun}"
     bounds = Meta(min_length=1, max_length=count_max, description=description)
-    return Annotated[GenericAlias(tuple, (of(part), ...)), bounds]
+    return Annotated[GenericAlias(tuple, (arguments_for(part), ...)), bounds]
 
 
 def _check_change(change: Any) -> None:
@@ -376,7 +382,9 @@ def _check_lines(take: Any) -> None:
         raise ValueError("lines must be items and quantities") from None
 
 
-_contact = of(results.Contact, name=Line, email=Email, address=Address, phone=Line)
+_contact = arguments_for(
+    results.Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
+)
 _contact.__doc__ = "Who gets an order."
 *_others, _last = _contact.__struct_fields__
 _ContactForm: Any = Annotated[
@@ -384,7 +392,7 @@ _ContactForm: Any = Annotated[
 ]
 
 
-class Checkout(Arguments, frozen=True):
+class CheckoutArgs(Arguments, frozen=True):
     expected_total: Total | None = None
     version: Index | None = None
     contact: _ContactForm | None = None
@@ -393,18 +401,18 @@ class Checkout(Arguments, frozen=True):
         _check_email("contact.email", self.contact and self.contact.email)
 
 
-SetQuantity = of(commands.SetQuantity, quantity=QuantityOrNone)
-MergeCart = of(
+SetQuantityArgs = arguments_for(commands.SetQuantity, quantity=QuantityOrZero)
+MergeCartArgs = arguments_for(
     commands.MergeCart,
     items=_list_of(commands.CartItem, CART_LINES_MAX, "of {item, quantity}"),
 )
-ChangeItem = of(inventory_commands.ChangeItem, _check_change)
-StageItems = of(
+ChangeItemArgs = arguments_for(inventory_commands.ChangeItem, _check_change)
+StageItemsArgs = arguments_for(
     inventory_commands.StageItems,
     items=_list_of(inventory_commands.StagedItem, STAGED_ITEMS_MAX, "items"),
 )
-PutStaff = of(inventory_commands.PutStaff, rights=RightsOrNone)
-CreateToken = of(
+PutStaffArgs = arguments_for(inventory_commands.PutStaff, rights=RightsOrEmpty)
+CreateTokenArgs = arguments_for(
     inventory_commands.CreateToken,
     defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
     name=TokenName,
@@ -412,51 +420,56 @@ CreateToken = of(
     days=Days,
     token=Hash,
 )
-RemoveToken = of(inventory_commands.RemoveToken, name=TokenName)
-Take = of(inventory_commands.Take, _check_lines, lines=tuple[TakeLine, ...], tax=Total)
+RemoveTokenArgs = arguments_for(inventory_commands.RemoveToken, name=TokenName)
+AllocateStockArgs = arguments_for(
+    inventory_commands.AllocateStock,
+    _check_lines,
+    lines=tuple[RequestedLine, ...],
+    tax=Total,
+)
 
 
 # --- Calls between replicas ------------------------------------------------------
 
 
-class Locate(Arguments, frozen=True):
+class LocateArgs(Arguments, frozen=True):
     """Looks up the shard of ``username``. The response's ``shard`` may be null."""
 
     username: Username
 
     def __post_init__(self) -> None:
-        _fold(self, self.username)
+        _canonicalise_username(self, self.username)
 
 
-class Assign(Locate, frozen=True):
+class AssignArgs(LocateArgs, frozen=True):
     """Assigns ``username`` to a shard unless it has one. Responds with ``shard``."""
 
     preferred_shard: GroupName | None = None
 
 
-class RevokeResets(Arguments, frozen=True):
+class RevokeResetsArgs(Arguments, frozen=True):
     username: Username
 
 
-class FindItem(Arguments, frozen=True):
+class FindItemArgs(Arguments, frozen=True):
     item: ItemId
 
 
-class FindStaff(Arguments, frozen=True):
+class FindStaffArgs(Arguments, frozen=True):
     """Identifies an account by name and creation time, to look up its rights."""
 
     user: Username
-    created_at: Instant
+    created_at: Timestamp
 
 
-class ListPlaces(Arguments, frozen=True):
+class ListOffsetsArgs(Arguments, frozen=True):
     """Selects the feed offsets after the cursor ``after``."""
 
-    after: Cursor | None = None
+    after: FeedCursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
 
 
-class ListEvents(Arguments, frozen=True):
+class ListEventsArgs(Arguments, frozen=True):
     """Selects a shard's events with the numbers ``after + 1`` to ``through``."""
 
     group_id: GroupId
@@ -495,7 +508,7 @@ class Supervise(Arguments, frozen=True):
     :ivar lines: For ``log``, the number of lines to return.
     """
 
-    command: Word
+    command: CommandName
     replica: ReplicaName | None = None
     target: ReplicaName | None = None
     lines: LogLines = LOG_LINES_DEFAULT
@@ -535,7 +548,7 @@ class GetLog(Arguments, frozen=True):
 TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "created_at"})
 """The arguments that only callers who have proved the cluster secret may send."""
 
-TRUSTED_SINCE: Final[Mapping[str, int]] = {
+OMITTABLE_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
     **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
@@ -548,19 +561,23 @@ an order must fail rather than be sold without its ``shipping``.
 """
 
 
-def told_to(version: int, args: Any) -> Any:
+def downgrade_arguments(version: int, args: Any) -> Any:
     """Remove the omittable arguments that a peer on format ``version`` would reject."""
-    if not isinstance(args, dict) or version >= max(TRUSTED_SINCE.values()):
+    if not isinstance(args, dict) or version >= max(OMITTABLE_SINCE.values()):
         return args
-    return {name: args[name] for name in args if TRUSTED_SINCE.get(name, 0) <= version}
+    return {
+        name: args[name] for name in args if OMITTABLE_SINCE.get(name, 0) <= version
+    }
 
 
-def _fold(credentials: Any, username: str) -> str:
+def _canonicalise_username(credentials: Any, username: str) -> str:
     try:
         folded = canonical_username(username)
     except ValueError:
-        form = described(Username)
-        raise ValueError(f"username must be {form}, not {shown(username)}") from None
+        field_type = describe_type(Username)
+        raise ValueError(
+            f"username must be {field_type}, not {quote_value(username)}"
+        ) from None
     if folded != username:
         msgspec.structs.force_setattr(credentials, "username", folded)
     return folded
@@ -572,13 +589,14 @@ def _check_email(name: str, address: str | None) -> None:
             encode_address(address)
     except ValueError as error:
         raise ValueError(
-            f"{name} must be {described(Email)}, not {shown(address)}: {error}"
+            f"{name} must be {describe_type(Email)}, not {quote_value(address)}: "
+            f"{error}"
         ) from None
 
 
-def fields_of(form: Any) -> dict[str, Any]:
+def fields_of(field_type: Any) -> dict[str, Any]:
     """Return the types of an object type's fields, or ``{}`` for any other type."""
-    for part in get_args(form):
+    for part in get_args(field_type):
         if isinstance(part, type) and issubclass(part, Arguments):
             return {each.name: each.type for each in msgspec.structs.fields(part)}
         if inner := fields_of(part):
@@ -586,12 +604,12 @@ def fields_of(form: Any) -> dict[str, Any]:
     return {}
 
 
-def described(form: Any) -> str:
+def describe_type(field_type: Any) -> str:
     """Return the description of a field type's valid values. The outermost one wins."""
-    for meta in getattr(form, "__metadata__", ()):
+    for meta in getattr(field_type, "__metadata__", ()):
         if meta.description is not None:
             return str(meta.description)
-    for part in getattr(form, "__args__", ()):
+    for part in getattr(field_type, "__args__", ()):
         if part is not type(None) and hasattr(part, "__metadata__"):
-            return described(part)
+            return describe_type(part)
     return "a list of {item, quantity}"

@@ -9,16 +9,16 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.limits import (
     AUDIT_CANCELLATIONS_MAX,
     AUDIT_OTHERS_PER_MINUTE_MAX,
-    SESSIONS_REMEMBERED_MAX,
+    SESSIONS_CACHED_MAX,
 )
-from cartnet.base.logs.audit import Act
+from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.accounts.rules import OPERATOR
-from cartnet.shop.accounts.session_tokens import hashed
+from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.api.definitions import STAFF_WRITES
 from cartnet.shop.api.throttle import RateLimit
 
@@ -28,13 +28,13 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.shop.accounts.session_cache import Users
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.accounts.session_cache import SessionUserCache
+    from cartnet.shop.api.request_context import Handler, RequestContext
 
-_BY_NAME: Final = frozenset(
+_CALLS_BY_USERNAME: Final = frozenset(
     {"create_account", "login", "request_reset", "reset_password"}
 )
-_OF_CUSTOMERS: Final = _BY_NAME | {
+_CUSTOMER_CALLS: Final = _CALLS_BY_USERNAME | {
     "logout",
     "change_account",
     "change_password",
@@ -45,11 +45,11 @@ _OF_CUSTOMERS: Final = _BY_NAME | {
 
 AUDITED: Final = (
     STAFF_WRITES
-    | _OF_CUSTOMERS
+    | _CUSTOMER_CALLS
     | {"cancel_order", "create_reset", "resume_receiver", "retry_mail"}
 )
 
-_SHOWN: Final = frozenset(
+_LOGGED_ARGUMENTS: Final = frozenset(
     {"item", "name", "batch", "order", "delivery", "user", "username", "rights"}
     | {"replica", "command", "group", "to"}
 )
@@ -66,83 +66,93 @@ class Audit:
     limited, so that a flood cannot push staff actions out of the log.
     """
 
-    def __init__(self, users: Users, clock: IReactorTime, logger: Logger) -> None:
+    def __init__(
+        self, users: SessionUserCache, clock: IReactorTime, logger: Logger
+    ) -> None:
         self._users = users
         self._logger = logger
-        self._rations = RateLimit(
+        self._rate_limit = RateLimit(
             clock, count_max=AUDIT_OTHERS_PER_MINUTE_MAX, seconds=60, keys_max=2
         )
-        self._left_out = 0
+        self._dropped_count = 0
         self._cancelled: OrderedDict[str, None] = OrderedDict()
         self._staff: OrderedDict[str, None] = OrderedDict()
 
-    def around(
-        self, methods: Mapping[str, Method], calls: Collection[str] = AUDITED
-    ) -> dict[str, Method]:
+    def wrap(
+        self, methods: Mapping[str, Handler], calls: Collection[str] = AUDITED
+    ) -> dict[str, Handler]:
         """Return ``methods`` with the handlers of ``calls`` wrapped for auditing."""
         return {
-            name: partial(self.do, method) if name in calls else method
-            for name, method in methods.items()
+            name: partial(self.call_and_log, handler) if name in calls else handler
+            for name, handler in methods.items()
         }
 
-    async def do(self, method: Method, asked: Asked) -> object:
+    async def call_and_log(self, handler: Handler, context: RequestContext) -> object:
         """Call a handler, and log the outcome."""
-        token = asked.request.session
-        learning = None
-        if asked.request.call in _BY_NAME:
+        token = context.request.session
+        user_lookup = None
+        if context.request.call in _CALLS_BY_USERNAME:
             token = None
         else:
             # Look the user up first, because the call may end the session.
-            learning = Deferred.fromCoroutine(self._users.learn(asked))
+            user_lookup = Deferred.fromCoroutine(self._users.load(context))
         outcome = "internal"
         try:
-            answer: Any = await method(asked)
+            response: Any = await handler(context)
             outcome = "ok"
-            if asked.request.call == "login":
-                token = answer["session"]
-                self._users.note(answer["session"], asked.args.username)
-            return answer
-        except Refused as refused:
-            outcome = refused.code
+            if context.request.call == "login":
+                token = response["session"]
+                self._users.put(response["session"], context.args.username)
+            return response
+        except ApiError as error:
+            outcome = error.code
             raise
         except CancelledError:
             outcome = "timeout"
             raise
         finally:
-            if learning is None:
-                self.note(asked, token, outcome)
+            if user_lookup is None:
+                self.log(context, token, outcome)
             else:
-                learning.addCallback(lambda _: self.note(asked, token, outcome))
+                user_lookup.addCallback(lambda _: self.log(context, token, outcome))
 
-    def note(self, asked: Asked, token: str | None, outcome: str) -> None:
+    def log(self, context: RequestContext, token: str | None, outcome: str) -> None:
         """Log the outcome of a request that was made with the session ``token``."""
-        call, who, args = asked.request.call, self._users.known(token), _shown(asked)
-        is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and who is not None)
-        of_staff = call not in _OF_CUSTOMERS or "user" in args or who == OPERATOR
+        call, user, args = (
+            context.request.call,
+            self._users.get(token),
+            _masked_arguments(context),
+        )
+        is_done = outcome == "ok" or (outcome in OUTCOME_UNKNOWN and user is not None)
+        is_staff_action = (
+            call not in _CUSTOMER_CALLS or "user" in args or user == OPERATOR
+        )
         if outcome != "ok":
             # The call may have failed before the caller's rights were checked.
-            of_staff = of_staff and self._is_staff(token)
+            is_staff_action = is_staff_action and self._is_staff(token)
         elif call == "cancel_order":
             # Only the first cancellation counts as a staff action. Repeats change
             # nothing, and also succeed for the order's customer.
-            of_staff = args["order"] not in self._cancelled
+            is_staff_action = args["order"] not in self._cancelled
             _remember(self._cancelled, args["order"], AUDIT_CANCELLATIONS_MAX)
-        elif of_staff and token is not None:
-            _remember(self._staff, hashed(token), SESSIONS_REMEMBERED_MAX)
-        if not (is_done and of_staff):
+        elif is_staff_action and token is not None:
+            _remember(self._staff, hash_token(token), SESSIONS_CACHED_MAX)
+        if not (is_done and is_staff_action):
             try:
-                self._rations.admit("done" if is_done else "refused")
-            except Refused:
-                self._left_out += 1
+                self._rate_limit.admit("done" if is_done else "refused")
+            except ApiError:
+                self._dropped_count += 1
                 return
         is_account = outcome == "ok" and call != "request_reset"
         if not is_account and args.get("username", OPERATOR) != OPERATOR:
             # Users sometimes type a password as their username.
             args["username"] = NOT_SHOWN
-        session = token and hashed(token)[:_SESSION_DIGITS]
-        address = asked.caller.address or None
-        act = Act(who, address, call, outcome, args, session, self._left_out)
-        self._left_out = 0
+        session = token and hash_token(token)[:_SESSION_DIGITS]
+        address = context.caller.address or None
+        act = AuditRecord(
+            user, address, call, outcome, args, session, self._dropped_count
+        )
+        self._dropped_count = 0
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
     def _is_staff(self, token: str | None) -> bool:
@@ -150,7 +160,7 @@ class Audit:
         staff.
         """
         return token is not None and (
-            token.startswith(f"{INVENTORY}.") or hashed(token) in self._staff
+            token.startswith(f"{INVENTORY}.") or hash_token(token) in self._staff
         )
 
 
@@ -160,10 +170,12 @@ def _remember(newest: OrderedDict[str, None], key: str, count_max: int) -> None:
         newest.popitem(last=False)
 
 
-def _shown(asked: Asked) -> dict[str, Any]:
+def _masked_arguments(context: RequestContext) -> dict[str, Any]:
     """Return the given arguments with secrets masked. Validation bounds their size."""
     return {
-        name: value if name in _SHOWN or isinstance(value, int) else NOT_SHOWN
-        for name, value in msgspec.structs.asdict(asked.args).items()
+        name: value
+        if name in _LOGGED_ARGUMENTS or isinstance(value, int)
+        else NOT_SHOWN
+        for name, value in msgspec.structs.asdict(context.args).items()
         if value is not None and value is not msgspec.UNSET
     }

@@ -7,21 +7,26 @@ from typing import Any, Final, Literal, get_type_hints
 
 import msgspec
 
-from cartnet.base.errors import Code, Refused
-from cartnet.base.quoting import shown
-from cartnet.replication.rpc.strict_json import BACKSLASH, COLON, NotJson, read_exactly
+from cartnet.base.errors import ApiError, Code
+from cartnet.base.escapes import quote_value
+from cartnet.replication.rpc.strict_json import (
+    BACKSLASH,
+    COLON,
+    NotJson,
+    parse_strictly,
+)
 from cartnet.shop.accounts.staff_rules import Right
 from cartnet.shop.api.arguments import (
     TRUSTED_FIELDS,
+    AllocateStockArgs,
     Arguments,
-    Take,
-    described,
+    describe_type,
     fields_of,
 )
 from cartnet.shop.machines.commands import KeyedCommand
-from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
 
-Asker = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
+Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The callers who may make a call.
 
 A ``shopper`` is a customer or guest, and has a cart. ``staff`` is the operator, or any
@@ -65,28 +70,30 @@ class Call:
 
     name: str
     arguments: type[Arguments]
-    asker: Asker
-    does: str = ""
-    answer: type[msgspec.Struct] | None = None
+    access: Access
+    description: str = ""
+    response: type[msgspec.Struct] | None = None
     http: str | None = None
-    refusals: tuple[Code, ...] = ()
+    errors: tuple[Code, ...] = ()
     via: Via | None = None
-    reads: bool = False
-    large: bool = False
+    is_read: bool = False
+    is_large: bool = False
     right: Right | None = None
 
     def __post_init__(self) -> None:
-        self.command = self.arguments.logged_as
+        self.command = self.arguments.command_type
         hints = get_type_hints(self.arguments, include_extras=True)
         fields = msgspec.structs.fields(self.arguments)
-        self._forms = {each.name: hints[each.name] for each in fields}
+        self._field_types = {each.name: hints[each.name] for each in fields}
         optional = (each for each in fields if not each.required)
         self._optional = {each.name: each.default for each in optional}
-        self._required_count = len(self._forms) - len(self._optional)
-        self._has_trusted_fields = not TRUSTED_FIELDS.isdisjoint(self._forms)
+        self._required_count = len(self._field_types) - len(self._optional)
+        self._has_trusted_fields = not TRUSTED_FIELDS.isdisjoint(self._field_types)
         self._decode = msgspec.json.Decoder(self.arguments).decode
-        fields_kept = self.command.__struct_fields__ if self.command else ()
-        self._kept = [name for name in fields_kept if name in self._forms]
+        command_fields = self.command.__struct_fields__ if self.command else ()
+        self._command_fields = [
+            name for name in command_fields if name in self._field_types
+        ]
 
     def decode(self, line: bytes, *, trusted: bool) -> Arguments:
         """Decode and validate arguments, with a fast path for well-formed input.
@@ -106,14 +113,16 @@ class Call:
                 may_have_all = trusted or not self._has_trusted_fields
                 if may_have_all and colons == self._present_count(decoded):
                     return decoded
-        return self._decode_exactly(line, trusted)
+        return self._decode_strictly(line, trusted)
 
-    def commanded(
+    def build_command(
         self, session: str | None, key: str | None, args: Arguments
     ) -> KeyedCommand:
         """Build the call's command. ``session`` is the hash of the session token."""
         assert self.command is not None, "others say themselves what to do"
-        return self.command(session, key, *[getattr(args, name) for name in self._kept])
+        return self.command(
+            session, key, *[getattr(args, name) for name in self._command_fields]
+        )
 
     def _present_count(self, decoded: Any) -> int:
         """Return a lower bound on the number of JSON keys, including those of order
@@ -122,64 +131,73 @@ class Call:
         count = self._required_count
         for name, default in self._optional.items():
             count += getattr(decoded, name) != default
-        if self.arguments is Take:
-            count += len(TakeLine.__struct_fields__) * len(decoded.lines)
+        if self.arguments is AllocateStockArgs:
+            count += len(RequestedLine.__struct_fields__) * len(decoded.lines)
         return count
 
-    def _decode_exactly(self, line: bytes, trusted: bool) -> Arguments:
+    def _decode_strictly(self, line: bytes, trusted: bool) -> Arguments:
         try:
-            exact = read_exactly(line)
+            exact = parse_strictly(line)
         except NotJson as error:
-            raise Refused("bad_request", f"args is not JSON: {error}") from None
+            raise ApiError("bad_request", f"args is not JSON: {error}") from None
         if exact.fault is not None:
-            raise Refused("bad_request", exact.fault)
+            raise ApiError("bad_request", exact.fault)
         given = exact.value
         if not isinstance(given, dict):
-            raise Refused("bad_request", f"args must be an object, not {shown(given)}")
-        forms = self._forms
+            raise ApiError(
+                "bad_request", f"args must be an object, not {quote_value(given)}"
+            )
+        field_types = self._field_types
         if not trusted:
-            forms = {name: forms[name] for name in forms.keys() - TRUSTED_FIELDS}
-        complaint = self._complaint(given, forms)
-        if complaint is not None:
-            raise Refused("bad_request", complaint)
+            field_types = {
+                name: field_types[name] for name in field_types.keys() - TRUSTED_FIELDS
+            }
+        problem = self._first_problem(given, field_types)
+        if problem is not None:
+            raise ApiError("bad_request", problem)
         try:
             return msgspec.convert(given, self.arguments)
         except msgspec.ValidationError as error:
             # Only the struct's own checks can fail here, and their messages are for
             # callers.
-            raise Refused("bad_request", str(error)) from None
+            raise ApiError("bad_request", str(error)) from None
 
-    def _complaint(self, given: dict[str, Any], forms: dict[str, Any]) -> str | None:
+    def _first_problem(
+        self, given: dict[str, Any], field_types: dict[str, Any]
+    ) -> str | None:
         for name in given:
-            if name not in forms:
-                known = ", ".join(n for n in self._forms if n in forms) or "none"
-                return f"{self.name} has no argument {shown(name)}; it takes: {known}"
-        for name in (name for name in self._forms if name in forms):
+            if name not in field_types:
+                known = (
+                    ", ".join(n for n in self._field_types if n in field_types)
+                    or "none"
+                )
+                return f"{self.name} has no argument {quote_value(name)}; it takes: {known}"
+        for name in (name for name in self._field_types if name in field_types):
             if name not in given:
                 if name not in self._optional:
-                    form = described(forms[name])
-                    return f"{name} is missing; it must be {form}"
+                    field_type = describe_type(field_types[name])
+                    return f"{name} is missing; it must be {field_type}"
                 continue
             try:
-                msgspec.convert(given[name], forms[name])
+                msgspec.convert(given[name], field_types[name])
             except msgspec.ValidationError:
-                return _wrong(name, given[name], forms[name])
+                return _describe_invalid(name, given[name], field_types[name])
         return None
 
 
-def _wrong(name: str, value: Any, form: Any) -> str:
+def _describe_invalid(name: str, value: Any, field_type: Any) -> str:
     """Describe an invalid value. For an object, describe its first invalid field."""
-    if isinstance(value, dict) and (inner := fields_of(form)):
+    if isinstance(value, dict) and (inner := fields_of(field_type)):
         for field in value:
             if field not in inner:
                 known = ", ".join(inner)
-                return f"{name} has no field {shown(field)}; it takes: {known}"
+                return f"{name} has no field {quote_value(field)}; it takes: {known}"
             try:
                 msgspec.convert(value[field], inner[field])
             except msgspec.ValidationError:
-                return _wrong(f"{name}.{field}", value[field], inner[field])
-    wrong = f"{name} must be {described(form)}"
-    return wrong if name in _SECRET_FIELDS else f"{wrong}, not {shown(value)}"
+                return _describe_invalid(f"{name}.{field}", value[field], inner[field])
+    message = f"{name} must be {describe_type(field_type)}"
+    return message if name in _SECRET_FIELDS else f"{message}, not {quote_value(value)}"
 
 
 def by_name(*calls: Call) -> dict[str, Call]:

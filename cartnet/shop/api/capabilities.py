@@ -10,12 +10,14 @@ from __future__ import annotations
 from functools import cache
 from typing import Final
 
-CHECKOUT: Final = {"version": 3, "contact": 4}
+CHECKOUT_ARGUMENTS_SINCE: Final = {"version": 3, "contact": 4}
 """The arguments added to ``checkout`` after release 0.1.0, with their format versions.
 """
 
 
 @cache
-def of_checkout(version: int) -> tuple[str, ...]:
+def checkout_arguments(version: int) -> tuple[str, ...]:
     """Return the newer ``checkout`` arguments that a group on ``version`` accepts."""
-    return tuple(name for name, since in CHECKOUT.items() if since <= version)
+    return tuple(
+        name for name, since in CHECKOUT_ARGUMENTS_SINCE.items() if since <= version
+    )

@@ -7,16 +7,16 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import LOCATE_HERE_SECONDS_MAX
-from cartnet.base.timeouts import within
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
+from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts import directory
-from cartnet.shop.accounts.usernames import home_name, is_plain
-from cartnet.shop.api.dispatcher import Answering
-from cartnet.shop.api.leader_tasks import Duties
-from cartnet.shop.api.request_context import Asked
+from cartnet.shop.accounts.usernames import directory_key, is_plain
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.machines.commands import AssignShard
-from cartnet.shop.machines.results import Assigned
+from cartnet.shop.machines.results import ShardAssigned
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -25,35 +25,37 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.shard_locator import Located
+    from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.router import Router
 
 
-def located_by(store: Store, clock: IReactorTime) -> Located:
+def local_locator(store: Store, clock: IReactorTime) -> LocalLookup:
     """Return a function that looks usernames up in this replica's possibly stale state.
 
-    The function raises :class:`~cartnet.base.errors.Refused` if the read takes too
+    The function raises :class:`~cartnet.base.errors.ApiError` if the read takes too
     long.
     """
 
-    async def located(username: str) -> str | None:
+    async def locate(username: str) -> str | None:
         reading = store.read(
-            lambda tables: directory.locate(tables, home_name(username)), stale=True
+            lambda tables: directory.locate(tables, directory_key(username)), stale=True
         )
-        return await within(clock, LOCATE_HERE_SECONDS_MAX, reading, _late)
+        return await with_timeout(
+            clock, LOCAL_LOOKUP_SECONDS_MAX, reading, _read_timed_out
+        )
 
-    return located
-
-
-def _late() -> Refused:
-    return Refused("unavailable", "this balancer's file does not answer")
+    return locate
 
 
-class DirectoryCalls:
+def _read_timed_out() -> ApiError:
+    return ApiError("unavailable", "this balancer's file does not answer")
+
+
+class DirectoryHandlers:
     """Handles the directory's calls, and passes all other calls to the router.
 
     A balancer serves the shop API in any Raft role. Only the leader serves the
@@ -68,81 +70,85 @@ class DirectoryCalls:
         store: Store,
         router: Router,
         shards: Sequence[str],
-        seams: Seams,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         assert shards
         self._router = router
         self._shards = tuple(shards)
-        self._random = seams.random
-        self._duties = Duties(store, seams, request_timeout, logger, broken)
+        self._random = environment.random
+        self._leader_tasks = LeaderTasks(
+            store, environment, request_timeout, logger, on_fatal_error
+        )
         self._internal = {
             "locate": self._locate,
             "assign": self._assign,
             "list_shards": self._list_shards,
         }
-        self._answering = Answering(
+        self._dispatcher = Dispatcher(
             store,
-            seams,
+            environment,
             request_timeout,
             logger,
-            broken,
+            on_fatal_error,
             public={},
             internal=self._internal,
         )
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
         failures.
         """
         if request.call in self._internal:
-            return self._answering.answer(request, caller)
+            return self._dispatcher.dispatch(request, caller)
         return self._router.call(request, caller)
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start the leader's tasks."""
-        self._duties.led()
+        self._leader_tasks.on_elected()
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop the leader's tasks."""
-        self._duties.deposed()
+        self._leader_tasks.on_step_down()
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Do nothing, because the directory has no subscribers."""
 
     def stop(self) -> None:
         """Cancel all requests, watches and tasks."""
-        self.deposed()
-        self._answering.stop()
+        self.on_step_down()
+        self._dispatcher.stop()
         self._router.stop()
 
-    async def _locate(self, asked: Asked) -> object:
-        name = home_name(asked.args.username)
-        shard = await self._answering.read(
-            asked, lambda tables: directory.locate(tables, name)
+    async def _locate(self, context: RequestContext) -> object:
+        name = directory_key(context.args.username)
+        shard = await self._dispatcher.read(
+            context, lambda tables: directory.locate(tables, name)
         )
         return {"shard": shard}
 
-    async def _list_shards(self, asked: Asked) -> object:
+    async def _list_shards(self, context: RequestContext) -> object:
         return {
-            "shards": await self._answering.read_now(asked, directory.shards_in_use)
+            "shards": await self._dispatcher.read_linearizable(
+                context, directory.shards_in_use
+            )
         }
 
-    async def _assign(self, asked: Asked) -> object:
-        username, version = asked.args.username, self._answering.store.version
-        if version < versions.DESCRIBED and not is_plain(username):
-            raise Refused(
+    async def _assign(self, context: RequestContext) -> object:
+        username, version = context.args.username, self._dispatcher.store.version
+        if version < versions.V5_ITEM_DETAILS and not is_plain(username):
+            raise ApiError(
                 "bad_request",
                 "a username is of a-z 0-9 . _ - before the cluster's upgrade has ended",
             )
         # Choose at random here, because the state machine must be deterministic. If the
         # name already has a shard, the result names that shard instead.
-        shard = asked.args.preferred_shard
+        shard = context.args.preferred_shard
         if shard not in self._shards:
             shard = self._random.choice(self._shards)
-        command = AssignShard(username=home_name(username), shard=shard)
-        answer = await self._answering.propose(command, asked.deadline)
-        assert isinstance(answer, Assigned)
-        return {"shard": answer.shard}
+        command = AssignShard(username=directory_key(username), shard=shard)
+        result = await self._dispatcher.propose(command, context.deadline)
+        assert isinstance(result, ShardAssigned)
+        return {"shard": result.shard}

@@ -36,7 +36,7 @@ from cartnet.base.limits import (
     USERNAME_CHARACTERS_MAX,
 )
 from cartnet.shop.accounts.staff_rules import RIGHTS, Right
-from cartnet.shop.api.admin_commands import CONTROLS
+from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
 
 OPERATOR: Final = "operator"
 """The operator's username, which is reserved."""
@@ -116,7 +116,7 @@ Batch = Annotated[
         description="1 to 64 characters of A-Z a-z 0-9 _ -",
     ),
 ]
-Part = Annotated[
+PartNumber = Annotated[
     int,
     Meta(
         ge=0,
@@ -124,7 +124,7 @@ Part = Annotated[
         description=f"an integer from 0 to {CATALOGUE_ITEMS_MAX - 1}",
     ),
 ]
-Parts = Annotated[
+PartCount = Annotated[
     int,
     Meta(
         ge=1,
@@ -154,7 +154,7 @@ Quantity = Annotated[
     int,
     Meta(ge=1, le=QUANTITY_MAX, description=f"an integer from 1 to {QUANTITY_MAX}"),
 ]
-QuantityOrNone = Annotated[
+QuantityOrZero = Annotated[
     int,
     Meta(ge=0, le=QUANTITY_MAX, description=f"an integer from 0 to {QUANTITY_MAX}"),
 ]
@@ -200,22 +200,22 @@ Delivery = Annotated[
     Literal["open", "packed", "shipped", "returned"],
     Meta(description="one of open, packed, shipped and returned"),
 ]
-Instant = Annotated[
+Timestamp = Annotated[
     int,
     Meta(ge=0, le=INTEGER_MAX, description="an instant in Unix seconds"),
 ]
-Mark = Annotated[
+PageCursor = Annotated[
     str,
     Meta(
         pattern=rf"\A[!-~]{{1,{ORDER_ID_CHARACTERS_MAX + 32}}}\Z",
         description="the next of the page before",
     ),
 ]
-Cursor = Annotated[
+FeedCursor = Annotated[
     str,
     Meta(pattern=r"\A[!-~]{1,128}\Z", description="the cursor of an event"),
 ]
-Line = Annotated[
+SingleLine = Annotated[
     str,
     Meta(
         pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{1,{CONTACT_CHARACTERS_MAX}}}\Z",
@@ -237,7 +237,7 @@ Email = Annotated[
         description="an e-mail address",
     ),
 ]
-EmailOrNone = Annotated[
+EmailOrEmpty = Annotated[
     str,
     Meta(
         pattern=r"\A([^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,64}"
@@ -274,7 +274,7 @@ Rights = Annotated[
         description=f"a list out of {', '.join(RIGHTS)}",
     ),
 ]
-RightsOrNone = Annotated[
+RightsOrEmpty = Annotated[
     tuple[Right, ...],
     Meta(
         max_length=len(RIGHTS),
@@ -308,25 +308,27 @@ GroupName = Annotated[
 if TYPE_CHECKING:
     _Control = str
 else:
-    _Control = Literal[CONTROLS]
+    _Control = Literal[REPLICA_CONTROLS]
 ControlCommand = Annotated[
     _Control,
-    Meta(description=f"one of {', '.join(CONTROLS[:-1])} and {CONTROLS[-1]}"),
+    Meta(
+        description=f"one of {', '.join(REPLICA_CONTROLS[:-1])} and {REPLICA_CONTROLS[-1]}"
+    ),
 ]
 LogLines = Annotated[
     int,
     Meta(ge=1, le=LOG_LINES_MAX, description=f"an integer from 1 to {LOG_LINES_MAX}"),
 ]
-Word = Annotated[
+CommandName = Annotated[
     str, Meta(pattern=r"\A[a-z_-]{1,32}\Z", description="the name of a command")
 ]
 Flag = Annotated[bool, Meta(description="true or false")]
 
 
-def has_form(value: object, form: object) -> bool:
+def is_valid(value: object, field_type: object) -> bool:
     """Return whether a value is valid for one of these field types."""
     try:
-        msgspec.convert(value, form)
+        msgspec.convert(value, field_type)
     except msgspec.ValidationError:
         return False
     return True

@@ -6,25 +6,25 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.shop.api.missing_shards import Shards
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.missing_shards import ShardClients
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from twisted.internet.defer import Deferred
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.api.missing_shards import ShardCheck
-    from cartnet.shop.api.request_context import Asked
+    from cartnet.shop.api.request_context import RequestContext
 
 KEY_BYTES: Final = 16
 
 
-class Routing:
+class Forwarder:
     """Forwards requests from a balancer to the other groups.
 
     :ivar inventory: The client of the inventory, which has the operator's sessions and
@@ -37,13 +37,13 @@ class Routing:
         self,
         topology: Topology,
         groups: Mapping[str, Client],
-        seams: Seams,
+        environment: Environment,
         shard_check: ShardCheck | None = None,
     ) -> None:
         self.inventory = groups[topology.inventory.name]
-        self.shards = Shards(topology, groups, shard_check)
+        self.shards = ShardClients(topology, groups, shard_check)
         self.balancers = groups[topology.balancers.name]
-        self._token_bytes = seams.token_bytes
+        self._token_bytes = environment.token_bytes
 
     def group_of(self, request: Request) -> Client:
         """Return the group that issued the session, which the token's prefix names.
@@ -51,12 +51,12 @@ class Routing:
         :raises Refused: ``unauthenticated`` if there is no token, or it names no group.
         """
         if request.session is None:
-            raise Refused("unauthenticated", "log in first: this call needs a session")
+            raise ApiError("unauthenticated", "log in first: this call needs a session")
         name = request.session.partition(".")[0]
         group = self.shards.get(name)
         if group is None:
             if name != self.inventory.group.name:
-                raise Refused("unauthenticated", "that is no session: log in")
+                raise ApiError("unauthenticated", "that is no session: log in")
             return self.inventory
         return group
 
@@ -68,22 +68,27 @@ class Routing:
         """
         group = self.group_of(request)
         if group is self.inventory:
-            raise Refused("forbidden", "the operator has no cart and no orders")
+            raise ApiError("forbidden", "the operator has no cart and no orders")
         return group
 
-    def operators_group(self, request: Request) -> Client:
+    def require_inventory_session(self, request: Request) -> Client:
         """Return the inventory if it issued the session, or else raise an error."""
         if self.group_of(request) is not self.inventory:
-            raise Refused("forbidden", "this is for the operator")
+            raise ApiError("forbidden", "this is for the operator")
         return self.inventory
 
     def forward(
-        self, asked: Asked, group: Client, args: Any = None, *, write: bool = False
+        self,
+        context: RequestContext,
+        group: Client,
+        args: Any = None,
+        *,
+        write: bool = False,
     ) -> Deferred[msgspec.Raw]:
         """Forward a request to a group, and retry until it responds or the deadline
         passes.
         """
-        request = asked.request
+        request = context.request
         # Every write needs an idempotency key, so that retrying it is safe (S6).
         key = (request.key or self.new_key()) if write else None
         return group.call(
@@ -93,21 +98,23 @@ class Routing:
             key=key,
             stale=request.stale,
             resend=True,
-            deadline=asked.deadline,
+            deadline=context.deadline,
         )
 
-    def vouch(self, asked: Asked, group: Client, by: str) -> Deferred[msgspec.Raw]:
+    def forward_as_staff(
+        self, context: RequestContext, group: Client, by: str
+    ) -> Deferred[msgspec.Raw]:
         """Forward a request on behalf of the staff member ``by``, without a session.
 
         The caller must have checked the rights, because the group does not know the
         session.
         """
         return group.call(
-            asked.request.call,
-            {**msgspec.to_builtins(asked.args), "by": by},
-            key=asked.request.key or self.new_key(),
+            context.request.call,
+            {**msgspec.to_builtins(context.args), "by": by},
+            key=context.request.key or self.new_key(),
             resend=True,
-            deadline=asked.deadline,
+            deadline=context.deadline,
         )
 
     def new_key(self) -> str:

@@ -5,19 +5,19 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import BOOKS_SECONDS_MAX, ENTRIES_LOST_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import ENTRIES_LOST_MAX, LEDGER_REBUILD_SECONDS
 from cartnet.base.timeouts import pause
-from cartnet.config.shop import Shop
-from cartnet.replication.objects.group import FORMING, first_version, group_id
-from cartnet.replication.replica.interfaces import Watching
-from cartnet.shop.accounts.handlers import OwnAccount
+from cartnet.config.shop import ShopConfig
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, first_version, group_id
+from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.shop.accounts.handlers import CommonAccountHandlers
 from cartnet.shop.accounts.logins import Logins
 from cartnet.shop.accounts.operator import OperatorAccount
-from cartnet.shop.accounts.staff_handlers import StaffCalls
-from cartnet.shop.api.dispatcher import Answering
-from cartnet.shop.api.leader_tasks import Duties
-from cartnet.shop.api.request_context import Asked
+from cartnet.shop.accounts.staff_handlers import StaffHandlers
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.api.responses import (
     Receivers,
     ReceiverState,
@@ -25,19 +25,19 @@ from cartnet.shop.api.responses import (
     UndeliveredMails,
 )
 from cartnet.shop.catalogue import stock_ledger
-from cartnet.shop.catalogue.handlers import ItemCalls, once_formed
+from cartnet.shop.catalogue.handlers import CatalogueHandlers, require_initialised
 from cartnet.shop.machines.inventory_commands import (
-    KeepReceivers,
-    NoteReceiver,
-    PlaceEvents,
+    AllocateStock,
+    AssignOffsets,
+    PruneSubscribers,
+    Restock,
     RetryMail,
-    Take,
-    TakeBack,
+    UpdateSubscriber,
 )
-from cartnet.shop.machines.results import Parts
+from cartnet.shop.machines.results import OffsetRanges
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.orders import feed_offsets
-from cartnet.shop.orders.offset_feed import PlaceFeed
+from cartnet.shop.orders.offset_feed import OffsetFeed
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
 
 if TYPE_CHECKING:
@@ -47,15 +47,15 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.operator import FirstPassword
+    from cartnet.shop.accounts.operator import InitialPasswordStore
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.leader_tasks import Leading
-    from cartnet.shop.machines.state import Receiver
+    from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.machines.state import SubscriberRow
 
 T = TypeVar("T")
 
@@ -67,7 +67,7 @@ UPGRADE_WAIT_SECONDS: Final = 1.0
 UPGRADE_POLL_SECONDS: Final = 0.01
 
 
-class InventoryCalls:
+class InventoryHandlers:
     """Handles the inventory's calls on one replica. Followers also serve its feeds.
 
     :param operator_password: The configured password, or None to generate one.
@@ -81,67 +81,75 @@ class InventoryCalls:
     def __init__(
         self,
         store: Store,
-        seams: Seams,
+        environment: Environment,
         passwords: Passwords,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         *,
         operator_password: str | None,
-        first_password: FirstPassword,
-        beside: Leading | None = None,
+        first_password: InitialPasswordStore,
+        leader_task: LeaderTask | None = None,
         receivers: tuple[str, ...] = (),
-        shop: Shop | None = None,
+        shop: ShopConfig | None = None,
     ) -> None:
-        shop = shop or Shop()
+        shop = shop or ShopConfig()
         self._receivers = receivers
         self._receivers_registered = False
-        self._beside = beside
+        self._leader_task = leader_task
         self._operator = OperatorAccount(
             store,
-            seams,
+            environment,
             passwords,
             request_timeout,
             logger,
-            broken,
+            on_fatal_error,
             password=operator_password,
-            first=first_password,
+            password_store=first_password,
         )
-        self._clock = seams.clock
+        self._clock = environment.clock
         self._request_timeout = request_timeout
-        self._places = PlaceFeed(store, seams.clock, request_timeout, logger, broken)
+        self._places = OffsetFeed(
+            store, environment.clock, request_timeout, logger, on_fatal_error
+        )
         currency = ShopCurrency(shop, self._origin)
         recorder = CurrencyRecorder(
-            currency, store, seams.clock, request_timeout, logger
+            currency, store, environment.clock, request_timeout, logger
         )
-        self._duties = Duties(
+        self._leader_tasks = LeaderTasks(
             store,
-            seams,
+            environment,
             request_timeout,
             logger,
-            broken,
-            before=(self._operator.make, self._keep_receivers, self._await_upgrade),
+            on_fatal_error,
+            before=(
+                self._operator.ensure_exists,
+                self._keep_receivers,
+                self._await_upgrade,
+            ),
             after=(recorder.record,),
         )
-        self._items = ItemCalls(store, seams, request_timeout, logger, broken)
-        people, own = StaffCalls(), OwnAccount()
-        self._answering = Answering(
+        self._items = CatalogueHandlers(
+            store, environment, request_timeout, logger, on_fatal_error
+        )
+        people, own = StaffHandlers(), CommonAccountHandlers()
+        self._dispatcher = Dispatcher(
             store,
-            seams,
+            environment,
             request_timeout,
             logger,
-            broken,
+            on_fatal_error,
             public={
                 **self._items.public,
-                "logout": lambda asked: self._logins.logout(asked),
-                "whoami": lambda asked: self._logins.whoami(asked),
+                "logout": lambda context: self._logins.logout(context),
+                "whoami": lambda context: self._logins.whoami(context),
                 **own.public,
             },
             internal={
                 **self._items.internal,
                 **people.internal,
                 **own.internal,
-                "login": lambda asked: self._logins.login(asked),
+                "login": lambda context: self._logins.login(context),
                 "get_origin": self._get_origin,
                 "take": self._take,
                 "take_back": self._take_back,
@@ -158,37 +166,37 @@ class InventoryCalls:
             },
             idle_minutes=shop.idle_minutes,
         )
-        self._items.answering = people.answering = own.answering = self._answering
-        self._logins = own.logins = Logins(self._answering, passwords, None, logger)
-        self._books = stock_ledger.Books()
+        self._items.dispatcher = people.dispatcher = own.dispatcher = self._dispatcher
+        self._logins = own.logins = Logins(self._dispatcher, passwords, None, logger)
+        self._books = stock_ledger.StockLedger()
         self._books_began = 0.0
 
     # --- Called by the replica -------------------------------------------------------
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
         failures.
         """
-        return self._answering.answer(request, caller)
+        return self._dispatcher.dispatch(request, caller)
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start the leader's tasks, which create the group id and the operator's
         account.
         """
         self._receivers_registered = False
-        self._duties.led()
-        if self._beside is not None:
-            self._beside.led()
+        self._leader_tasks.on_elected()
+        if self._leader_task is not None:
+            self._leader_task.on_elected()
         # A snapshot installed since the last term would have invalidated the ledger.
-        self._books = stock_ledger.Books()
+        self._books = stock_ledger.StockLedger()
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop the leader's tasks."""
-        self._duties.deposed()
-        if self._beside is not None:
-            self._beside.deposed()
+        self._leader_tasks.on_step_down()
+        if self._leader_task is not None:
+            self._leader_task.on_step_down()
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Notify the feeds and the operator's account that entries were applied."""
         self._items.applied()
         self._places.applied()
@@ -196,14 +204,14 @@ class InventoryCalls:
 
     def stop(self) -> None:
         """Cancel all requests, watches and tasks."""
-        self.deposed()
-        self._answering.stop()
+        self.on_step_down()
+        self._dispatcher.stop()
         self._operator.stop()
         self._items.stop()
         self._places.stop()
 
-    async def _reset_operator_password(self, _: Asked) -> object:
-        return {"password": await self._operator.renew()}
+    async def _reset_operator_password(self, _: RequestContext) -> object:
+        return {"password": await self._operator.reset_password()}
 
     # --- The version that created the shop -------------------------------------------
 
@@ -213,9 +221,11 @@ class InventoryCalls:
         The version at that command tells new shops from upgraded ones. A group whose
         members all run this release reaches it within a tick.
         """
-        store, clock = self._answering.store, self._clock
+        store, clock = self._dispatcher.store, self._clock
         deadline = clock.seconds() + self._request_timeout
-        if await self._answering.until(deadline, store.read(group_id), FORMING.refused):
+        if await self._dispatcher.wait_until(
+            deadline, store.read(group_id), NOT_BOOTSTRAPPED.to_error
+        ):
             return
         deadline = clock.seconds() + UPGRADE_WAIT_SECONDS
         while store.version < versions.NEWEST and clock.seconds() < deadline:
@@ -223,40 +233,42 @@ class InventoryCalls:
 
     async def _origin(self, deadline: float) -> int:
         # The value never changes, so a stale read is correct.
-        reading = self._answering.store.read(first_version, stale=True)
-        return await self._answering.until(deadline, reading, FORMING.refused)
+        reading = self._dispatcher.store.read(first_version, stale=True)
+        return await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
 
-    async def _get_origin(self, asked: Asked) -> object:
-        return {"version": await self._origin(asked.deadline)}
+    async def _get_origin(self, context: RequestContext) -> object:
+        return {"version": await self._origin(context.deadline)}
 
     # --- Stock -----------------------------------------------------------------------
 
-    async def _conservation(self, asked: Asked) -> object:
-        if self._answering.store.settles:
-            raise Refused("unavailable", "a database's books are not looked into")
+    async def _conservation(self, context: RequestContext) -> object:
+        if self._dispatcher.store.atomic_checkout:
+            raise ApiError("unavailable", "a database's books are not looked into")
         now_seconds = self._clock.seconds()
-        if now_seconds - self._books_began > BOOKS_SECONDS_MAX:
-            self._books, self._books_began = stock_ledger.Books(), now_seconds
+        if now_seconds - self._books_began > LEDGER_REBUILD_SECONDS:
+            self._books, self._books_began = stock_ledger.StockLedger(), now_seconds
         before = self._books
-        look = once_formed(lambda tables: stock_ledger.look(tables, before))
-        now = await self._answering.read_now(asked, look)
+        look = require_initialised(lambda tables: stock_ledger.update(tables, before))
+        now = await self._dispatcher.read_linearizable(context, look)
         if self._books is before:
             self._books = now
         return now.balance
 
-    async def _take(self, asked: Asked) -> object:
-        args = asked.args
+    async def _take(self, context: RequestContext) -> object:
+        args = context.args
         terms = {}
-        if self._answering.store.version >= versions.HANDLED:
+        if self._dispatcher.store.version >= versions.V4_FULFILMENT:
             names = ("numbered", "shipping", "shipping_free_from", "tax")
             terms = {name: getattr(args, name) for name in names}
         elif args.shipping:
-            raise Refused(
+            raise ApiError(
                 "unavailable",
                 "the inventory is still being upgraded: it knows no terms",
             )
-        return await self._answering.propose(
-            Take(
+        return await self._dispatcher.propose(
+            AllocateStock(
                 group_id=args.group_id,
                 index=args.index,
                 lines=args.lines,
@@ -264,56 +276,60 @@ class InventoryCalls:
                 finished=args.finished,
                 **terms,
             ),
-            asked.deadline,
+            context.deadline,
         )
 
-    async def _take_back(self, asked: Asked) -> object:
-        command = TakeBack(asked.args.group_id, asked.args.index)
-        return await self._answering.propose(command, asked.deadline)
+    async def _take_back(self, context: RequestContext) -> object:
+        command = Restock(context.args.group_id, context.args.index)
+        return await self._dispatcher.propose(command, context.deadline)
 
     # --- The order feed --------------------------------------------------------------
 
-    async def _place_events(self, asked: Asked) -> object:
-        await self._register_receivers(asked.deadline)
-        args, version = asked.args, self._answering.store.version
+    async def _place_events(self, context: RequestContext) -> object:
+        await self._register_receivers(context.deadline)
+        args, version = context.args, self._dispatcher.store.version
         shard = args.shard if version >= versions.V7 else None
-        command = PlaceEvents(args.group_id, args.events, shard)
-        return await self._answering.propose(command, asked.deadline)
+        command = AssignOffsets(args.group_id, args.events, shard)
+        return await self._dispatcher.propose(command, context.deadline)
 
-    async def _list_shards(self, asked: Asked) -> object:
-        names = await self._answering.read_now(asked, feed_offsets.shards_with_orders)
+    async def _list_shards(self, context: RequestContext) -> object:
+        names = await self._dispatcher.read_linearizable(
+            context, feed_offsets.shards_with_orders
+        )
         return {"shards": names}
 
-    async def _watch_places(self, asked: Asked) -> object:
-        return Watching(self._places.subscribe)
+    async def _watch_places(self, context: RequestContext) -> object:
+        return WatchResult(self._places.subscribe)
 
-    async def _list_places(self, asked: Asked) -> object:
-        after, limit = asked.args.after, asked.args.limit
+    async def _list_places(self, context: RequestContext) -> object:
+        after, limit = context.args.after, context.args.limit
 
-        def query(tables: Tables) -> Parts:
-            own = group_id(tables) or FORMING.raise_()
+        def query(tables: Tables) -> OffsetRanges:
+            own = group_id(tables) or NOT_BOOTSTRAPPED.raise_()
             place = 0 if after is None else _place_in(after, own)
-            if place > feed_offsets.last_place(tables):
+            if place > feed_offsets.last_offset(tables):
                 raise _no_place()
-            return Parts(own, feed_offsets.parts(tables, place, limit))
+            return OffsetRanges(own, feed_offsets.ranges_after(tables, place, limit))
 
-        return await self._answering.read_now(asked, query)
+        return await self._dispatcher.read_linearizable(context, query)
 
-    async def _list_receivers(self, asked: Asked) -> object:
+    async def _list_receivers(self, context: RequestContext) -> object:
         def query(tables: Tables) -> Receivers:
-            known = feed_offsets.receivers(tables)
+            known = feed_offsets.subscribers(tables)
             return Receivers(tuple(_receiver_state(tables, each) for each in known))
 
-        return await self._answering.read_now(asked, query)
+        return await self._dispatcher.read_linearizable(context, query)
 
     async def _keep_receivers(self) -> None:
         """Delete unconfigured subscribers, and register new ones."""
-        store, clock = self._answering.store, self._clock
+        store, clock = self._dispatcher.store, self._clock
         deadline = clock.seconds() + self._request_timeout
-        reading = store.read(feed_offsets.receivers)
-        known = await self._answering.until(deadline, reading, FORMING.refused)
+        reading = store.read(feed_offsets.subscribers)
+        known = await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
         if any(each.name not in self._receivers for each in known):
-            await self._answering.propose(KeepReceivers(self._receivers), deadline)
+            await self._dispatcher.propose(PruneSubscribers(self._receivers), deadline)
         if store.version >= versions.V7:
             await self._register_receivers(deadline)
 
@@ -327,28 +343,32 @@ class InventoryCalls:
         """
         if self._receivers_registered or not self._receivers:
             return
-        reading = self._answering.store.read(feed_offsets.receivers)
-        known = await self._answering.until(deadline, reading, FORMING.refused)
+        reading = self._dispatcher.store.read(feed_offsets.subscribers)
+        known = await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
         for name in sorted(set(self._receivers) - {each.name for each in known}):
-            await self._answering.propose(NoteReceiver(name), deadline)
+            await self._dispatcher.propose(UpdateSubscriber(name), deadline)
         self._receivers_registered = True
 
-    async def _resume_receiver(self, asked: Asked) -> object:
-        name = asked.args.name
-        known = await self._answering.read_now(asked, feed_offsets.receivers)
+    async def _resume_receiver(self, context: RequestContext) -> object:
+        name = context.args.name
+        known = await self._dispatcher.read_linearizable(
+            context, feed_offsets.subscribers
+        )
         for each in known:
             if each.name == name and not each.stopped:
-                return await self._list_receivers(asked)
+                return await self._list_receivers(context)
             if each.name == name:
-                command = NoteReceiver(name, each.place)
-                await self._answering.propose(command, asked.deadline)
-                return await self._list_receivers(asked)
-        raise Refused("not_found", "Nothing of this name gets the feed.")
+                command = UpdateSubscriber(name, each.place)
+                await self._dispatcher.propose(command, context.deadline)
+                return await self._list_receivers(context)
+        raise ApiError("not_found", "Nothing of this name gets the feed.")
 
-    async def _list_undelivered_mail(self, asked: Asked) -> object:
-        order, now = asked.args.order, self._answering.store.now()
-        mails = await self._answering.read_now(
-            asked, lambda tables: undelivered.of_order(tables, order)
+    async def _list_undelivered_mail(self, context: RequestContext) -> object:
+        order, now = context.args.order, self._dispatcher.store.now()
+        mails = await self._dispatcher.read_linearizable(
+            context, lambda tables: undelivered.of_order(tables, order)
         )
         return UndeliveredMails(
             tuple(
@@ -365,14 +385,14 @@ class InventoryCalls:
             )
         )
 
-    async def _retry_mail(self, asked: Asked) -> object:
-        await self._answering.propose(RetryMail(asked.args.order), asked.deadline)
-        return await self._list_undelivered_mail(asked)
+    async def _retry_mail(self, context: RequestContext) -> object:
+        await self._dispatcher.propose(RetryMail(context.args.order), context.deadline)
+        return await self._list_undelivered_mail(context)
 
 
-def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
+def _receiver_state(tables: Tables, receiver: SubscriberRow) -> ReceiverState:
     """Describe a subscriber. It counts as failing if it has deferred mails."""
-    mails = undelivered.of_receiver(tables, receiver.name)
+    mails = undelivered.of_subscriber(tables, receiver.name)
     deferred = [mail for mail in mails if not mail.failed]
     since, why = receiver.failing_since, receiver.why
     if since is None and deferred:
@@ -380,7 +400,7 @@ def _receiver_state(tables: Tables, receiver: Receiver) -> ReceiverState:
     return ReceiverState(
         receiver.name,
         # The modulo removes the gap in the offsets that a recovery leaves.
-        (feed_offsets.last_place(tables) - receiver.place) % ENTRIES_LOST_MAX,
+        (feed_offsets.last_offset(tables) - receiver.place) % ENTRIES_LOST_MAX,
         since,
         why,
         bool(receiver.stopped),
@@ -398,8 +418,8 @@ def _place_in(cursor: str, feed_id: str) -> int:
     return int(digits[:19])
 
 
-def _no_place() -> Refused:
-    return Refused(
+def _no_place() -> ApiError:
+    return ApiError(
         "not_found",
         "this feed of orders has no such cursor: it may be of a shop from before a"
         " restore; leave it out to begin anew",

@@ -7,16 +7,16 @@ from typing import TYPE_CHECKING, Final, Protocol
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    AHEAD_LOOK_SECONDS,
-    AHEAD_SECONDS_MIN,
-    DUTY_RETRY_SECONDS_MAX,
-    DUTY_RETRY_SECONDS_MIN,
+    CLOCK_SKEW_CHECK_SECONDS,
+    CLOCK_SKEW_SECONDS_MIN,
+    LEADER_TASK_RETRY_SECONDS_MAX,
+    LEADER_TASK_RETRY_SECONDS_MIN,
 )
-from cartnet.base.timeouts import Backoff, pause, within
-from cartnet.replication.objects.group import ahead, group_id
-from cartnet.shop.machines.commands import Found, NoteAhead
+from cartnet.base.timeouts import Backoff, pause, with_timeout
+from cartnet.replication.objects.group import clock_skew, group_id
+from cartnet.shop.machines.commands import InitGroup, RecordClockSkew
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
 
 GROUP_ID_BYTES: Final = 8
@@ -32,34 +32,34 @@ GROUP_ID_BYTES: Final = 8
 AFTER_RETRY_SECONDS: Final = 1.0
 
 
-class Leading(Protocol):
+class LeaderTask(Protocol):
     """A task that runs only while its replica is the group's leader."""
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start the task."""
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop the task. The next leader continues it."""
 
 
-class Together:
+class TaskGroup:
     """Several leader tasks that start and stop together."""
 
-    def __init__(self, *parts: Leading) -> None:
-        self._parts = parts
+    def __init__(self, *tasks: LeaderTask) -> None:
+        self._tasks = tasks
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start all tasks."""
-        for part in self._parts:
-            part.led()
+        for task in self._tasks:
+            task.on_elected()
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop all tasks."""
-        for part in self._parts:
-            part.deposed()
+        for task in self._tasks:
+            task.on_step_down()
 
 
-class Duties:
+class LeaderTasks:
     """Initialises a new group, then checks periodically for clock skew.
 
     While this replica leads, each step is retried until it succeeds. Steps must be
@@ -73,98 +73,111 @@ class Duties:
     def __init__(
         self,
         store: Store,
-        seams: Seams,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         before: tuple[Callable[[], Awaitable[None]], ...] = (),
         after: tuple[Callable[[], Awaitable[None]], ...] = (),
     ) -> None:
         self._store = store
-        self._seams = seams
+        self._environment = environment
         self._request_timeout = request_timeout
         self._logger = logger
-        self._broken = broken
-        self._steps = (*before, self._found)
+        self._on_fatal_error = on_fatal_error
+        self._steps = (*before, self._init_group)
         self._after = after
         self._work: Deferred[None] | None = None
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start running the steps."""
         assert self._work is None, "a leader is deposed before it leads again"
-        self._work = Deferred.fromCoroutine(self._do_all())
-        self._work.addErrback(self._failed)
+        self._work = Deferred.fromCoroutine(self._run())
+        self._work.addErrback(self._on_failure)
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Cancel the current step. The next leader repeats it."""
         work, self._work = self._work, None
         if work is not None:
             work.cancel()
 
-    async def _do_all(self) -> None:
+    async def _run(self) -> None:
         for step in self._steps:
             backoff = Backoff(
-                self._seams.random,
-                seconds_min=DUTY_RETRY_SECONDS_MIN,
-                seconds_max=DUTY_RETRY_SECONDS_MAX,
+                self._environment.random,
+                seconds_min=LEADER_TASK_RETRY_SECONDS_MIN,
+                seconds_max=LEADER_TASK_RETRY_SECONDS_MAX,
             )
-            while not await self._done(step):
-                await pause(self._seams.clock, backoff.next())
-        waiting, look_at = list(self._after), 0.0
-        clock = self._seams.clock
+            while not await self._try_step(step):
+                await pause(self._environment.clock, backoff.next())
+        waiting, next_check = list(self._after), 0.0
+        clock = self._environment.clock
         while True:
             if self._store.version == versions.NEWEST:
-                waiting = [step for step in waiting if not await self._done(step)]
-            if clock.seconds() >= look_at:
-                await self._done(self._note_ahead)
-                look_at = clock.seconds() + AHEAD_LOOK_SECONDS
-            await pause(clock, AFTER_RETRY_SECONDS if waiting else AHEAD_LOOK_SECONDS)
+                waiting = [step for step in waiting if not await self._try_step(step)]
+            if clock.seconds() >= next_check:
+                await self._try_step(self._record_clock_skew)
+                next_check = clock.seconds() + CLOCK_SKEW_CHECK_SECONDS
+            await pause(
+                clock, AFTER_RETRY_SECONDS if waiting else CLOCK_SKEW_CHECK_SECONDS
+            )
 
-    async def _done(self, step: Callable[[], Awaitable[None]]) -> bool:
+    async def _try_step(self, step: Callable[[], Awaitable[None]]) -> bool:
         try:
             await step()
-        except Refused as refused:
+        except ApiError as error:
             self._logger.info(
-                "the leader's duties wait: {message}", message=refused.message
+                "the leader's duties wait: {message}", message=error.message
             )
             return False
         return True
 
-    async def _found(self) -> None:
-        clock, seconds = self._seams.clock, self._request_timeout
-        known = await within(clock, seconds, self._store.read(group_id), _late)
+    async def _init_group(self) -> None:
+        clock, seconds = self._environment.clock, self._request_timeout
+        known = await with_timeout(
+            clock, seconds, self._store.read(group_id), _timed_out
+        )
         if known is None:
             # If another leader's proposal is applied first, its id wins.
-            drawn = self._seams.token_bytes(GROUP_ID_BYTES).hex()
-            proposed = self._store.propose(Found(group_id=drawn))
-            await within(clock, seconds, proposed, _late)
+            new_id = self._environment.token_bytes(GROUP_ID_BYTES).hex()
+            proposed = self._store.propose(InitGroup(group_id=new_id))
+            await with_timeout(clock, seconds, proposed, _timed_out)
 
-    async def _note_ahead(self) -> None:
+    async def _record_clock_skew(self) -> None:
         """Record how far log time is ahead of the clocks, so that it keeps advancing.
 
         Log time never goes back. Without this, it would stand still until the clocks
         catch up.
         """
-        clock, seconds = self._seams.clock, self._request_timeout
+        clock, seconds = self._environment.clock, self._request_timeout
         now = self._store.now()
-        reading = self._store.read(lambda tables: ahead(tables, now))
-        noted, by = await within(clock, seconds, reading, _late)
-        parted = by > AHEAD_SECONDS_MIN
-        self._store.ahead(noted + by if parted else noted)
-        if parted and self._store.version > versions.FIRST:
+        reading = self._store.read(lambda tables: clock_skew(tables, now))
+        recorded_skew, new_skew = await with_timeout(
+            clock, seconds, reading, _timed_out
+        )
+        is_skewed = new_skew > CLOCK_SKEW_SECONDS_MIN
+        self._store.report_clock_skew(
+            recorded_skew + new_skew if is_skewed else recorded_skew
+        )
+        if is_skewed and self._store.version > versions.FIRST:
             self._logger.warn(
                 "log time is {by} s ahead of the clocks, since most of them were wrong"
                 " once: sessions and keys go by it, dates do not",
-                by=by,
+                by=new_skew,
             )
-            await within(clock, seconds, self._store.propose(NoteAhead(by)), _late)
+            await with_timeout(
+                clock,
+                seconds,
+                self._store.propose(RecordClockSkew(new_skew)),
+                _timed_out,
+            )
 
-    def _failed(self, failure: Failure) -> None:
+    def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
         self._logger.failure("the leader's duties broke", failure)
-        self._broken(failure)
+        self._on_fatal_error(failure)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timed_out() -> ApiError:
+    return ApiError("timeout", "no answer in time")

@@ -15,8 +15,8 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
-from cartnet.base.logs.terminal import say
+from cartnet.base.errors import ApiError
+from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
 from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.topology import Group
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Topology
 
@@ -75,14 +75,14 @@ class ShardCheck:
     def __init__(
         self,
         configuration: Configuration,
-        witnesses: Sequence[Client],
-        seams: Seams,
+        sources: Sequence[Client],
+        environment: Environment,
         logger: Logger,
     ) -> None:
         self.missing: set[str] = set()
         self._configuration = configuration
-        self._witnesses = witnesses
-        self._clock = seams.clock
+        self._sources = sources
+        self._clock = environment.clock
         self._logger = logger
         self._running: Deferred[None] | None = None
         self._stopped = False
@@ -93,7 +93,7 @@ class ShardCheck:
             return None
         return describe_missing(self.missing, self._configuration.source)
 
-    def note(self, names: Iterable[str]) -> None:
+    def record_shards(self, names: Iterable[str]) -> None:
         """Record that these shards hold data, and log any that are newly missing."""
         configured = {shard.name for shard in self._configuration.topology.shards}
         new = set(names) - configured - self.missing
@@ -103,26 +103,26 @@ class ShardCheck:
                 "not ready: {reason}; restore the configuration and restart",
                 reason=self.reason(),
             )
-            say(f"warning  not ready: {self.reason()}")
+            print_line(f"warning  not ready: {self.reason()}")
 
-    async def _ask_groups(self, deadline: float | None = None) -> None:
+    async def _query_groups(self, deadline: float | None = None) -> None:
         """Update :attr:`missing` from the directory and the inventory.
 
         :raises Refused: One of them did not respond, or runs an older release.
         """
-        for witness in self._witnesses:
+        for client in self._sources:
             try:
-                answer = await witness.call(
+                response = await client.call(
                     "list_shards", {}, resend=True, deadline=deadline
                 )
-            except Refused as refused:
-                if refused.code != "bad_request":
+            except ApiError as error:
+                if error.code != "bad_request":
                     raise
-                raise Refused(
+                raise ApiError(
                     "unavailable",
                     "the cluster is still being upgraded: try again later",
                 ) from None
-            self.note(msgspec.json.decode(answer, type=_ShardNames).shards)
+            self.record_shards(msgspec.json.decode(response, type=_ShardNames).shards)
 
     async def require_complete(self, deadline: float) -> None:
         """Confirm that the configuration has every shard.
@@ -130,36 +130,36 @@ class ShardCheck:
         :raises Refused: ``unavailable`` or ``timeout`` if a shard is missing, or the
             check could not be completed.
         """
-        await self._ask_groups(deadline)
+        await self._query_groups(deadline)
         if self.missing:
-            raise MissingShard(min(self.missing)).refusal()
+            raise MissingShard(min(self.missing)).error()
 
     def start(self) -> None:
         """Check now, and then periodically."""
-        self.note(shards_with_files(self._configuration.data))
+        self.record_shards(shards_with_files(self._configuration.data))
         self._running = Deferred.fromCoroutine(self._run())
-        self._running.addErrback(self._ended)
+        self._running.addErrback(self._on_failure)
 
     def stop(self) -> None:
         """Stop checking."""
         self._stopped = True
         if self._running is not None:
             self._running.cancel()
-        for witness in self._witnesses:
-            witness.stop()
+        for client in self._sources:
+            client.stop()
 
     async def _run(self) -> None:
         while True:
             seconds = CHECK_SECONDS
             try:
-                await self._ask_groups()
-            except Refused:
+                await self._query_groups()
+            except ApiError:
                 seconds = RETRY_SECONDS
             if self._stopped:
                 return
             await pause(self._clock, seconds)
 
-    def _ended(self, failure: Failure) -> None:
+    def _on_failure(self, failure: Failure) -> None:
         if not failure.check(CancelledError):
             self._logger.failure("the check for missing shards failed", failure)
 
@@ -172,25 +172,25 @@ class MissingShard:
 
     def call(self, *_: Any, **__: Any) -> Deferred[msgspec.Raw]:
         """Fail with ``unavailable``."""
-        return fail(self.refusal())
+        return fail(self.error())
 
     def watch(self, *_: Any, **__: Any) -> NoReturn:
         """Raise ``unavailable``."""
-        raise self.refusal()
+        raise self.error()
 
     def stop(self) -> None:
         """Do nothing, since there are no connections."""
 
-    def refusal(self) -> Refused:
+    def error(self) -> ApiError:
         """Return the error that this shard's customers get."""
-        return Refused(
+        return ApiError(
             "unavailable",
             f"shard {self.group.name} is missing from this server's configuration:"
             " try again once the operator has restored it",
         )
 
 
-class Shards(Mapping[str, Client]):
+class ShardClients(Mapping[str, Client]):
     """A client for each of the shop's shards, by name, including the missing ones.
 
     Callers therefore treat a missing shard like one that is down: its sessions stay
@@ -209,12 +209,12 @@ class Shards(Mapping[str, Client]):
         self.configured = {each.name: clients[each.name] for each in topology.shards}
         self._check = check
 
-    def home(self, name: str) -> Client:
+    def assigned(self, name: str) -> Client:
         """Return the client of a shard that the directory has named."""
         if name in self.configured:
             return self.configured[name]
         if self._check is not None:
-            self._check.note([name])
+            self._check.record_shards([name])
         return MissingShard(name)
 
     @property

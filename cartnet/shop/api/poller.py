@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink
 
 
-class Rounds:
+class CoalescingPoller:
     """Runs a poll function on demand, one run at a time, with a pause after each.
 
     Wake-ups that arrive during a run or a pause are merged into one further run.
@@ -32,62 +32,64 @@ class Rounds:
     def __init__(
         self,
         clock: IReactorTime,
-        look: Callable[[], Coroutine[Deferred[Any], Any, float]],
+        poll: Callable[[], Coroutine[Deferred[Any], Any, float]],
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self.due = False
         self._clock = clock
-        self._look = look
+        self._poll = poll
         self._logger = logger
-        self._broken = broken
-        self._in_round = False
-        self._round: Deferred[None] | None = None
-        self._rest: IDelayedCall | None = None
+        self._on_fatal_error = on_fatal_error
+        self._is_polling = False
+        self._current_poll: Deferred[None] | None = None
+        self._pause: IDelayedCall | None = None
         self._stopped = False
 
     def wake(self) -> None:
         """Request a poll. It starts at once unless a poll or a pause is in progress."""
         self.due = True
-        if not self._in_round and self._rest is None:
+        if not self._is_polling and self._pause is None:
             self._begin()
 
     def stop(self) -> None:
         """Cancel the current poll, and start no more."""
         self._stopped = True
-        if self._rest is not None:
-            self._rest.cancel()
-            self._rest = None
-        if self._round is not None:
-            self._round.cancel()
+        if self._pause is not None:
+            self._pause.cancel()
+            self._pause = None
+        if self._current_poll is not None:
+            self._current_poll.cancel()
 
     def _begin(self) -> None:
-        self._rest = None
+        self._pause = None
         if self._stopped or not self.due:
             return
         self.due = False
-        self._in_round = True
-        self._round = Deferred.fromCoroutine(self._look()).addCallback(self._end)
-        self._round.addErrback(self._failed)
+        self._is_polling = True
+        self._current_poll = Deferred.fromCoroutine(self._poll()).addCallback(
+            self._on_polled
+        )
+        self._current_poll.addErrback(self._on_failure)
 
-    def _end(self, rest: float) -> None:
-        self._round = None
-        self._in_round = False
+    def _on_polled(self, pause_seconds: float) -> None:
+        self._current_poll = None
+        self._is_polling = False
         if not self._stopped:
-            self._rest = self._clock.callLater(rest, self._begin)
+            self._pause = self._clock.callLater(pause_seconds, self._begin)
 
-    def _failed(self, failure: Failure) -> None:
-        self._round = None
+    def _on_failure(self, failure: Failure) -> None:
+        self._current_poll = None
         if failure.check(CancelledError):
             return
         self._logger.failure("a feed broke", failure)
-        self._broken(failure)
+        self._on_fatal_error(failure)
 
 
-class Watcher:
+class FeedSubscription:
     """One who watches: a subscription."""
 
-    def __init__(self, audience: Audience[Any], sink: Sink) -> None:
+    def __init__(self, audience: Subscribers[Any], sink: Sink) -> None:
         self.sink = sink
         self._audience = audience
 
@@ -97,33 +99,33 @@ class Watcher:
 
     def cancel(self) -> None:
         """Nothing is sent after this."""
-        self._audience.leave(self)
+        self._audience.fail_over(self)
 
 
-W = TypeVar("W", bound=Watcher)
+W = TypeVar("W", bound=FeedSubscription)
 
 
-class Audience(Generic[W]):
+class Subscribers(Generic[W]):
     """The watchers of one feed, in the order in which they came.
 
-    :param look: one round: brings them what is new, returns the seconds to rest.
+    :param poll: one round: brings them what is new, returns the seconds to rest.
     :param keep_alive: tells them that nothing is, or that this is not known.
-    :param broken: told of a failure that must not be: the replica is to stop.
+    :param on_fatal_error: told of a failure that must not be: the replica is to stop.
     """
 
     def __init__(
         self,
         clock: IReactorTime,
-        look: Callable[[], Coroutine[Deferred[Any], Any, float]],
+        poll: Callable[[], Coroutine[Deferred[Any], Any, float]],
         keep_alive: Callable[[], None],
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
-        self.rounds = Rounds(clock, look, logger, broken)
+        self.poller = CoalescingPoller(clock, poll, logger, on_fatal_error)
         self._clock = clock
         self._keep_alive = keep_alive
         # A dict, since sets have no order.
-        self._watchers: dict[Watcher, W] = {}
+        self._watchers: dict[FeedSubscription, W] = {}
         self._timer: IDelayedCall | None = None
         self._stopped = False
 
@@ -146,7 +148,7 @@ class Audience(Generic[W]):
             self.wake()
         return watcher
 
-    def leave(self, watcher: Watcher) -> None:
+    def fail_over(self, watcher: FeedSubscription) -> None:
         """Forget a watcher."""
         self._watchers.pop(watcher, None)
         if not self._watchers and self._timer is not None:
@@ -156,14 +158,14 @@ class Audience(Generic[W]):
     def wake(self) -> None:
         """Look whether anyone lacks anything, as soon as it may be."""
         if self._watchers:
-            self.rounds.wake()
+            self.poller.wake()
 
     def stop(self) -> None:
         """Forget all watchers; nothing is sent any more."""
         self._stopped = True
         for watcher in self:
             watcher.cancel()
-        self.rounds.stop()
+        self.poller.stop()
 
     def _tick(self) -> None:
         self._timer = self._clock.callLater(WATCH_KEEPALIVE_SECONDS, self._tick)

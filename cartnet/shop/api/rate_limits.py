@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base.limits import CALLERS_COUNTED_MAX
 from cartnet.config.shop import ALL_CALLS
-from cartnet.replication.cluster.address import is_loopback, subscriber
+from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.api.definitions import CALLS, INTERNAL
 from cartnet.shop.api.throttle import RateLimit
 
@@ -18,14 +18,14 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.config.shop import PerMinute, Shop
+    from cartnet.config.shop import PerMinute, ShopConfig
     from cartnet.replication.replica.interfaces import Caller
-    from cartnet.shop.accounts.rights import Rights
-    from cartnet.shop.accounts.session_cache import Users
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.accounts.session_cache import SessionUserCache
+    from cartnet.shop.api.request_context import Handler, RequestContext
 
 
-def unknown_calls(shop: Shop) -> list[str]:
+def unknown_calls(shop: ShopConfig) -> list[str]:
     """Return the names in the configured limits that are not calls routed by a
     balancer.
     """
@@ -34,7 +34,7 @@ def unknown_calls(shop: Shop) -> list[str]:
     return sorted(limited.keys() - known - {ALL_CALLS})
 
 
-class Continuing:
+class FollowUpCaller:
     """Marks the later calls of a file transfer, which do not count towards ``all``."""
 
     trusted = False
@@ -43,54 +43,69 @@ class Continuing:
         self.address = caller.address
 
 
-class Rates:
+class CallRateLimits:
     """Enforces the limits at a balancer or console, before a call is forwarded."""
 
     def __init__(
-        self, shop: Shop, users: Users, rights: Rights, clock: IReactorTime
+        self,
+        shop: ShopConfig,
+        users: SessionUserCache,
+        rights: RightsChecker,
+        clock: IReactorTime,
     ) -> None:
         self._users = users
         self._rights = rights
-        self._of_address = _limits(shop.address_limit, clock)
-        self._of_account = _limits(shop.account_limit, clock)
+        self._address_limits = _limits(shop.address_limit, clock)
+        self._account_limits = _limits(shop.account_limit, clock)
 
-    def around(self, methods: Mapping[str, Method]) -> dict[str, Method]:
+    def wrap(self, methods: Mapping[str, Handler]) -> dict[str, Handler]:
         """Return ``methods`` with the rate-limited handlers wrapped."""
-        limited = self._of_address.keys() | self._of_account.keys()
+        limited = self._address_limits.keys() | self._account_limits.keys()
         return {
-            name: partial(self._do, method) if limited & {name, ALL_CALLS} else method
-            for name, method in methods.items()
+            name: partial(self._admit_and_call, handler)
+            if limited & {name, ALL_CALLS}
+            else handler
+            for name, handler in methods.items()
         }
 
-    def _do(self, method: Method, asked: Asked) -> Awaitable[object]:
-        request, address = asked.request, asked.caller.address
+    def _admit_and_call(
+        self, handler: Handler, context: RequestContext
+    ) -> Awaitable[object]:
+        request, address = context.request, context.caller.address
         callers = []
         if address and not is_loopback(address):
-            callers.append((self._of_address, subscriber(address)))
-        shops = self._of_account and not self._rights.concern(request.session)
-        user = self._users.known(request.session) if shops else None
+            callers.append((self._address_limits, client_network(address)))
+        is_limited_account = (
+            self._account_limits
+            and not self._rights.is_inventory_session(request.session)
+        )
+        user = self._users.get(request.session) if is_limited_account else None
         if user is not None:
-            callers.append((self._of_account, user))
-        among = () if isinstance(asked.caller, Continuing) else (ALL_CALLS,)
+            callers.append((self._account_limits, user))
+        shared_limits = (
+            () if isinstance(context.caller, FollowUpCaller) else (ALL_CALLS,)
+        )
         counted = [
             (limits[call], key)
             for limits, key in callers
-            for call in (request.call, *among)
+            for call in (request.call, *shared_limits)
             if call in limits
         ]
         for limit, key in counted:
             limit.check(key)
         for limit, key in counted:
             limit.count(key)
-        if shops and user is None:
+        if is_limited_account and user is None:
             # Do not wait for the lookup, or later requests on the connection could
             # overtake this one.
-            Deferred.fromCoroutine(self._users.learn(asked))
-        return method(asked)
+            Deferred.fromCoroutine(self._users.load(context))
+        return handler(context)
 
 
 def _limits(rates: PerMinute, clock: IReactorTime) -> dict[str, RateLimit]:
     return {
-        call: RateLimit(clock, count_max=most, seconds=60, keys_max=CALLERS_COUNTED_MAX)
-        for call, most in rates
+        call: RateLimit(
+            clock, count_max=count_max, seconds=60, keys_max=CALLERS_COUNTED_MAX
+        )
+        for call, count_max in rates
     }

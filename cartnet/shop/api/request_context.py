@@ -12,10 +12,10 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
 
-Method: TypeAlias = "Callable[[Asked], Awaitable[object]]"
+Handler: TypeAlias = "Callable[[RequestContext], Awaitable[object]]"
 
 
-class Asked(msgspec.Struct):
+class RequestContext(msgspec.Struct):
     """A request with its caller, its decoded arguments and its deadline.
 
     :ivar deadline: The time by which to respond, on the injected clock.

@@ -165,7 +165,7 @@ class Whoami(msgspec.Struct, omit_defaults=True):
     rights: tuple[str, ...] = ()
 
 
-class OwnAccount(results.Account, omit_defaults=True, frozen=True):
+class OwnAccount(results.AccountDetails, omit_defaults=True, frozen=True):
     """An account's details, without its orders."""
 
 
@@ -222,11 +222,11 @@ class OrdersPage(Orders, omit_defaults=True, frozen=True):
     stale: bool = False
 
 
-class OwnState(msgspec.Struct):
+class OwnStatus(msgspec.Struct):
     """A replica's status, as :mod:`cartnet.replication.replica.status` defines it."""
 
 
-class LastLines(msgspec.Struct):
+class LogTail(msgspec.Struct):
     """The last lines of a replica's log file."""
 
     lines: tuple[str, ...]

@@ -9,39 +9,39 @@ import msgspec
 from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.config.shop import Shop
-from cartnet.shop.accounts.rights import Rights
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.accounts.rights import RightsChecker
 from cartnet.shop.accounts.routes import AccountRoutes
-from cartnet.shop.accounts.session_cache import Users
+from cartnet.shop.accounts.session_cache import SessionUserCache
 from cartnet.shop.accounts.staff_routes import StaffRoutes
 from cartnet.shop.api.audit import Audit
 from cartnet.shop.api.call import Via
 from cartnet.shop.api.definitions import CALLS
-from cartnet.shop.api.forwarder import Routing
-from cartnet.shop.api.rate_limits import Rates
-from cartnet.shop.api.request_context import Asked, Method
+from cartnet.shop.api.forwarder import Forwarder
+from cartnet.shop.api.rate_limits import CallRateLimits
+from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.responses import PricedCart
-from cartnet.shop.api.shop_info import info_of
+from cartnet.shop.api.shop_info import shop_info
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds
-from cartnet.shop.pricing.cart_prices import priced
-from cartnet.shop.pricing.shop_currency import ShopCurrency, ask_origin
+from cartnet.shop.pricing.cart_prices import price_cart
+from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.accounts.shard_locator import Located
+    from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.missing_shards import ShardCheck
-    from cartnet.shop.catalogue.cache import Catalogue
+    from cartnet.shop.catalogue.cache import CatalogueCache
 
 
 class Router:
@@ -64,66 +64,84 @@ class Router:
         self,
         topology: Topology,
         groups: Mapping[str, Client],
-        catalogue: Catalogue,
-        seams: Seams,
+        catalogue: CatalogueCache,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
-        located: Located | None = None,
+        locate_locally: LocalLookup | None = None,
         version: Callable[[], int] = lambda: versions.NEWEST,
-        shop: Shop | None = None,
+        shop: ShopConfig | None = None,
         mail: bool = False,
         shard_check: ShardCheck | None = None,
     ) -> None:
-        self._shop = shop or Shop()
+        self._shop = shop or ShopConfig()
         self._mail = mail
         self._catalogue = catalogue
         self._version = version
-        self._clock = seams.clock
+        self._clock = environment.clock
         self._request_timeout = request_timeout
-        self._routing = routing = Routing(topology, groups, seams, shard_check)
-        self._currency = ShopCurrency(self._shop, ask_origin(routing.inventory))
-        rights = Rights(routing.inventory, routing.shards)
-        ids = ShardIds(routing.shards, shard_check)
-        self._feed = OrderFeed(routing.inventory, ids, seams.clock, request_timeout)
-        self._items = CatalogueRoutes(routing, rights, catalogue, seams.clock, logger)
-        accounts = AccountRoutes(routing, rights, self._shop, seams.clock, located)
-        orders = OrderRoutes(routing, ids, rights, self._feed, seams.clock, logger)
-        staff = StaffRoutes(routing, rights, accounts, seams)
-        ways: dict[Via, Method] = {
-            "session": self._pass_on,
-            "account": accounts.pass_on,
-            "order": orders.pass_on,
-            "catalogue": self._items.pass_on,
-            "inventory": staff.pass_on,
+        self._forwarder = forwarder = Forwarder(
+            topology, groups, environment, shard_check
+        )
+        self._currency = ShopCurrency(
+            self._shop, first_version_from(forwarder.inventory)
+        )
+        rights = RightsChecker(forwarder.inventory, forwarder.shards)
+        ids = ShardIds(forwarder.shards, shard_check)
+        self._feed = OrderFeed(
+            forwarder.inventory, ids, environment.clock, request_timeout
+        )
+        self._items = CatalogueRoutes(
+            forwarder, rights, catalogue, environment.clock, logger
+        )
+        accounts = AccountRoutes(
+            forwarder, rights, self._shop, environment.clock, locate_locally
+        )
+        orders = OrderRoutes(
+            forwarder, ids, rights, self._feed, environment.clock, logger
+        )
+        staff = StaffRoutes(forwarder, rights, accounts, environment)
+        generic_routes: dict[Via, Handler] = {
+            "session": self._forward_by_session,
+            "account": accounts.forward,
+            "order": orders.forward,
+            "catalogue": self._items.forward,
+            "inventory": staff.forward,
         }
-        methods: dict[str, Method] = {
-            **{name: ways[call.via] for name, call in CALLS.items() if call.via},
+        methods: dict[str, Handler] = {
+            **{
+                name: generic_routes[call.via]
+                for name, call in CALLS.items()
+                if call.via
+            },
             **accounts.methods,
             **self._items.methods,
             **orders.methods,
             **staff.methods,
-            "add_to_cart": self._put,
-            "set_quantity": self._put,
-            "merge_cart": self._put,
+            "add_to_cart": self._add_items,
+            "set_quantity": self._add_items,
+            "merge_cart": self._add_items,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
         }
-        self.users = users = Users(self._whose)
-        audited = Audit(users, seams.clock, logger).around(methods)
-        self._methods = Rates(self._shop, users, rights, seams.clock).around(audited)
+        self.users = users = SessionUserCache(self._session_user)
+        audited = Audit(users, environment.clock, logger).wrap(methods)
+        self._handlers = CallRateLimits(
+            self._shop, users, rights, environment.clock
+        ).wrap(audited)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. Errors have one of the codes in ``docs/protocol.md``."""
-        method = self._methods.get(request.call)
-        if method is None:
-            return fail(Refused("bad_request", f"there is no call {request.call!r}"))
+        handler = self._handlers.get(request.call)
+        if handler is None:
+            return fail(ApiError("bad_request", f"there is no call {request.call!r}"))
         deadline = self._clock.seconds() + self._request_timeout
         try:
             args = CALLS[request.call].decode(bytes(request.args), trusted=False)
-            answer: Any = method(Asked(request, caller, args, deadline))
+            response: Any = handler(RequestContext(request, caller, args, deadline))
         except Exception:
             return fail()
-        return ensureDeferred(answer)
+        return ensureDeferred(response)
 
     def stop(self) -> None:
         """End all watches. The clients and the catalogue cache are stopped by their
@@ -134,57 +152,65 @@ class Router:
 
     def shard_of(self, request: Request) -> Client:
         """Return the shard that issued the request's session."""
-        return self._routing.shard_of(request)
+        return self._forwarder.shard_of(request)
 
-    async def _whose(self, asked: Asked) -> str:
-        request = asked.request
-        answer = await self._routing.group_of(request).call(
-            "whoami", session=request.session, resend=True, deadline=asked.deadline
+    async def _session_user(self, context: RequestContext) -> str:
+        request = context.request
+        response = await self._forwarder.group_of(request).call(
+            "whoami", session=request.session, resend=True, deadline=context.deadline
         )
-        return str(msgspec.json.decode(answer)["user"])
+        return str(msgspec.json.decode(response)["user"])
 
-    def _pass_on(self, asked: Asked, args: Any = None) -> Deferred[Any]:
+    def _forward_by_session(
+        self, context: RequestContext, args: Any = None
+    ) -> Deferred[Any]:
         """Forward the request to the group that issued the session."""
-        request, routing = asked.request, self._routing
+        request, forwarder = context.request, self._forwarder
         call = CALLS[request.call]
-        if call.asker == "shopper":
-            group = routing.shard_of(request)
-        elif call.asker == "operator":
-            group = routing.operators_group(request)
+        if call.access == "shopper":
+            group = forwarder.shard_of(request)
+        elif call.access == "operator":
+            group = forwarder.require_inventory_session(request)
         else:
-            group = routing.group_of(request)
-        answer = routing.forward(asked, group, args, write=call.command is not None)
-        return answer.addCallback(self.priced) if call.answer is PricedCart else answer
+            group = forwarder.group_of(request)
+        response = forwarder.forward(
+            context, group, args, write=call.command is not None
+        )
+        return (
+            response.addCallback(self.price_cart)
+            if call.response is PricedCart
+            else response
+        )
 
     # --- Carts and orders --------------------------------------------------------
 
-    def priced(self, cart: msgspec.Raw) -> PricedCart:
+    def price_cart(self, cart: msgspec.Raw) -> PricedCart:
         """Add names, prices and the total to a cart that a shard returned."""
         items = self._catalogue.items
-        return priced(cart, items, self._shop.terms, self._version())
+        return price_cart(cart, items, self._shop.terms, self._version())
 
-    def _put(self, asked: Asked) -> Deferred[PricedCart]:
+    def _add_items(self, context: RequestContext) -> Deferred[PricedCart]:
         """Forward a call that adds one item, or a list of items, to a cart."""
-        for line in getattr(asked.args, "items", (asked.args,)):
-            if line.quantity and not self._catalogue.known(line.item):
+        for line in getattr(context.args, "items", (context.args,)):
+            if line.quantity and not self._catalogue.has_item(line.item):
                 # The item may be newer than the cache, so have the shard check with the
                 # inventory.
-                unchecked = {**msgspec.to_builtins(asked.args), "unchecked": True}
-                return self._pass_on(asked, unchecked)
-        return self._pass_on(asked)
+                unchecked = {**msgspec.to_builtins(context.args), "unchecked": True}
+                return self._forward_by_session(context, unchecked)
+        return self._forward_by_session(context)
 
-    def _checkout(self, asked: Asked) -> Deferred[msgspec.Raw]:
-        shard = self._routing.shard_of(asked.request)
-        answer = self._routing.forward(asked, shard, write=True)
-        return answer.addErrback(self._with_prices)
+    def _checkout(self, context: RequestContext) -> Deferred[msgspec.Raw]:
+        shard = self._forwarder.shard_of(context.request)
+        response = self._forwarder.forward(context, shard, write=True)
+        return response.addErrback(self._price_cart_in_error)
 
-    def _with_prices(self, failure: Failure) -> Failure:
-        refused = failure.value
-        if isinstance(refused, Refused) and (cart := refused.details.get("cart")):
+    def _price_cart_in_error(self, failure: Failure) -> Failure:
+        error = failure.value
+        if isinstance(error, ApiError) and (cart := error.details.get("cart")):
             bare = msgspec.Raw(msgspec.json.encode(cart))
-            refused.details["cart"] = msgspec.to_builtins(self.priced(bare))
+            error.details["cart"] = msgspec.to_builtins(self.price_cart(bare))
         return failure
 
-    async def _get_shop(self, asked: Asked) -> object:
-        currency = await self._currency.get(asked.deadline)
-        return info_of(self._shop, currency, self._mail)
+    async def _get_shop(self, context: RequestContext) -> object:
+        currency = await self._currency.get(context.deadline)
+        return shop_info(self._shop, currency, self._mail)

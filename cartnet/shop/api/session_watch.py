@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import OPERATOR_WATCH_SECONDS
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink, Subscription
 
 
-class Guarded:
+class SessionCheckedSubscription:
     """Wraps a subscription, and checks its session periodically.
 
     Polling is necessary because only the process that handled a logout knows about it,
@@ -35,7 +35,7 @@ class Guarded:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        """:param confirm: Checks the session, and raises ``Refused`` if the watch must
+        """:param confirm: Checks the session, and raises ``ApiError`` if the watch must
         end.
         """
         self._sink = sink
@@ -43,9 +43,9 @@ class Guarded:
         self._confirm = confirm
         self._clock = clock
         self._logger = logger
-        self._over = False
+        self._is_cancelled = False
         self._timer: IDelayedCall | None = None
-        self._ask_later()
+        self._schedule_check()
 
     def wake(self) -> None:
         """Resume sending, now that the sink is writable again."""
@@ -53,28 +53,28 @@ class Guarded:
 
     def cancel(self) -> None:
         """End the subscription and the periodic check."""
-        self._over = True
+        self._is_cancelled = True
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
         self._subscription.cancel()
 
-    def _ask_later(self) -> None:
-        self._timer = self._clock.callLater(OPERATOR_WATCH_SECONDS, self._ask)
+    def _schedule_check(self) -> None:
+        self._timer = self._clock.callLater(OPERATOR_WATCH_SECONDS, self._check)
 
-    def _ask(self) -> None:
+    def _check(self) -> None:
         self._timer = None
-        asking = Deferred.fromCoroutine(self._confirm())
-        asking.addCallbacks(self._confirmed, self._refused)
+        check = Deferred.fromCoroutine(self._confirm())
+        check.addCallbacks(self._on_confirmed, self._on_check_failed)
 
-    def _confirmed(self, _: None) -> None:
-        if not self._over:
-            self._ask_later()
+    def _on_confirmed(self, _: None) -> None:
+        if not self._is_cancelled:
+            self._schedule_check()
 
-    def _refused(self, failure: Failure) -> None:
-        refused = failure.value
-        if not isinstance(refused, Refused):
+    def _on_check_failed(self, failure: Failure) -> None:
+        error = failure.value
+        if not isinstance(error, ApiError):
             self._logger.failure("a session could not be confirmed", failure)
-            refused = Refused("internal", "something broke; the log here says what")
-        if not self._over:
-            self._sink.end(refused)
+            error = ApiError("internal", "something broke; the log here says what")
+        if not self._is_cancelled:
+            self._sink.end(error)

@@ -10,19 +10,19 @@ from msgspec.structs import astuple, replace
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.replication.objects.group import FORMING, group_id, time_at
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.handlers import AccountCalls, MailLink
+from cartnet.shop.accounts.handlers import CustomerAccountHandlers, MailLink
 from cartnet.shop.accounts.logins import Logins
-from cartnet.shop.api.capabilities import CHECKOUT, of_checkout
-from cartnet.shop.api.dispatcher import Answering
-from cartnet.shop.api.leader_tasks import Duties
-from cartnet.shop.api.request_context import Asked
+from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE, checkout_arguments
+from cartnet.shop.api.dispatcher import Dispatcher
+from cartnet.shop.api.leader_tasks import LeaderTasks
+from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.feed import CartFeed
-from cartnet.shop.checkout.coordinator import Coordinator, DeposedError
+from cartnet.shop.checkout.coordinator import Coordinator, LeadershipLostError
 from cartnet.shop.checkout.saga import Superseded
 from cartnet.shop.machines import state
 from cartnet.shop.machines.commands import (
@@ -34,22 +34,22 @@ from cartnet.shop.machines.commands import (
 )
 from cartnet.shop.machines.results import (
     Cart,
+    CartFrozen,
     CheckoutBegun,
+    CommandRejected,
     Contact,
-    Frozen,
     Order,
-    Refusal,
 )
-from cartnet.shop.machines.shard import remembered
+from cartnet.shop.machines.shard import known_result
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.event_reports import EventReports
-from cartnet.shop.orders.handlers import OrderCalls
+from cartnet.shop.orders.event_reports import EventReporter
+from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.shop_currency import (
     CurrencyRecorder,
     ShopCurrency,
-    ask_origin,
+    first_version_from,
 )
 
 if TYPE_CHECKING:
@@ -58,16 +58,16 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
-    from cartnet.config.shop import Shop
+    from cartnet.base.environment import Environment
+    from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.checkout.saga import Outcome
-    from cartnet.shop.machines.results import Answer
+    from cartnet.shop.checkout.saga import SagaOutcome
+    from cartnet.shop.machines.results import CommandResult
 
 ANY_ITEM: Final = "A"
 """The item looked up to probe the inventory's leader. It need not exist."""
@@ -75,7 +75,7 @@ ANY_ITEM: Final = "A"
 ACCESS_KEY_BYTES: Final = 18
 
 
-class ShardCalls:
+class ShardHandlers:
     """Handles a shard's calls on one replica. The leader also finishes checkouts.
 
     :param inventory: The client of the inventory.
@@ -88,50 +88,59 @@ class ShardCalls:
     def __init__(
         self,
         store: Store,
-        seams: Seams,
+        environment: Environment,
         inventory: Client,
         passwords: Passwords,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
-        shop: Shop,
+        on_fatal_error: Callable[[Failure], None],
+        shop: ShopConfig,
         mail_link: MailLink | None = None,
     ) -> None:
-        self._seams = seams
+        self._environment = environment
         self._store = store
         self._inventory = inventory
         self._shop = shop
         self._coordinator = Coordinator(
             store,
             inventory,
-            seams.clock,
-            seams.random,
+            environment.clock,
+            environment.random,
             request_timeout,
             logger,
-            broken,
+            on_fatal_error,
             shop.terms,
         )
-        self._feed = CartFeed(store, seams.clock, request_timeout, logger, broken)
-        self._reports = EventReports(
-            store, inventory, seams, request_timeout, logger, broken
+        self._feed = CartFeed(
+            store, environment.clock, request_timeout, logger, on_fatal_error
         )
-        handling = OrderCalls(self._coordinator)
-        people = AccountCalls(seams, shop, mail_link)
-        self._currency = ShopCurrency(shop, ask_origin(inventory))
-        recorder = CurrencyRecorder(self._currency, store, seams.clock, request_timeout)
-        self._duties = Duties(
-            store, seams, request_timeout, logger, broken, after=(recorder.record,)
+        self._reports = EventReporter(
+            store, inventory, environment, request_timeout, logger, on_fatal_error
         )
-        # The lambdas defer the lookup of `_logins`, which needs the dispatcher.
-        self._answering = Answering(
+        handling = OrderHandlers(self._coordinator)
+        people = CustomerAccountHandlers(environment, shop, mail_link)
+        self._currency = ShopCurrency(shop, first_version_from(inventory))
+        recorder = CurrencyRecorder(
+            self._currency, store, environment.clock, request_timeout
+        )
+        self._leader_tasks = LeaderTasks(
             store,
-            seams,
+            environment,
             request_timeout,
             logger,
-            broken,
+            on_fatal_error,
+            after=(recorder.record,),
+        )
+        # The lambdas defer the lookup of `_logins`, which needs the dispatcher.
+        self._dispatcher = Dispatcher(
+            store,
+            environment,
+            request_timeout,
+            logger,
+            on_fatal_error,
             public={
-                "logout": lambda asked: self._logins.logout(asked),
-                "whoami": lambda asked: self._logins.whoami(asked),
+                "logout": lambda context: self._logins.logout(context),
+                "whoami": lambda context: self._logins.whoami(context),
                 "get_cart": self._get_cart,
                 "add_to_cart": self._change_cart,
                 "set_quantity": self._change_cart,
@@ -142,361 +151,390 @@ class ShardCalls:
                 **people.public,
             },
             internal={
-                "login": lambda asked: self._logins.login(asked),
+                "login": lambda context: self._logins.login(context),
                 "watch_cart": self._watch_cart,
                 **handling.internal,
                 **people.internal,
             },
             idle_minutes=shop.idle_minutes,
         )
-        handling.answering = people.answering = self._answering
-        self._logins = Logins(self._answering, passwords, store.group.name, logger)
+        handling.dispatcher = people.dispatcher = self._dispatcher
+        self._logins = Logins(self._dispatcher, passwords, store.group.name, logger)
         people.logins = self._logins
 
     # --- Called by the replica -------------------------------------------------------
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.Refused`
+        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
         failures.
         """
-        return self._answering.answer(request, caller)
+        return self._dispatcher.dispatch(request, caller)
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start the leader's tasks, and resume the pending orders."""
-        self._duties.led()
-        if not self._store.settles:
-            self._coordinator.led()
-            self._reports.led()
+        self._leader_tasks.on_elected()
+        if not self._store.atomic_checkout:
+            self._coordinator.on_elected()
+            self._reports.on_elected()
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop the leader's tasks. The next leader resumes the pending orders."""
-        self._duties.deposed()
-        self._coordinator.deposed()
+        self._leader_tasks.on_step_down()
+        self._coordinator.on_step_down()
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         """Notify the cart feed and the event reporter that entries were applied."""
         self._feed.applied()
-        if not self._store.settles:
+        if not self._store.atomic_checkout:
             self._reports.applied()
 
     def stop(self) -> None:
         """Cancel all requests, watches and tasks."""
-        self.deposed()
-        self._answering.stop()
+        self.on_step_down()
+        self._dispatcher.stop()
         self._feed.stop()
         self._reports.stop()
 
     # --- Carts -----------------------------------------------------------------------
 
-    def _get_cart(self, asked: Asked) -> Awaitable[object]:
-        user = self._answering.user(asked)
+    def _get_cart(self, context: RequestContext) -> Awaitable[object]:
+        user = self._dispatcher.user_query(context)
 
         def query(tables: Tables) -> Cart:
             return self._shown(carts.find(tables, user(tables)))
 
-        if asked.request.stale:
-            return self._answering.shown(asked, query)
+        if context.request.stale:
+            return self._dispatcher.read_response(context, query)
         return self._store.read(query)
 
-    def _shown(self, cart: state.Cart) -> Cart:
-        return carts.shown(cart, of_checkout(self._store.version))
+    def _shown(self, cart: state.CartRow) -> Cart:
+        return carts.to_response(cart, checkout_arguments(self._store.version))
 
-    async def _watch_cart(self, asked: Asked) -> object:
-        session, user = self._answering.session(asked), self._answering.user(asked)
+    async def _watch_cart(self, context: RequestContext) -> object:
+        session, user = (
+            self._dispatcher.session_hash(context),
+            self._dispatcher.user_query(context),
+        )
         known = self._store.read(user, stale=True)
         try:
-            await self._answering.until(asked.deadline, known, _not_known)
-        except Refused as refused:
-            if refused.code != "unauthenticated":
+            await self._dispatcher.wait_until(context.deadline, known, _not_known)
+        except ApiError as error:
+            if error.code != "unauthenticated":
                 raise
-            if not self._store.leads:
+            if not self._store.is_leader:
                 # This follower may not have applied the login yet.
                 raise _not_known() from None
-            await self._answering.read_now(asked, user)
-        return Watching(lambda sink: self._feed.subscribe(session, sink))
+            await self._dispatcher.read_linearizable(context, user)
+        return WatchResult(lambda sink: self._feed.subscribe(session, sink))
 
-    async def _have_unchecked(self, asked: Asked) -> Cart:
+    async def _have_unchecked(self, context: RequestContext) -> Cart:
         """Check with the inventory that the item exists, then add it to the cart."""
-        command = self._command(asked)
+        command = self._command(context)
         assert isinstance(command, AddToCart | SetQuantity)
         # A retry gets its stored outcome even if the item has been removed since. On
         # PostgreSQL only writes wait for the standby, so there the command itself looks
         # the key up.
-        answer = None if self._store.settles else await self._recall(asked, command)
-        if isinstance(answer, Refusal):
-            answer.raise_()
-        if answer is not None:
-            assert isinstance(answer, state.Cart)
-            return self._shown(answer)
-        unknown = not await self._is_sold(asked, command.item)
-        return await self._change_in_time(asked, replace(command, unknown_item=unknown))
+        result = (
+            None
+            if self._store.atomic_checkout
+            else await self._recall(context, command)
+        )
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        if result is not None:
+            assert isinstance(result, state.CartRow)
+            return self._shown(result)
+        unknown = not await self._is_sold(context, command.item)
+        return await self._change_in_time(
+            context, replace(command, unknown_item=unknown)
+        )
 
-    async def _merge(self, asked: Asked) -> Cart:
+    async def _merge(self, context: RequestContext) -> Cart:
         """Add several items atomically, after looking up any unchecked ones."""
-        command = self._command(asked)
+        command = self._command(context)
         assert isinstance(command, MergeCart)
-        if asked.args.unchecked:
-            answer = None if self._store.settles else await self._recall(asked, command)
-            if isinstance(answer, Refusal):
-                answer.raise_()
-            if answer is None:
+        if context.args.unchecked:
+            result = (
+                None
+                if self._store.atomic_checkout
+                else await self._recall(context, command)
+            )
+            if isinstance(result, CommandRejected):
+                result.raise_()
+            if result is None:
                 items = [each.item for each in command.items]
                 unknown = [
-                    each for each in items if not await self._is_sold(asked, each)
+                    each for each in items if not await self._is_sold(context, each)
                 ]
                 command = replace(command, unknown_items=tuple(unknown))
-        return await self._change_in_time(asked, command)
+        return await self._change_in_time(context, command)
 
-    async def _is_sold(self, asked: Asked, item: str) -> bool:
-        answer = await self._ask_inventory(asked, item, lambda: _unchecked(item))
-        return msgspec.json.decode(answer)["item"] is not None
+    async def _is_sold(self, context: RequestContext, item: str) -> bool:
+        result = await self._ask_inventory(context, item, lambda: _unchecked(item))
+        return msgspec.json.decode(result)["item"] is not None
 
-    def _command(self, asked: Asked) -> KeyedCommand:
-        return self._answering.command(asked, self._answering.session(asked))
+    def _command(self, context: RequestContext) -> KeyedCommand:
+        return self._dispatcher.build_command(
+            context, self._dispatcher.session_hash(context)
+        )
 
-    def _change_cart(self, asked: Asked) -> Awaitable[Cart]:
-        if getattr(asked.args, "unchecked", False):
-            return self._have_unchecked(asked)
-        command = self._command(asked)
+    def _change_cart(self, context: RequestContext) -> Awaitable[Cart]:
+        if getattr(context.args, "unchecked", False):
+            return self._have_unchecked(context)
+        command = self._command(context)
         proposed = self._store.propose(command)
-        return proposed.addCallback(self._changed, asked, command)
+        return proposed.addCallback(self._changed, context, command)
 
     def _changed(
-        self, answer: Answer, asked: Asked, command: KeyedCommand
+        self, result: CommandResult, context: RequestContext, command: KeyedCommand
     ) -> Cart | Deferred[Cart]:
-        if isinstance(answer, state.Cart):
-            return self._shown(answer)
-        if isinstance(answer, Refusal):
-            answer.raise_()
-        assert isinstance(answer, Frozen)
-        return Deferred.fromCoroutine(self._change_thawed(asked, command, answer))
+        if isinstance(result, state.CartRow):
+            return self._shown(result)
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        assert isinstance(result, CartFrozen)
+        return Deferred.fromCoroutine(self._change_thawed(context, command, result))
 
     async def _change_thawed(
-        self, asked: Asked, command: KeyedCommand, frozen: Frozen
+        self, context: RequestContext, command: KeyedCommand, frozen: CartFrozen
     ) -> Cart:
-        await self._thawed(asked, frozen)
-        return await self._change_in_time(asked, command)
+        await self._thawed(context, frozen)
+        return await self._change_in_time(context, command)
 
-    async def _change_in_time(self, asked: Asked, command: KeyedCommand) -> Cart:
-        answer = await self._propose_thawed(asked, command)
-        assert isinstance(answer, state.Cart)
-        return self._shown(answer)
+    async def _change_in_time(
+        self, context: RequestContext, command: KeyedCommand
+    ) -> Cart:
+        result = await self._propose_thawed(context, command)
+        assert isinstance(result, state.CartRow)
+        return self._shown(result)
 
-    async def _propose_thawed(self, asked: Asked, command: KeyedCommand) -> Answer:
+    async def _propose_thawed(
+        self, context: RequestContext, command: KeyedCommand
+    ) -> CommandResult:
         """Propose a cart command. While a checkout has frozen the cart, wait and retry.
 
         A command that finds the cart frozen has no effect. If the wait times out, the
         error is therefore ``unavailable``, which means that nothing was done.
         """
         while True:
-            answer = await self._answering.propose(command, asked.deadline)
-            if not isinstance(answer, Frozen):
-                return answer
-            await self._thawed(asked, answer)
+            result = await self._dispatcher.propose(command, context.deadline)
+            if not isinstance(result, CartFrozen):
+                return result
+            await self._thawed(context, result)
 
-    async def _thawed(self, asked: Asked, frozen: Frozen) -> None:
+    async def _thawed(self, context: RequestContext, frozen: CartFrozen) -> None:
         """Wait until the checkout that has frozen the cart is finished."""
         try:
-            ended = self._coordinator.ended(frozen.order)
-            await self._answering.until(asked.deadline, ended, _frozen)
-        except DeposedError:
+            ended = self._coordinator.wait_for_checkout(frozen.order)
+            await self._dispatcher.wait_until(context.deadline, ended, _frozen)
+        except LeadershipLostError:
             raise self._not_leader() from None
-        if self._seams.clock.seconds() >= asked.deadline:
+        if self._environment.clock.seconds() >= context.deadline:
             raise _frozen()
 
-    def _not_leader(self) -> Refused:
+    def _not_leader(self) -> ApiError:
         leader = self._store.leader
         address = None
         if leader is not None and leader != self._store.name:
             address = self._store.group.member(leader).address
-        return Refused(
+        return ApiError(
             "not_leader", "this replica leads no longer", {"leader": address}
         )
 
     # --- Orders ----------------------------------------------------------------------
 
-    async def _checkout(self, asked: Asked) -> object:
+    async def _checkout(self, context: RequestContext) -> object:
         try:
-            return await self._check_out(asked)
-        except Refused as refused:
-            if (cart := refused.details.get("cart")) is not None:
+            return await self._check_out(context)
+        except ApiError as error:
+            if (cart := error.details.get("cart")) is not None:
                 # The client replaces its cart with this one, so it must be complete.
-                takes = of_checkout(self._store.version)
+                takes = checkout_arguments(self._store.version)
                 now = replace(msgspec.convert(cart, Cart), checkout_takes=takes)
-                refused.details["cart"] = msgspec.to_builtins(now)
+                error.details["cart"] = msgspec.to_builtins(now)
             raise
 
-    async def _check_out(self, asked: Asked) -> Order:
-        session, contact = self._answering.session(asked), asked.args.contact
+    async def _check_out(self, context: RequestContext) -> Order:
+        session, contact = self._dispatcher.session_hash(context), context.args.contact
         who = None if contact is None else Contact(*astuple(contact))
         command = BeginCheckout(
             session=session,
-            key=asked.request.key,
-            expected_total=asked.args.expected_total,
-            cart_version=asked.args.version,
-            contact=None if who is None else contacts.stored(who),
-            found_by=None if who is None else contacts.found_by(who),
+            key=context.request.key,
+            expected_total=context.args.expected_total,
+            cart_version=context.args.version,
+            contact=None if who is None else contacts.encode(who),
+            found_by=None if who is None else contacts.search_text(who),
         )
         if self._store.version >= versions.V7:
-            currency = await self._currency.get(asked.deadline)
-            drawn = self._seams.token_bytes(ACCESS_KEY_BYTES)
+            currency = await self._currency.get(context.deadline)
+            drawn = self._environment.token_bytes(ACCESS_KEY_BYTES)
             command = replace(
                 command,
                 access_key=urlsafe_b64encode(drawn).decode(),
                 currency=currency.code,
                 decimals=currency.decimals,
             )
-        answer: Answer | Outcome | None = None
-        decides = self._store.settles or self._coordinator.decides
-        refused = self._not_taken(asked) or await self._holds_too_much(asked)
-        if not decides or refused is not None:
+        result: CommandResult | SagaOutcome | None = None
+        decides = self._store.atomic_checkout or self._coordinator.has_recent_decision
+        error = self._not_taken(context) or await self._holds_too_much(context)
+        if not decides or error is not None:
             # A retry gets its stored outcome, even if a new checkout would be rejected
             # now.
-            answer = await self._recall(asked, command)
-            if answer is None:
-                if refused is not None:
-                    raise refused
+            result = await self._recall(context, command)
+            if result is None:
+                if error is not None:
+                    raise error
                 # Do not freeze the cart if the inventory cannot decide soon (L5).
-                await self._ask_inventory(asked, ANY_ITEM, _no_inventory)
-        if answer is None:
-            answer = await self._propose_thawed(asked, command)
-        if isinstance(answer, CheckoutBegun):
-            answer = await self._outcome(asked, answer)
-        if isinstance(answer, Superseded):
-            answer = await self._as_finished(asked, command)
-        if isinstance(answer, Refusal):
-            answer.raise_()
-        if not isinstance(answer, Order):
+                await self._ask_inventory(context, ANY_ITEM, _no_inventory)
+        if result is None:
+            result = await self._propose_thawed(context, command)
+        if isinstance(result, CheckoutBegun):
+            result = await self._outcome(context, result)
+        if isinstance(result, Superseded):
+            result = await self._as_finished(context, command)
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        if not isinstance(result, Order):
             raise _undecided()
-        return for_customer(answer)
+        return for_customer(result)
 
-    def _not_taken(self, asked: Asked) -> Refused | None:
+    def _not_taken(self, context: RequestContext) -> ApiError | None:
         """Return an error if the format version or the shop's settings rule the call
         out.
         """
-        args, version = asked.args, self._store.version
-        for name in CHECKOUT:
-            if getattr(args, name) is not None and name not in of_checkout(version):
+        args, version = context.args, self._store.version
+        for name in CHECKOUT_ARGUMENTS_SINCE:
+            if getattr(args, name) is not None and name not in checkout_arguments(
+                version
+            ):
                 # A follower of an older release could not apply it.
-                return Refused(
+                return ApiError(
                     "bad_request",
                     f"checkout takes no {name} before this shard's upgrade has ended:"
                     " leave it out until then",
                 )
-        if version < versions.HANDLED:
-            if self._shop.terms.special:
-                return Refused(
+        if version < versions.V4_FULFILMENT:
+            if self._shop.terms.is_customised:
+                return ApiError(
                     "unavailable",
                     "this shard is still being upgraded: it can sell on the shop's"
                     " terms once that is done",
                 )
             return None
-        for name in self._shop.needs:
+        for name in self._shop.required_fields:
             if getattr(args.contact, name, None) is None:
-                return Refused(
+                return ApiError(
                     "bad_request", f"contact.{name} is missing: this shop asks for it"
                 )
         return None
 
-    async def _holds_too_much(self, asked: Asked) -> Refused | None:
+    async def _holds_too_much(self, context: RequestContext) -> ApiError | None:
         """Return an error if the customer would have too many unpaid units."""
         most = self._shop.unpaid_pieces
         if most is None or not self._shop.terms.payment_seconds:
             return None
-        user = self._answering.user(asked)
+        user = self._dispatcher.user_query(context)
 
         def query(tables: Tables) -> str | None:
-            wanted = orders.unpaid(tables, user(tables))
+            wanted = orders.unpaid_units(tables, user(tables))
             for line in carts.find(tables, user(tables)).lines:
                 wanted[line.item] += line.quantity
             return next((item for item in sorted(wanted) if wanted[item] > most), None)
 
-        item = await self._answering.read_now(asked, query)
+        item = await self._dispatcher.read_linearizable(context, query)
         if item is None:
             return None
-        return Refused(
+        return ApiError(
             "too_large",
             f"You may order {most} of {item} before you have paid for them: take fewer,"
             " or pay for your other orders first.",
             {"item": item, "most": most},
         )
 
-    async def _recall(self, asked: Asked, command: KeyedCommand) -> Answer | None:
+    async def _recall(
+        self, context: RequestContext, command: KeyedCommand
+    ) -> CommandResult | None:
         """Return the command's stored outcome or early rejection, or None if it has
         none.
         """
         now = self._store.now()
 
-        def query(tables: Tables) -> Answer | None:
-            answer = remembered(tables, command, time_at(tables, now))
-            if answer is None and group_id(tables) is None:
-                return FORMING
-            return answer
+        def query(tables: Tables) -> CommandResult | None:
+            result = known_result(tables, command, time_at(tables, now))
+            if result is None and group_id(tables) is None:
+                return NOT_BOOTSTRAPPED
+            return result
 
-        return await self._answering.read_now(asked, query)
+        return await self._dispatcher.read_linearizable(context, query)
 
-    async def _as_finished(self, asked: Asked, command: BeginCheckout) -> Answer | None:
+    async def _as_finished(
+        self, context: RequestContext, command: BeginCheckout
+    ) -> CommandResult | None:
         """Look up, by its idempotency key, a checkout that another leader finished.
 
         The checkout has begun, so a failed lookup is reported as an unknown outcome.
         """
         try:
-            answer = await self._recall(asked, command)
-        except Refused:
+            result = await self._recall(context, command)
+        except ApiError:
             raise _undecided() from None
-        return None if answer == accounts.UNAUTHENTICATED else answer
+        return None if result == accounts.UNAUTHENTICATED else result
 
     async def _ask_inventory(
-        self, asked: Asked, item: str, late: Callable[[], Refused]
+        self, context: RequestContext, item: str, late: Callable[[], ApiError]
     ) -> msgspec.Raw:
         """Look an item up at the inventory's leader. Raise ``make_error()`` on any
         failure.
         """
         reached = self._inventory.call(
-            "find_item", {"item": item}, resend=True, deadline=asked.deadline
+            "find_item", {"item": item}, resend=True, deadline=context.deadline
         )
         try:
-            return await self._answering.until(asked.deadline, reached, late)
-        except Refused:
+            return await self._dispatcher.wait_until(context.deadline, reached, late)
+        except ApiError:
             # Nothing has been written yet, so every failure is reported the same way.
             raise late() from None
 
-    async def _outcome(self, asked: Asked, begun: CheckoutBegun) -> Outcome:
-        settled = self._coordinator.settle(begun)
+    async def _outcome(
+        self, context: RequestContext, begun: CheckoutBegun
+    ) -> SagaOutcome:
+        settled = self._coordinator.run_saga(begun)
         try:
-            return await self._answering.until(asked.deadline, settled, _undecided)
-        except DeposedError:
+            return await self._dispatcher.wait_until(
+                context.deadline, settled, _undecided
+            )
+        except LeadershipLostError:
             # The next leader finishes the checkout.
             raise _undecided() from None
 
 
-def _not_known() -> Refused:
-    return Refused("unavailable", "the session is not known here yet: ask another")
+def _not_known() -> ApiError:
+    return ApiError("unavailable", "the session is not known here yet: ask another")
 
 
-def _frozen() -> Refused:
-    return Refused(
+def _frozen() -> ApiError:
+    return ApiError(
         "unavailable",
         "a checkout of this cart is not decided yet: nothing was done, try again",
     )
 
 
-def _unchecked(item: str) -> Refused:
-    return Refused(
+def _unchecked(item: str) -> ApiError:
+    return ApiError(
         "unavailable",
         f"whether there is an item {item} cannot be checked at the moment",
     )
 
 
-def _no_inventory() -> Refused:
-    return Refused(
+def _no_inventory() -> ApiError:
+    return ApiError(
         "unavailable",
         "the inventory does not answer: nothing was done, check out again later",
     )
 
 
-def _undecided() -> Refused:
-    return Refused(
+def _undecided() -> ApiError:
+    return ApiError(
         "timeout",
         "the checkout is not decided yet, and will be without your help: asking again"
         " with the same key finds out",

@@ -12,14 +12,14 @@ from typing import TYPE_CHECKING
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
     import msgspec
     from twisted.internet.interfaces import IReactorTime
 
 
-class _Waiting:
+class _Waiter:
     """A caller that is waiting for a read.
 
     :ivar read_deadline: The deadline of the read that it shared.
@@ -27,8 +27,8 @@ class _Waiting:
 
     def __init__(self, deadline: float) -> None:
         self.deadline = deadline
-        self.tried_until = deadline
-        self.answer: Deferred[msgspec.Raw] = Deferred()
+        self.read_deadline = deadline
+        self.result: Deferred[msgspec.Raw] = Deferred()
 
 
 class SharedRead:
@@ -42,39 +42,39 @@ class SharedRead:
     ) -> None:
         self._clock = clock
         self._read = read
-        self._waiting: list[_Waiting] = []
-        self._under_way = False
+        self._waiters: list[_Waiter] = []
+        self._is_reading = False
 
-    async def ask(self, deadline: float) -> msgspec.Raw:
+    async def get(self, deadline: float) -> msgspec.Raw:
         """Return the result of a read that was sent after this call.
 
         :raises Refused: The read failed, or ``deadline`` has passed.
         """
         while True:
-            mine = _Waiting(deadline)
-            self._waiting.append(mine)
-            if not self._under_way:
+            waiter = _Waiter(deadline)
+            self._waiters.append(waiter)
+            if not self._is_reading:
                 Deferred.fromCoroutine(self._serve())
             try:
-                return await mine.answer
-            except Refused:
+                return await waiter.result
+            except ApiError:
                 # Retry if the read only timed out at another caller's earlier deadline.
-                if not mine.tried_until <= self._clock.seconds() < deadline:
+                if not waiter.read_deadline <= self._clock.seconds() < deadline:
                     raise
 
     async def _serve(self) -> None:
-        self._under_way = True
-        while self._waiting:
-            served, self._waiting = self._waiting, []
-            deadline = min(waiting.deadline for waiting in served)
+        self._is_reading = True
+        while self._waiters:
+            batch, self._waiters = self._waiters, []
+            deadline = min(waiter.deadline for waiter in batch)
             try:
-                answer = await self._read(deadline)
+                result = await self._read(deadline)
             except Exception:
                 failure = Failure()
-                for waiting in served:
-                    waiting.tried_until = deadline
-                    waiting.answer.errback(failure)
+                for waiter in batch:
+                    waiter.read_deadline = deadline
+                    waiter.result.errback(failure)
             else:
-                for waiting in served:
-                    waiting.answer.callback(answer)
-        self._under_way = False
+                for waiter in batch:
+                    waiter.result.callback(result)
+        self._is_reading = False

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.config.shop import tax_text
+from cartnet.config.shop import format_tax_rate
 from cartnet.shop.api.responses import ShopInfo, ShopPage
 
 if TYPE_CHECKING:
-    from cartnet.config.shop import Shop
-    from cartnet.shop.pricing.currencies import Currency
+    from cartnet.base.currencies import Currency
+    from cartnet.config.shop import ShopConfig
 
 
-def info_of(shop: Shop, currency: Currency, mail: bool) -> ShopInfo:
+def shop_info(shop: ShopConfig, currency: Currency, mail: bool) -> ShopInfo:
     """Return a shop's public settings. ``mail`` is whether it mails reset links."""
     terms = shop.terms
     return ShopInfo(
@@ -29,7 +29,7 @@ def info_of(shop: Shop, currency: Currency, mail: bool) -> ShopInfo:
         shop.payment_text,
         terms.shipping,
         terms.shipping_free_from,
-        None if terms.tax is None else tax_text(terms.tax),
+        None if terms.tax is None else format_tax_rate(terms.tax),
         mail,
         terms.payment_seconds // 60 or None,
     )

@@ -7,10 +7,10 @@ from collections import OrderedDict, deque
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     LOGIN_DELAY_SECONDS_MAX,
-    LOGIN_FAILURES_FREE,
+    LOGIN_FAILURES_BEFORE_DELAY,
     LOGIN_FAILURES_PER_MINUTE_MAX,
     LOGIN_FAILURES_REMEMBERED_MAX,
     LOGIN_FAILURES_SECONDS_MAX,
@@ -20,10 +20,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
 
-def _rate_limited(message: str, seconds: float) -> Refused:
+def _rate_limited(message: str, seconds: float) -> ApiError:
     # Round up, so that a client that waits this long is admitted.
     retry_after = max(1, math.ceil(seconds))
-    return Refused("rate_limited", message, {"retry_after": retry_after})
+    return ApiError("rate_limited", message, {"retry_after": retry_after})
 
 
 class RateLimit:
@@ -75,7 +75,7 @@ class RateLimit:
 
 
 @dataclass(frozen=True)
-class Attempt:
+class LoginAttempt:
     """A login attempt.
 
     :ivar address: The client's address. It is None if an older balancer did not send
@@ -123,25 +123,25 @@ class LoginFailures:
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,
         )
 
-    def check(self, attempt: Attempt) -> None:
+    def check(self, attempt: LoginAttempt) -> None:
         """Raise ``rate_limited`` if the attempt has to wait."""
-        for key in _crowds(attempt):
+        for key in _rate_limit_keys(attempt):
             self._rate.check(key)
         failures = self._failures.get(attempt.origin)
-        if failures is None or failures.count < LOGIN_FAILURES_FREE:
+        if failures is None or failures.count < LOGIN_FAILURES_BEFORE_DELAY:
             return
         now = self._clock.seconds()
         if now >= failures.last + LOGIN_FAILURES_SECONDS_MAX:
             del self._failures[attempt.origin]
             return
-        doublings = min(failures.count - LOGIN_FAILURES_FREE, 16)
+        doublings = min(failures.count - LOGIN_FAILURES_BEFORE_DELAY, 16)
         wait = failures.last + min(2.0**doublings, LOGIN_DELAY_SECONDS_MAX) - now
         if wait > 0:
             raise _rate_limited("too many failed logins of this account", wait)
 
-    def failed(self, attempt: Attempt) -> None:
+    def record_failure(self, attempt: LoginAttempt) -> None:
         """Count a failed attempt."""
-        for key in _crowds(attempt):
+        for key in _rate_limit_keys(attempt):
             self._rate.count(key)
         now = self._clock.seconds()
         failures = self._failures.setdefault(attempt.origin, _Failures(0, now))
@@ -153,12 +153,12 @@ class LoginFailures:
         if len(self._failures) > LOGIN_FAILURES_REMEMBERED_MAX:
             self._failures.popitem(last=False)
 
-    def succeeded(self, attempt: Attempt) -> None:
+    def record_success(self, attempt: LoginAttempt) -> None:
         """Clear the failures of the attempt's origin after a successful login."""
         self._failures.pop(attempt.origin, None)
 
 
-def _crowds(attempt: Attempt) -> list[str]:
+def _rate_limit_keys(attempt: LoginAttempt) -> list[str]:
     """Return the per-account and per-address rate limit keys of an attempt."""
     if attempt.device is not None:
         return []

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN, FEED_SHARE_OF_TIME
-from cartnet.base.timeouts import within
+from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.api.capabilities import of_checkout
-from cartnet.shop.api.poller import Audience, Watcher
+from cartnet.shop.api.capabilities import checkout_arguments
+from cartnet.shop.api.poller import FeedSubscription, Subscribers
 from cartnet.shop.carts import rules as carts
 
 if TYPE_CHECKING:
@@ -36,13 +36,15 @@ _KEPT_ALIVE_STALE: Final = b'{"stale":true}'
 """Keep-alive events. The stale one is sent while this replica knows no leader."""
 
 
-class _Watcher(Watcher):
+class _Watcher(FeedSubscription):
     """A subscription to one session's cart, with the cart state that was last sent."""
 
-    def __init__(self, audience: Audience[_Watcher], sink: Sink, session: str) -> None:
+    def __init__(
+        self, audience: Subscribers[_Watcher], sink: Sink, session: str
+    ) -> None:
         super().__init__(audience, sink)
         self.session = session
-        self.state: carts.State | None = None
+        self.state: carts.CartState | None = None
 
 
 class CartFeed:
@@ -61,17 +63,17 @@ class CartFeed:
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self._store = store
         self._clock = clock
         self._request_timeout = request_timeout
         self._takes: tuple[str, ...] = ()
-        self._audience: Audience[_Watcher] = Audience(
-            clock, self._send_changes, self._keep_alive, logger, broken
+        self._audience: Subscribers[_Watcher] = Subscribers(
+            clock, self._send_changes, self._keep_alive, logger, on_fatal_error
         )
 
-    def subscribe(self, session: str, sink: Sink) -> Watcher:
+    def subscribe(self, session: str, sink: Sink) -> FeedSubscription:
         """Start sending a session's cart to ``sink``.
 
         :param session: The SHA-256 of a session token that this replica has verified.
@@ -92,7 +94,7 @@ class CartFeed:
         """Send changed carts to writable subscribers, and end those whose session is
         over.
         """
-        takes = of_checkout(self._store.version)
+        takes = checkout_arguments(self._store.version)
         if takes != self._takes:
             # An upgrade has changed `checkout_takes`, so send every cart again.
             self._takes = takes
@@ -102,8 +104,8 @@ class CartFeed:
         began = self._clock.seconds()
         try:
             states, lacking = await self._read(watchers)
-        except Refused:
-            self._audience.rounds.due = True
+        except ApiError:
+            self._audience.poller.due = True
             return FEED_RETRY_SECONDS
         events = {user: _encode(cart) for user, cart in lacking.items()}
         for watcher in watchers:
@@ -114,7 +116,7 @@ class CartFeed:
 
     def _read(
         self, watchers: list[_Watcher]
-    ) -> Deferred[tuple[dict[str, carts.State], dict[str, Cart]]]:
+    ) -> Deferred[tuple[dict[str, carts.CartState], dict[str, Cart]]]:
         """Read each session's cart state, and the changed carts by username."""
         had = [(watcher.session, watcher.state) for watcher in watchers]
         sessions = list(dict.fromkeys(session for session, _ in had))
@@ -123,7 +125,7 @@ class CartFeed:
 
         def query(
             tables: Tables,
-        ) -> tuple[dict[str, carts.State], dict[str, Cart]]:
+        ) -> tuple[dict[str, carts.CartState], dict[str, Cart]]:
             states = carts.states(tables, sessions, time_at(tables, now))
             lacking: dict[str, Cart] = {}
             for session, state in had:
@@ -134,16 +136,16 @@ class CartFeed:
             return states, lacking
 
         reading = self._store.read(query, stale=True)
-        return within(self._clock, self._request_timeout, reading, _unread)
+        return with_timeout(self._clock, self._request_timeout, reading, _unread)
 
     def _send(
-        self, watcher: _Watcher, state: carts.State | None, events: dict[str, bytes]
+        self, watcher: _Watcher, state: carts.CartState | None, events: dict[str, bytes]
     ) -> None:
         if state is None:
             # This replica knew the session when the watch began, so the session has
             # ended. Replication lag cannot explain its absence.
             watcher.cancel()
-            watcher.sink.end(UNAUTHENTICATED.refused())
+            watcher.sink.end(UNAUTHENTICATED.to_error())
         elif state != watcher.state:
             watcher.state = state
             watcher.sink.send(events[state.username])
@@ -159,5 +161,5 @@ class CartFeed:
         self._audience.wake()
 
 
-def _unread() -> Refused:
-    return Refused("unavailable", "not read in time")
+def _unread() -> ApiError:
+    return ApiError("unavailable", "not read in time")

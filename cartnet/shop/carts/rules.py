@@ -12,9 +12,9 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
 from cartnet.replication.objects.layout import interned
-from cartnet.replication.objects.tables import Memory
+from cartnet.replication.objects.tables import CacheView
 from cartnet.shop.machines import results, state
-from cartnet.shop.machines.results import Frozen, Refusal
+from cartnet.shop.machines.results import CartFrozen, CommandRejected
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -22,31 +22,33 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import CartItem
 
-LINES_TOO_MANY: Final = Refusal(
+LINES_TOO_MANY: Final = CommandRejected(
     "too_large", f"A cart holds at most {CART_LINES_MAX} different items."
 )
-QUANTITY_TOO_LARGE: Final = Refusal(
+QUANTITY_TOO_LARGE: Final = CommandRejected(
     "too_large", f"A cart holds at most {QUANTITY_MAX} of an item."
 )
 
-LEFT: Final = -1
+ABANDONED_VERSION: Final = -1
 """The version that marks a frozen guest cart whose session has ended."""
 
-_AT_ONCE: Final = 500
+_SESSIONS_PER_QUERY: Final = 500
 """The number of sessions per SQL statement, which allows only so many parameters."""
 
 
-def find(tables: Tables, username: str) -> state.Cart:
+def find(tables: Tables, username: str) -> state.CartRow:
     """Return the user's cart row, or an empty cart of version 0 if there is none."""
-    return tables.get(state.Cart, username) or state.Cart(username)
+    return tables.get(state.CartRow, username) or state.CartRow(username)
 
 
 def read(tables: Tables, username: str) -> results.Cart:
     """Return the user's cart as a response."""
-    return shown(find(tables, username))
+    return to_response(find(tables, username))
 
 
-def shown(cart: state.Cart, checkout_takes: tuple[str, ...] = ()) -> results.Cart:
+def to_response(
+    cart: state.CartRow, checkout_takes: tuple[str, ...] = ()
+) -> results.Cart:
     """Convert a cart row to a response.
 
     Commands return the row itself, so that followers do not pay for this conversion.
@@ -55,26 +57,26 @@ def shown(cart: state.Cart, checkout_takes: tuple[str, ...] = ()) -> results.Car
     return results.Cart(cart.version, lines, cart.pending, checkout_takes)
 
 
-def change(
-    tables: Tables, index: int, cart: state.Cart, item: str, quantity: int
-) -> state.Cart | Frozen | Refusal:
+def set_quantity(
+    tables: Tables, index: int, cart: state.CartRow, item: str, quantity: int
+) -> state.CartRow | CartFrozen | CommandRejected:
     """Set the quantity of ``item`` and store the cart. A quantity of 0 removes it."""
     changed = with_quantity(cart, index, item, quantity)
-    if isinstance(changed, state.Cart) and changed is not cart:
+    if isinstance(changed, state.CartRow) and changed is not cart:
         tables.put(changed)
     return changed
 
 
 def merge(
-    tables: Tables, index: int, cart: state.Cart, items: Sequence[CartItem]
-) -> state.Cart | Frozen | Refusal:
+    tables: Tables, index: int, cart: state.CartRow, items: Sequence[CartItem]
+) -> state.CartRow | CartFrozen | CommandRejected:
     """Add several items to a cart. If any is rejected, the cart stays unchanged."""
     merged = cart
     for each in items:
         assert each.quantity > 0, "form is checked before the log"
         quantity = quantity_of(merged, each.item) + each.quantity
         changed = with_quantity(merged, index, each.item, quantity)
-        if not isinstance(changed, state.Cart):
+        if not isinstance(changed, state.CartRow):
             return changed
         merged = changed
     merged = replace(merged, version=cart.version + 1)
@@ -83,12 +85,12 @@ def merge(
 
 
 def with_quantity(
-    cart: state.Cart, index: int, item: str, quantity: int
-) -> state.Cart | Frozen | Refusal:
+    cart: state.CartRow, index: int, item: str, quantity: int
+) -> state.CartRow | CartFrozen | CommandRejected:
     """Return a copy of the cart with ``quantity`` of ``item``, or the rejection."""
     assert quantity >= 0, "form is checked before the log"
     if cart.pending is not None:
-        return Frozen(cart.pending)
+        return CartFrozen(cart.pending)
     if quantity > QUANTITY_MAX:
         return QUANTITY_TOO_LARGE
     present = quantity_of(cart, item)
@@ -109,11 +111,14 @@ def with_quantity(
     else:
         # One log entry can add several items, and each needs its own sort key.
         last = lines[-1].added_index if lines else 0
-        lines = (*lines, state.CartLine(interned(item), max(index, last + 1), quantity))
-    return state.Cart(cart.username, cart.version + 1, None, lines)
+        lines = (
+            *lines,
+            state.CartLineRow(interned(item), max(index, last + 1), quantity),
+        )
+    return state.CartRow(cart.username, cart.version + 1, None, lines)
 
 
-def quantity_of(cart: state.Cart, item: str) -> int:
+def quantity_of(cart: state.CartRow, item: str) -> int:
     """Return the quantity of an item in a cart, or 0."""
     for line in cart.lines:
         if line.item == item:
@@ -121,7 +126,7 @@ def quantity_of(cart: state.Cart, item: str) -> int:
     return 0
 
 
-def freeze(tables: Tables, cart: state.Cart, order: str) -> None:
+def freeze(tables: Tables, cart: state.CartRow, order: str) -> None:
     """Block changes to the cart until the checkout of ``order`` is finished."""
     tables.put(replace(cart, pending=order))
 
@@ -133,10 +138,10 @@ def unfreeze(tables: Tables, username: str) -> None:
 
 def empty(tables: Tables, username: str) -> None:
     """Empty and unfreeze the cart after its order was placed."""
-    tables.put(state.Cart(username, find(tables, username).version + 1))
+    tables.put(state.CartRow(username, find(tables, username).version + 1))
 
 
-class State(NamedTuple):
+class CartState(NamedTuple):
     """A cart's owner, and the fields that reveal whether the cart has changed."""
 
     username: str
@@ -144,29 +149,29 @@ class State(NamedTuple):
     pending: str | None
 
 
-def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, State]:
+def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, CartState]:
     """Return the cart state for each of the sessions that is still valid.
 
     :param sessions: Hashes of session tokens.
     :param now: The log time at which to check expiry, in Unix seconds.
     """
-    found: dict[str, State] = {}
+    found: dict[str, CartState] = {}
     # Avoid SQL here, which would force a flush on every poll.
-    if isinstance(tables, Memory):
+    if isinstance(tables, CacheView):
         for session in sessions:
-            known = tables.get(state.Session, session)
+            known = tables.get(state.SessionRow, session)
             if known is not None and known.ends_at > now:
                 cart = find(tables, known.username)
-                found[session] = State(cart.username, cart.version, cart.pending)
+                found[session] = CartState(cart.username, cart.version, cart.pending)
         return found
-    for first in range(0, len(sessions), _AT_ONCE):
-        some = sessions[first : first + _AT_ONCE]
-        marks = ", ".join("?" * len(some))
+    for first in range(0, len(sessions), _SESSIONS_PER_QUERY):
+        batch = sessions[first : first + _SESSIONS_PER_QUERY]
+        placeholders = ", ".join("?" * len(batch))
         tables.cursor.execute(
             "SELECT s.session, s.username, COALESCE(c.version, 0), c.pending"  # noqa: S608 (only placeholders are interpolated)
             " FROM sessions s LEFT JOIN carts c ON c.username = s.username"
-            f" WHERE s.session IN ({marks}) AND s.ends_at > ?",
-            (*some, now),
+            f" WHERE s.session IN ({placeholders}) AND s.ends_at > ?",
+            (*batch, now),
         )
-        found.update({row[0]: State(*row[1:]) for row in tables.cursor.fetchall()})
+        found.update({row[0]: CartState(*row[1:]) for row in tables.cursor.fetchall()})
     return found

@@ -8,20 +8,20 @@ import msgspec
 from twisted.internet import defer
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
-from cartnet.shop.machines.results import Changes, Inventory, Item
+from cartnet.shop.machines.results import CatalogueChanges, Inventory, Item
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.client.interfaces import Client, WatchHandle
 
 STALE_EVENTS_MAX = 2
 """After this many stale events in a row, switch replicas: this one may be cut off."""
 
 
-class InventoryEvent(Changes, frozen=True):
+class InventoryEvent(CatalogueChanges, frozen=True):
     """One event of the inventory's feed.
 
     :ivar stale: Whether the replica that sent it knows no leader.
@@ -33,7 +33,7 @@ class InventoryEvent(Changes, frozen=True):
 _EVENT = msgspec.json.Decoder(InventoryEvent)
 
 
-class Catalogue:
+class CatalogueCache:
     """A copy of the catalogue as of :attr:`revision`.
 
     After each event, the copy equals the inventory's table at the event's revision.
@@ -52,7 +52,7 @@ class Catalogue:
         self.ready = False
         self.stale = True
         self._inventory = inventory
-        self._watch: Following | None = None
+        self._watch: WatchHandle | None = None
         self._stale_events = 0
         self._listeners: dict[Callable[[], None], None] = {}
         # The revision of each item's last change is tracked, for watches that resume.
@@ -64,7 +64,10 @@ class Catalogue:
         """Start following the inventory's feed."""
         assert self._watch is None
         self._watch = self._inventory.watch(
-            "watch_inventory", self._resume, self._event, self._followed
+            "watch_inventory",
+            self._resume_arguments,
+            self._on_event,
+            self._on_connection_change,
         )
 
     def stop(self) -> None:
@@ -73,7 +76,7 @@ class Catalogue:
             self._watch.stop()
             self._watch = None
 
-    def known(self, item: str, *, hidden: bool = False) -> bool:
+    def has_item(self, item: str, *, hidden: bool = False) -> bool:
         """Return whether an item is cached. Hidden items count only with ``hidden``."""
         found = self.items.get(item)
         return found is not None and (hidden or not found.hidden)
@@ -88,7 +91,9 @@ class Catalogue:
         shown = [item for item in items if hidden or not item.hidden]
         return Inventory(self.revision, tuple(shown))
 
-    def changes(self, from_revision: int | None, *, hidden: bool = True) -> Changes:
+    def changes(
+        self, from_revision: int | None, *, hidden: bool = True
+    ) -> CatalogueChanges:
         """Return the changes since ``from_revision``.
 
         Return the full catalogue if that revision is None, ahead of the cache or too
@@ -98,21 +103,25 @@ class Catalogue:
             from_revision is None
             or not self._complete_since <= from_revision <= self.revision
         ):
-            return self._all(hidden=hidden)
+            return self._full_update(hidden=hidden)
         if from_revision == self.revision:
-            return Changes(self.revision, False, (), ())
+            return CatalogueChanges(self.revision, False, (), ())
         changed = sorted(
             item for item, at in self._changed_at.items() if at > from_revision
         )
         if len(changed) > CATALOGUE_ITEMS_MAX:
-            return self._all(hidden=hidden)
-        here = [item for item in changed if self.known(item, hidden=hidden)]
-        gone = [item for item in changed if not self.known(item, hidden=hidden)]
-        items = tuple([self.items[item] for item in here])
-        return Changes(self.revision, False, items, tuple(gone))
+            return self._full_update(hidden=hidden)
+        visible = [item for item in changed if self.has_item(item, hidden=hidden)]
+        removed_ids = [
+            item for item in changed if not self.has_item(item, hidden=hidden)
+        ]
+        items = tuple([self.items[item] for item in visible])
+        return CatalogueChanges(self.revision, False, items, tuple(removed_ids))
 
-    def _all(self, *, hidden: bool) -> Changes:
-        return Changes(self.revision, True, self.inventory(hidden=hidden).items, ())
+    def _full_update(self, *, hidden: bool) -> CatalogueChanges:
+        return CatalogueChanges(
+            self.revision, True, self.inventory(hidden=hidden).items, ()
+        )
 
     def listen(self, listener: Callable[[], None]) -> Callable[[], object]:
         """Call ``listener`` after each change. Return a function to remove it."""
@@ -138,24 +147,24 @@ class Catalogue:
         if inventory.revision > self.revision:
             self.apply(InventoryEvent(inventory.revision, True, inventory.items, ()))
 
-    def _resume(self) -> dict[str, Any]:
+    def _resume_arguments(self) -> dict[str, Any]:
         self._resumed_from = self.revision
         known = {"from_revision": self.revision} if self.ready else {}
         return {**known, "all": True}
 
-    def _followed(self, followed: bool) -> None:
-        if not followed:
+    def _on_connection_change(self, is_connected: bool) -> None:
+        if not is_connected:
             self.stale = True
             self._stale_events = 0
 
-    def _event(self, raw: msgspec.Raw) -> None:
+    def _on_event(self, raw: msgspec.Raw) -> None:
         event = _EVENT.decode(raw)
         self.stale = event.stale
         self._stale_events = self._stale_events + 1 if event.stale else 0
         self.apply(event)
         if self._stale_events >= STALE_EVENTS_MAX and self._watch is not None:
             self._stale_events = 0
-            self._watch.leave()
+            self._watch.fail_over()
 
     def apply(self, event: InventoryEvent) -> None:
         """Apply one event of the feed to the cache."""

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
     from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.catalogue.cache import Catalogue
+    from cartnet.shop.catalogue.cache import CatalogueCache
 
 TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
 """The interval of the keep-alive check, short enough that no watch is idle for 5 s."""
@@ -22,7 +22,7 @@ TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
 _ENCODER = msgspec.json.Encoder()
 
 
-class CatalogueFeed:
+class CachedCatalogueFeed:
     """Sends catalogue changes to all subscribers, and encodes each event only once.
 
     Only a revision is kept for each subscriber. Its missing changes are computed from
@@ -30,7 +30,7 @@ class CatalogueFeed:
     """
 
     def __init__(
-        self, catalogue: Catalogue, clock: IReactorTime, *, hidden: bool = False
+        self, catalogue: CatalogueCache, clock: IReactorTime, *, hidden: bool = False
     ) -> None:
         """:param hidden: Whether the subscribers see hidden items."""
         self._catalogue = catalogue
@@ -106,7 +106,7 @@ class _Watcher:
     """One watcher's place in the feed: its subscription."""
 
     def __init__(
-        self, feed: CatalogueFeed, sink: Sink, from_revision: int | None
+        self, feed: CachedCatalogueFeed, sink: Sink, from_revision: int | None
     ) -> None:
         self._feed = feed
         self._sink = sink

@@ -8,16 +8,16 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     FEED_RETRY_SECONDS,
     FEED_REVISIONS_AT_ONCE_MAX,
     FEED_SECONDS_MIN,
 )
-from cartnet.base.timeouts import within
-from cartnet.shop.api.poller import Audience, Watcher
+from cartnet.base.timeouts import with_timeout
+from cartnet.shop.api.poller import FeedSubscription, Subscribers
 from cartnet.shop.machines.inventory import changes
-from cartnet.shop.machines.results import Changes
+from cartnet.shop.machines.results import CatalogueChanges
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 _encode = msgspec.json.Encoder().encode
 
 
-class _Watcher(Watcher):
+class _Watcher(FeedSubscription):
     """A subscription to the catalogue, with the revision that the subscriber has.
 
     :ivar revision: None until the first event, unless the watch resumed from a
@@ -45,25 +45,25 @@ class _Watcher(Watcher):
     """
 
     def __init__(
-        self, audience: Audience[_Watcher], sink: Sink, revision: int | None
+        self, audience: Subscribers[_Watcher], sink: Sink, revision: int | None
     ) -> None:
         super().__init__(audience, sink)
         self.revision = revision
-        self.greeted = False
-        self.patience: IDelayedCall | None = None
+        self.has_first_event = False
+        self.catch_up_timer: IDelayedCall | None = None
 
     @override
     def cancel(self) -> None:
-        self.end_patience()
+        self.cancel_catch_up_timer()
         super().cancel()
 
-    def end_patience(self) -> None:
-        patience, self.patience = self.patience, None
-        if patience is not None and patience.active():
-            patience.cancel()
+    def cancel_catch_up_timer(self) -> None:
+        timer, self.catch_up_timer = self.catch_up_timer, None
+        if timer is not None and timer.active():
+            timer.cancel()
 
 
-class Feed:
+class CatalogueFeed:
     """Sends catalogue changes to subscribers as this replica applies them.
 
     Only a revision is kept for each subscriber, so a slow one receives merged changes.
@@ -79,7 +79,7 @@ class Feed:
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         *,
         hidden: bool = True,
     ) -> None:
@@ -88,19 +88,19 @@ class Feed:
         self._clock = clock
         self._request_timeout = request_timeout
         self._logger = logger
-        self._audience: Audience[_Watcher] = Audience(
-            clock, self._send_changes, self._keep_alive, logger, broken
+        self._audience: Subscribers[_Watcher] = Subscribers(
+            clock, self._send_changes, self._keep_alive, logger, on_fatal_error
         )
         # The changes since each revision, cached until the next entry is applied.
-        self._known: dict[int | None, _Lacking] = {}
-        self._waits = False
+        self._deltas: dict[int | None, _Delta] = {}
+        self._is_retrying = False
 
     @property
-    def watchers(self) -> int:
+    def subscriber_count(self) -> int:
         """The number of subscribers."""
         return len(self._audience)
 
-    def subscribe(self, from_revision: int | None, sink: Sink) -> Watcher:
+    def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
         """Send the changes since ``from_revision`` to ``sink``, and then all later
         ones.
         """
@@ -108,7 +108,7 @@ class Feed:
 
     def applied(self) -> None:
         """Something has been applied, which may have changed the inventory."""
-        self._known.clear()
+        self._deltas.clear()
         self._audience.wake()
 
     def stop(self) -> None:
@@ -122,77 +122,81 @@ class Feed:
         unknown = dict.fromkeys(
             watcher.revision
             for watcher in self._audience
-            if watcher.sink.writable and watcher.revision not in self._known
+            if watcher.sink.writable and watcher.revision not in self._deltas
         )
         revisions = tuple(unknown)[:FEED_REVISIONS_AT_ONCE_MAX]
         if len(revisions) < len(unknown):
-            self._audience.rounds.due = True
-        known = dict(self._known)
-        waited, self._waits = self._waits, False
+            self._audience.poller.due = True
+        deltas = dict(self._deltas)
+        was_retrying, self._is_retrying = self._is_retrying, False
         if revisions:
             try:
-                known.update(await self._read(revisions))
-            except Refused as refused:
-                if not waited:
+                deltas.update(await self._read(revisions))
+            except ApiError as error:
+                if not was_retrying:
                     self._logger.info(
-                        "the feed waits: {message}", message=refused.message
+                        "the feed waits: {message}", message=error.message
                     )
-                self._audience.rounds.due = self._waits = True
-        if not self._audience.rounds.due:
+                self._audience.poller.due = self._is_retrying = True
+        if not self._audience.poller.due:
             # Nothing was applied during the read, so the result is valid for later
             # polls.
-            self._known = known
+            self._deltas = deltas
         for watcher in self._audience:
-            lacking = known.get(watcher.revision)
-            if lacking is not None and watcher.sink.writable:
-                self._send(watcher, lacking)
-        return FEED_RETRY_SECONDS if self._waits else FEED_SECONDS_MIN
+            delta = deltas.get(watcher.revision)
+            if delta is not None and watcher.sink.writable:
+                self._send(watcher, delta)
+        return FEED_RETRY_SECONDS if self._is_retrying else FEED_SECONDS_MIN
 
-    async def _read(self, revisions: tuple[int | None, ...]) -> dict[Any, _Lacking]:
+    async def _read(self, revisions: tuple[int | None, ...]) -> dict[Any, _Delta]:
         found = await self._query(revisions, stale=True)
-        ahead = tuple([have for have in revisions if found[have].behind(have)])
-        if ahead and self._store.leads:
+        ahead = tuple(
+            [revision for revision in revisions if found[revision].is_behind(revision)]
+        )
+        if ahead and self._store.is_leader:
             # A follower can apply an entry before the leader does. A revision is only
             # invalid if a linearizable read on the leader has not reached it either.
             found.update(await self._query(ahead, stale=False))
-            for have in ahead:
-                found[have].final = True
+            for revision in ahead:
+                found[revision].is_linearizable = True
         return found
 
     async def _query(
         self, revisions: tuple[int | None, ...], *, stale: bool
-    ) -> dict[int | None, _Lacking]:
-        def query(tables: Tables) -> list[Changes]:
+    ) -> dict[int | None, _Delta]:
+        def query(tables: Tables) -> list[CatalogueChanges]:
             return [changes(tables, each, hidden=self._hidden) for each in revisions]
 
         reading = self._store.read(query, stale=stale)
-        answers = await within(self._clock, self._request_timeout, reading, _unread)
+        answers = await with_timeout(
+            self._clock, self._request_timeout, reading, _unread
+        )
         found = {
-            have: _Lacking(answer)
-            for have, answer in zip(revisions, answers, strict=True)
+            revision: _Delta(result)
+            for revision, result in zip(revisions, answers, strict=True)
         }
         # After these events every subscriber is at the latest revision, so cache that
         # too.
         latest = answers[0].revision
-        found.setdefault(latest, _Lacking(Changes(latest, False, (), ())))
+        found.setdefault(latest, _Delta(CatalogueChanges(latest, False, (), ())))
         return found
 
-    def _send(self, watcher: _Watcher, lacking: _Lacking) -> None:
-        latest = lacking.changes.revision
-        if lacking.behind(watcher.revision) and not lacking.final:
-            if watcher.patience is None and self._store.leader is not None:
-                watcher.patience = self._clock.callLater(
+    def _send(self, watcher: _Watcher, delta: _Delta) -> None:
+        latest = delta.changes.revision
+        if delta.is_behind(watcher.revision) and not delta.is_linearizable:
+            if watcher.catch_up_timer is None and self._store.leader is not None:
+                watcher.catch_up_timer = self._clock.callLater(
                     self._request_timeout, self._audience.wake
                 )
-            if watcher.patience is not None and watcher.patience.active():
+            if watcher.catch_up_timer is not None and watcher.catch_up_timer.active():
                 return
-        if watcher.revision == latest and watcher.greeted:
+        if watcher.revision == latest and watcher.has_first_event:
             return
-        watcher.end_patience()
+        watcher.cancel_catch_up_timer()
         same = watcher.revision == latest
-        event = self._empty(latest) if same else lacking.event
+        event = self._empty_event(latest) if same else delta.event
         watcher.revision = latest
-        watcher.greeted = True
+        watcher.has_first_event = True
         watcher.sink.send(event)
 
     # --- Keeping watchers company ----------------------------------------------------
@@ -202,15 +206,15 @@ class Feed:
         events: dict[int, bytes] = {}
         for watcher in self._audience:
             revision = watcher.revision
-            if not watcher.greeted or not watcher.sink.writable:
+            if not watcher.has_first_event or not watcher.sink.writable:
                 continue
             assert revision is not None, "the first event says which it is"
             event = events.get(revision)
             if event is None:
-                event = events[revision] = self._empty(revision)
+                event = events[revision] = self._empty_event(revision)
             watcher.sink.send(event)
 
-    def _empty(self, revision: int) -> bytes:
+    def _empty_event(self, revision: int) -> bytes:
         event: dict[str, Any] = {
             "revision": revision,
             "full": False,
@@ -222,25 +226,25 @@ class Feed:
         return _encode(event)
 
 
-class _Lacking:
+class _Delta:
     """The changes since one revision, encoded at most once.
 
     :ivar is_linearizable: Whether they come from a linearizable read. If so, any higher
         revision is invalid.
     """
 
-    def __init__(self, changed: Changes) -> None:
+    def __init__(self, changed: CatalogueChanges) -> None:
         self.changes = changed
-        self.final = False
+        self.is_linearizable = False
 
     @cached_property
     def event(self) -> bytes:
         return _encode(self.changes)
 
-    def behind(self, revision: int | None) -> bool:
+    def is_behind(self, revision: int | None) -> bool:
         """Return whether this replica is behind a subscriber that has ``revision``."""
         return revision is not None and self.changes.revision < revision
 
 
-def _unread() -> Refused:
-    return Refused("unavailable", "not read in time")
+def _unread() -> ApiError:
+    return ApiError("unavailable", "not read in time")

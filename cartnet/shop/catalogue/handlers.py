@@ -6,19 +6,19 @@ from functools import partial
 from typing import TYPE_CHECKING, TypeVar
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
-from cartnet.replication.objects.group import FORMING, group_id, time_at
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.definitions import writes_via
-from cartnet.shop.api.session_watch import Guarded
+from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.feed import Feed
+from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.machines import inventory
 from cartnet.shop.machines.inventory_commands import (
-    DETAILS,
+    ITEM_DETAIL_FIELDS,
     ChangeItem,
     PutItem,
     SetStock,
@@ -30,18 +30,18 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Answering
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.machines.commands import Command
     from cartnet.shop.machines.results import DescribedItem
 
 T = TypeVar("T")
 
 
-class ItemCalls:
+class CatalogueHandlers:
     """Handles catalogue calls. Any replica can serve ``watch_inventory``.
 
     :ivar public: The handlers that any client may call, by call name.
@@ -49,32 +49,39 @@ class ItemCalls:
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
-    answering: Answering
+    dispatcher: Dispatcher
     """Set by the owner after construction, because it is built from these handlers."""
 
     def __init__(
         self,
         store: Store,
-        seams: Seams,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self._logger = logger
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
-            each: Feed(store, seams.clock, request_timeout, logger, broken, hidden=each)
+            each: CatalogueFeed(
+                store,
+                environment.clock,
+                request_timeout,
+                logger,
+                on_fatal_error,
+                hidden=each,
+            )
             for each in (False, True)
         }
-        self.public: Mapping[str, Method] = {
+        self.public: Mapping[str, Handler] = {
             "get_inventory": self._get_inventory,
             "get_item": self._get_item,
             "watch_inventory": self._watch_inventory,
         }
-        self.internal: Mapping[str, Method] = {
+        self.internal: Mapping[str, Handler] = {
             "find_item": self._find_item,
             "list_items": self._list_items,
-            **dict.fromkeys(writes_via("catalogue"), self._operate),
+            **dict.fromkeys(writes_via("catalogue"), self._change_catalogue),
             "set_stock": self._set_stock,
         }
 
@@ -88,44 +95,47 @@ class ItemCalls:
         for feed in self._feeds.values():
             feed.stop()
 
-    async def _get_inventory(self, asked: Asked) -> object:
-        hidden = await self._sees_hidden(asked)
+    async def _get_inventory(self, context: RequestContext) -> object:
+        hidden = await self._include_hidden(context)
         query = partial(inventory.items, hidden=hidden)
-        return await self.answering.shown(asked, once_formed(query))
+        return await self.dispatcher.read_response(context, require_initialised(query))
 
-    async def _watch_inventory(self, asked: Asked) -> object:
-        from_revision = asked.args.from_revision
-        feed = self._feeds[await self._sees_hidden(asked)]
-        if not asked.args.all or asked.caller.trusted:
-            return Watching(lambda sink: feed.subscribe(from_revision, sink))
+    async def _watch_inventory(self, context: RequestContext) -> object:
+        from_revision = context.args.from_revision
+        feed = self._feeds[await self._include_hidden(context)]
+        if not context.args.all or context.caller.trusted:
+            return WatchResult(lambda sink: feed.subscribe(from_revision, sink))
 
         async def confirm() -> None:
             # A stale read is enough, and also works on a follower. The replica applies
             # a token's removal before any later change to an item.
-            await self.answering.store.read(self._check_right(asked), stale=True)
+            await self.dispatcher.store.read(self._right_query(context), stale=True)
 
-        clock = self.answering.seams.clock
-        return Watching(
-            lambda sink: Guarded(
+        clock = self.dispatcher.environment.clock
+        return WatchResult(
+            lambda sink: SessionCheckedSubscription(
                 sink, feed.subscribe(from_revision, sink), confirm, clock, self._logger
             )
         )
 
-    async def _sees_hidden(self, asked: Asked) -> bool:
+    async def _include_hidden(self, context: RequestContext) -> bool:
         """Return whether hidden items were requested. Raise if the caller may not see
         them.
         """
-        if asked.args.all and not asked.caller.trusted:
-            await self._confirm(asked)
-        return bool(asked.args.all)
+        if context.args.all and not context.caller.trusted:
+            await self._require_right(context)
+        return bool(context.args.all)
 
-    async def _confirm(self, asked: Asked) -> None:
+    async def _require_right(self, context: RequestContext) -> None:
         """Raise unless the caller has the right ``catalogue``."""
-        await self.answering.read_now(asked, self._check_right(asked))
+        await self.dispatcher.read_linearizable(context, self._right_query(context))
 
-    def _check_right(self, asked: Asked) -> Callable[[Tables], None]:
+    def _right_query(self, context: RequestContext) -> Callable[[Tables], None]:
         """Return a query that raises unless the caller has the right ``catalogue``."""
-        session, now = self.answering.session(asked), self.answering.store.now()
+        session, now = (
+            self.dispatcher.session_hash(context),
+            self.dispatcher.store.now(),
+        )
 
         def query(tables: Tables) -> None:
             found = staff_rules.find(tables, session, time_at(tables, now))
@@ -136,74 +146,74 @@ class ItemCalls:
 
         return query
 
-    async def _find_item(self, asked: Asked) -> object:
-        item = asked.args.item
-        found = await self.answering.read(
-            asked, once_formed(lambda tables: inventory.find(tables, item))
+    async def _find_item(self, context: RequestContext) -> object:
+        item = context.args.item
+        found = await self.dispatcher.read(
+            context, require_initialised(lambda tables: inventory.find(tables, item))
         )
         return {"item": None if found is None or found.hidden else found}
 
-    async def _get_item(self, asked: Asked) -> object:
-        item, hidden = asked.args.item, await self._sees_hidden(asked)
+    async def _get_item(self, context: RequestContext) -> object:
+        item, hidden = context.args.item, await self._include_hidden(context)
 
         def query(tables: Tables) -> DescribedItem:
             found = inventory.find(tables, item)
             if found is None or (found.hidden and not hidden):
                 inventory.ITEM_UNKNOWN.raise_()
-            return catalogue.described(tables, found)
+            return catalogue.with_description(tables, found)
 
-        return await self.answering.shown(asked, once_formed(query))
+        return await self.dispatcher.read_response(context, require_initialised(query))
 
-    async def _list_items(self, asked: Asked) -> object:
-        if asked.args.by is None:
-            await self._confirm(asked)
-        after = asked.args.after
-        return await self.answering.read_now(
-            asked,
-            once_formed(
-                lambda tables: catalogue.listing(tables, after, ORDERS_PAGE_BYTES_MAX)
+    async def _list_items(self, context: RequestContext) -> object:
+        if context.args.by is None:
+            await self._require_right(context)
+        after = context.args.after
+        return await self.dispatcher.read_linearizable(
+            context,
+            require_initialised(
+                lambda tables: catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
             ),
         )
 
-    async def _operate(self, asked: Asked) -> object:
+    async def _change_catalogue(self, context: RequestContext) -> object:
         """Propose the catalogue command that the call's definition specifies."""
         session = None
         # Only the cluster's processes can make these calls. A call without a session is
         # either a reset from the admin line, or comes from a balancer that has checked
         # the rights of `by`.
-        resets = asked.request.call == "reset_inventory"
-        if asked.request.session is not None or not (resets or asked.args.by):
-            session = self.answering.session(asked)
-        command = self.answering.command(asked, session)
-        if self.answering.store.version < versions.DESCRIBED:
-            _refuse_details(command)
-        return await self.answering.propose(command, asked.deadline)
+        is_reset = context.request.call == "reset_inventory"
+        if context.request.session is not None or not (is_reset or context.args.by):
+            session = self.dispatcher.session_hash(context)
+        command = self.dispatcher.build_command(context, session)
+        if self.dispatcher.store.version < versions.V5_ITEM_DETAILS:
+            _reject_newer_fields(command)
+        return await self.dispatcher.propose(command, context.deadline)
 
-    async def _set_stock(self, asked: Asked) -> object:
-        if asked.request.session is not None:
-            raise Refused("forbidden", "set_stock is the admin line's own")
-        return await self.answering.propose(
-            SetStock(item=asked.args.item, stock=asked.args.stock), asked.deadline
+    async def _set_stock(self, context: RequestContext) -> object:
+        if context.request.session is not None:
+            raise ApiError("forbidden", "set_stock is the admin line's own")
+        return await self.dispatcher.propose(
+            SetStock(item=context.args.item, stock=context.args.stock), context.deadline
         )
 
 
-def once_formed(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
+def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
     """Wrap a query so that it fails until the group has been initialised."""
 
     def read(tables: Tables) -> T:
         if group_id(tables) is None:
-            FORMING.raise_()
+            NOT_BOOTSTRAPPED.raise_()
         return query(tables)
 
     return read
 
 
-def _refuse_details(command: Command) -> None:
+def _reject_newer_fields(command: Command) -> None:
     """Reject item fields that a follower on an older release could not apply."""
     if isinstance(command, PutItem | ChangeItem) and any(
-        getattr(command, name) is not None for name in (*DETAILS, "by")
+        getattr(command, name) is not None for name in (*ITEM_DETAIL_FIELDS, "by")
     ):
-        raise Refused(
+        raise ApiError(
             "unavailable",
             "the inventory is still being upgraded: an item has no more than a name, a"
             " price and a stock until that is done",

@@ -10,18 +10,18 @@ from cartnet.base.limits import STAGED_SECONDS_MAX
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.machines import state
 from cartnet.shop.machines.inventory_commands import StagedItem
-from cartnet.shop.machines.results import Imported, Refusal, Staged
+from cartnet.shop.machines.results import CommandRejected, Imported, Staged
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.inventory_commands import ImportItems, StageItems
 
-PARTS_MISSING: Final = Refusal(
+PARTS_MISSING: Final = CommandRejected(
     "not_found",
     "Not all parts of this catalogue are here: send them again, and then this.",
 )
 
-_OUTCOME: Final = -1
+_RESULT_PART: Final = -1
 """The part number of the row that stores a finished import's result, for retries."""
 
 _encode = msgspec.json.Encoder().encode
@@ -32,25 +32,27 @@ _IMPORTED = msgspec.json.Decoder(Imported)
 def stage(tables: Tables, now: int, command: StageItems) -> Staged:
     """Store one part of an import, and delete the staged parts that have expired."""
     oldest = now - STAGED_SECONDS_MAX
-    for old in tables.select(state.StagedItems, "staged_at < ?", oldest):
+    for old in tables.select(state.StagedItemsRow, "staged_at < ?", oldest):
         tables.remove(old)
     items = _encode(command.items).decode()
-    tables.put(state.StagedItems(command.batch, command.part, now, items))
+    tables.put(state.StagedItemsRow(command.batch, command.part, now, items))
     return Staged(command.batch, command.part)
 
 
 def apply(
     tables: Tables, index: int, now: int, command: ImportItems
-) -> Imported | Refusal:
+) -> Imported | CommandRejected:
     """Apply all parts of an import, or reject it. A retry returns the stored result."""
-    staged = tables.select(state.StagedItems, "batch = ? ORDER BY part", command.batch)
-    if staged and staged[0].part == _OUTCOME:
+    staged = tables.select(
+        state.StagedItemsRow, "batch = ? ORDER BY part", command.batch
+    )
+    if staged and staged[0].part == _RESULT_PART:
         return _IMPORTED.decode(staged[0].items)
     if [each.part for each in staged] != list(range(command.parts)):
         return PARTS_MISSING
     items = _items_of(staged)
-    outcome = _judge(tables, items, replaces=command.replace)
-    if isinstance(outcome, Refusal) or command.check:
+    outcome = _dry_run(tables, items, replaces=command.replace)
+    if isinstance(outcome, CommandRejected) or command.check:
         return outcome
     outcome = msgspec.structs.replace(outcome, revision=index)
     given = {item.item for item in items}
@@ -59,40 +61,40 @@ def apply(
             if each.id not in given:
                 catalogue.remove(tables, index, each.id)
     for item in items:
-        catalogue.put(tables, index, item, fits=True)
+        catalogue.put(tables, index, item, skip_size_check=True)
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()
-    tables.put(state.StagedItems(command.batch, _OUTCOME, now, done))
+    tables.put(state.StagedItemsRow(command.batch, _RESULT_PART, now, done))
     return outcome
 
 
-def _items_of(staged: list[state.StagedItems]) -> list[StagedItem]:
+def _items_of(staged: list[state.StagedItemsRow]) -> list[StagedItem]:
     return [item for part in staged for item in _ITEMS.decode(part.items)]
 
 
-def _judge(
+def _dry_run(
     tables: Tables, items: list[StagedItem], *, replaces: bool
-) -> Imported | Refusal:
+) -> Imported | CommandRejected:
     """Validate an import and count its changes, without changing anything."""
-    size = catalogue.Size() if replaces else catalogue.size(tables)
+    size = catalogue.CatalogueSize() if replaces else catalogue.size(tables)
     seen: set[str] = set()
     added = unchanged = 0
     for item in items:
         if item.item in seen:
-            return Refusal("conflict", f"The item {item.item} is there twice.")
+            return CommandRejected("conflict", f"The item {item.item} is there twice.")
         seen.add(item.item)
-        old, new = catalogue.changed(tables, 0, item)
+        old, new = catalogue.before_and_after(tables, 0, item)
         if old is None and (not item.name or item.price is None):
-            return Refusal(
+            return CommandRejected(
                 "not_found",
                 f"There is no item {item.item}: a new one needs a name and a price.",
             )
         size = size.with_change(None if replaces else old, new)
         added += old is None
         unchanged += old is not None and not catalogue.differs(tables, old, new, item)
-    if size.refusal is not None:
-        return size.refusal
+    if size.rejection is not None:
+        return size.rejection
     removed = 0
     if replaces:
         present = catalogue.items(tables).items

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.base.errors import ApiError
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.responses import Items
-from cartnet.shop.api.session_watch import Guarded
+from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
-from cartnet.shop.catalogue.cache_feed import CatalogueFeed
+from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.machines.results import Inventory
 
 if TYPE_CHECKING:
@@ -22,10 +22,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.shop.accounts.rights import Rights
-    from cartnet.shop.api.forwarder import Routing
-    from cartnet.shop.api.request_context import Asked
-    from cartnet.shop.catalogue.cache import Catalogue
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.api.forwarder import Forwarder
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.catalogue.cache import CatalogueCache
 
 
 class CatalogueRoutes:
@@ -37,26 +37,27 @@ class CatalogueRoutes:
 
     def __init__(
         self,
-        routing: Routing,
-        rights: Rights,
-        catalogue: Catalogue,
+        forwarder: Forwarder,
+        rights: RightsChecker,
+        catalogue: CatalogueCache,
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
         self._logger = logger
-        self._routing = routing
+        self._forwarder = forwarder
         self._rights = rights
         self._catalogue = catalogue
         self._clock = clock
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
-            each: CatalogueFeed(catalogue, clock, hidden=each) for each in (False, True)
+            each: CachedCatalogueFeed(catalogue, clock, hidden=each)
+            for each in (False, True)
         }
-        self._items = {
+        self._shared_reads = {
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)
         }
-        self.methods: Mapping[str, Callable[[Asked], Awaitable[object]]] = {
+        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "get_inventory": self._get_inventory,
             "watch_inventory": self._watch_inventory,
             "get_item": self._get_item,
@@ -67,61 +68,63 @@ class CatalogueRoutes:
         for feed in self._feeds.values():
             feed.stop()
 
-    async def _sees_hidden(self, asked: Asked) -> bool:
+    async def _include_hidden(self, context: RequestContext) -> bool:
         """Return whether hidden items were requested. Raise if the caller may not see
         them.
         """
-        if asked.args.all:
-            session = asked.request.session
-            await self._rights.confirm(session, "catalogue", asked.deadline)
-        return bool(asked.args.all)
+        if context.args.all:
+            session = context.request.session
+            await self._rights.confirm(session, "catalogue", context.deadline)
+        return bool(context.args.all)
 
-    async def _get_inventory(self, asked: Asked) -> object:
-        hidden = await self._sees_hidden(asked)
-        if asked.request.stale and self._catalogue.ready:
+    async def _get_inventory(self, context: RequestContext) -> object:
+        hidden = await self._include_hidden(context)
+        if context.request.stale and self._catalogue.ready:
             copy = self._catalogue.inventory(hidden=hidden)
             return {"revision": copy.revision, "items": copy.items, "stale": True}
-        if asked.request.stale:
-            return await self._routing.forward(asked, self._routing.inventory)
+        if context.request.stale:
+            return await self._forwarder.forward(context, self._forwarder.inventory)
         # Concurrent callers share one read, because this response is the largest of
         # all.
-        return await self._items[hidden].ask(asked.deadline)
+        return await self._shared_reads[hidden].get(context.deadline)
 
     async def _read_items(self, hidden: bool, deadline: float) -> msgspec.Raw:
-        return await self._routing.inventory.call(
+        return await self._forwarder.inventory.call(
             "get_inventory",
             {"all": True} if hidden else {},
             resend=True,
             deadline=deadline,
         )
 
-    async def _get_item(self, asked: Asked) -> object:
-        await self._sees_hidden(asked)
-        return await self._routing.forward(asked, self._routing.inventory)
+    async def _get_item(self, context: RequestContext) -> object:
+        await self._include_hidden(context)
+        return await self._forwarder.forward(context, self._forwarder.inventory)
 
-    async def _watch_inventory(self, asked: Asked) -> Watching:
-        from_revision = asked.args.from_revision
-        patience = asked.deadline - self._clock.seconds()
-        feed = self._feeds[await self._sees_hidden(asked)]
-        if not await self._catalogue.wait_until_ready(self._clock, asked.deadline):
-            raise Refused("unavailable", "the inventory has not been heard of yet")
+    async def _watch_inventory(self, context: RequestContext) -> WatchResult:
+        from_revision = context.args.from_revision
+        timeout_seconds = context.deadline - self._clock.seconds()
+        feed = self._feeds[await self._include_hidden(context)]
+        if not await self._catalogue.wait_until_ready(self._clock, context.deadline):
+            raise ApiError("unavailable", "the inventory has not been heard of yet")
         if from_revision is not None and from_revision > self._catalogue.revision:
-            await self._catch_up(asked)
-        if not asked.args.all:
-            return Watching(lambda sink: feed.subscribe(sink, from_revision))
+            await self._catch_up(context)
+        if not context.args.all:
+            return WatchResult(lambda sink: feed.subscribe(sink, from_revision))
 
         async def confirm() -> None:
-            deadline = self._clock.seconds() + patience
+            deadline = self._clock.seconds() + timeout_seconds
             try:
-                await self._rights.confirm(asked.request.session, "catalogue", deadline)
-            except Refused as refused:
+                await self._rights.confirm(
+                    context.request.session, "catalogue", deadline
+                )
+            except ApiError as error:
                 # Ignore other errors, so that the watch survives an outage like a
                 # public one.
-                if refused.code in ("unauthenticated", "forbidden"):
+                if error.code in ("unauthenticated", "forbidden"):
                     raise
 
-        return Watching(
-            lambda sink: Guarded(
+        return WatchResult(
+            lambda sink: SessionCheckedSubscription(
                 sink,
                 feed.subscribe(sink, from_revision),
                 confirm,
@@ -130,42 +133,42 @@ class CatalogueRoutes:
             )
         )
 
-    async def _catch_up(self, asked: Asked) -> None:
+    async def _catch_up(self, context: RequestContext) -> None:
         """Refresh the cache from the inventory, because a subscriber has a newer
         revision.
         """
         try:
-            answer = await self._items[True].ask(asked.deadline)
-        except Refused:
+            response = await self._shared_reads[True].get(context.deadline)
+        except ApiError:
             return  # The subscriber then gets the full catalogue from the cache.
-        self._catalogue.advance(msgspec.json.decode(answer, type=Inventory))
+        self._catalogue.advance(msgspec.json.decode(response, type=Inventory))
 
-    async def _change(self, asked: Asked) -> object:
+    async def _forward_staff_call(self, context: RequestContext) -> object:
         """Forward a staff call to the inventory."""
-        inventory, session = self._routing.inventory, asked.request.session
-        if self._rights.concern(session):
+        inventory, session = self._forwarder.inventory, context.request.session
+        if self._rights.is_inventory_session(session):
             # The inventory checks the rights of its own sessions and API tokens.
-            return await self._routing.forward(asked, inventory, write=True)
+            return await self._forwarder.forward(context, inventory, write=True)
         try:
-            by = await self._rights.confirm(session, "catalogue", asked.deadline)
-        except Refused as refused:
-            if refused.code == "forbidden":
-                only = "only the operator may change the inventory"
-                raise Refused("forbidden", only) from None
+            by = await self._rights.confirm(session, "catalogue", context.deadline)
+        except ApiError as error:
+            if error.code == "forbidden":
+                message = "only the operator may change the inventory"
+                raise ApiError("forbidden", message) from None
             raise
-        return await self._routing.vouch(asked, inventory, by)
+        return await self._forwarder.forward_as_staff(context, inventory, by)
 
-    async def pass_on(self, asked: Asked) -> object:
+    async def forward(self, context: RequestContext) -> object:
         """Forward a staff call, then read the catalogue if the response needs it."""
-        answer = await self._change(asked)
-        if CALLS[asked.request.call].answer is not Items:
-            return answer
+        response = await self._forward_staff_call(context)
+        if CALLS[context.request.call].response is not Items:
+            return response
         try:
             # Concurrent changes share one read.
-            return await self._items[True].ask(asked.deadline)
-        except Refused as refused:
-            raise Refused(
+            return await self._shared_reads[True].get(context.deadline)
+        except ApiError as error:
+            raise ApiError(
                 "timeout",
                 "the change is made, but what the inventory is now could not be read:"
                 " get_inventory shows it",
-            ) from refused
+            ) from error

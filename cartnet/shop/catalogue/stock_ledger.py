@@ -32,7 +32,7 @@ class Balance(msgspec.Struct, frozen=True):
 
 
 @dataclass(frozen=True)
-class Books:
+class StockLedger:
     """The running totals for every item, as of one revision of the inventory.
 
     Installing a snapshot renumbers the rows, so the ledger must be discarded then.
@@ -56,7 +56,7 @@ class Books:
         return Balance(not self.wrong, len(self.gone), self.revision)
 
 
-def look(tables: Tables, before: Books) -> Books:
+def update(tables: Tables, before: StockLedger) -> StockLedger:
     """Return the ledger ``before``, updated with everything that has changed since."""
     cursor = tables.cursor
     cursor.execute(
@@ -80,7 +80,7 @@ def look(tables: Tables, before: Books) -> Books:
         (before.through_row, last_row),
     )
     gone = {**before.gone, **{item: missing for item, missing, _ in changed}}
-    sold, taken = dict(before.sold), dict(cursor.fetchall())
+    sold, newly_sold = dict(before.sold), dict(cursor.fetchall())
     cursor.execute(
         "SELECT l.item, SUM(l.quantity) FROM returns r JOIN taking_lines l"
         " ON l.group_id = r.group_id AND l.order_index = r.order_index"
@@ -88,12 +88,12 @@ def look(tables: Tables, before: Books) -> Books:
         (before.through_return, last_return),
     )
     for item, quantity in cursor.fetchall():
-        taken[item] = taken.get(item, 0) - quantity
-    for item, quantity in taken.items():
+        newly_sold[item] = newly_sold.get(item, 0) - quantity
+    for item, quantity in newly_sold.items():
         sold[item] = sold.get(item, 0) + quantity
-    looked_at = {item for item, *_ in changed} | taken.keys() | before.wrong
-    wrong = {item for item in looked_at if gone.get(item, 0) != sold.get(item, 0)}
-    return Books(
+    to_check = {item for item, *_ in changed} | newly_sold.keys() | before.wrong
+    wrong = {item for item in to_check if gone.get(item, 0) != sold.get(item, 0)}
+    return StockLedger(
         changed[-1][2] if changed else before.revision,
         last_row,
         last_return,

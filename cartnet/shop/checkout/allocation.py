@@ -12,40 +12,44 @@ from typing import TYPE_CHECKING, Final, assert_never
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.config.shop import rate_of
+from cartnet.config.shop import parse_tax_rate
 from cartnet.replication.objects import group
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.machines.commands import (
+    Allocated,
+    AllocatedLine,
+    AlreadyFinished,
     Decision,
-    Lapsed,
-    OrderLine,
     OutOfStock,
     PriceChanged,
     Shortage,
-    Taken,
 )
-from cartnet.shop.machines.results import Nothing, Refusal
+from cartnet.shop.machines.results import CommandRejected, NoResult
 from cartnet.shop.machines.state import (
-    FinishedOrders,
-    Item,
-    OrderCounts,
-    RefusedTake,
-    Return,
-    Taking,
-    TakingLine,
+    AllocationLineRow,
+    AllocationRow,
+    InventoryCountersRow,
+    ItemRow,
+    RejectedAllocationRow,
+    RestockRow,
+    ShardProgressRow,
 )
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import Take, TakeBack, TakeLine
+    from cartnet.shop.machines.inventory_commands import (
+        AllocateStock,
+        RequestedLine,
+        Restock,
+    )
 
-OTHER_ORDER: Final = Refusal(
+OTHER_ORDER: Final = CommandRejected(
     "conflict",
     "Another order of this shard had the same number: the shard's files or the"
     " inventory's are an old copy.",
 )
 
-NOT_TAKEN: Final = Refusal(
+NOT_ALLOCATED: Final = CommandRejected(
     "conflict",
     "This order was never taken from stock: the inventory's files are an old copy.",
 )
@@ -56,82 +60,86 @@ _REFUSAL: msgspec.json.Decoder[OutOfStock | PriceChanged] = msgspec.json.Decoder
 )
 
 
-def decide(tables: Tables, index: int, now: int, take: Take) -> Decision | Refusal:
+def decide(
+    tables: Tables, index: int, now: int, command: AllocateStock
+) -> Decision | CommandRejected:
     """Allocate stock for an order or reject it, or return the stored decision.
 
     Stock is checked before prices, and an unknown item has no stock. If the stored
     decision is for different lines, the command is rejected and the order stays
     pending.
     """
-    assert take.lines, "an order has lines"
-    assert all(line.quantity > 0 for line in take.lines), "no line puts stock back"
-    assert len({line.item for line in take.lines}) == len(take.lines)
-    finished = _finish(tables, take.group_id, take.finished)
-    decided = _decided(tables, take.group_id, take.index)
+    assert command.lines, "an order has lines"
+    assert all(line.quantity > 0 for line in command.lines), "no line puts stock back"
+    assert len({line.item for line in command.lines}) == len(command.lines)
+    finished = _record_finished(tables, command.group_id, command.finished)
+    decided = _stored_decision(tables, command.group_id, command.index)
     if decided is not None:
-        return decided if _is_about(decided, take) else OTHER_ORDER
-    if take.index <= finished:
-        return Lapsed()
-    decision = _judge(tables, now, take)
-    if isinstance(decision, Taken):
-        if take.numbered:
-            decision = replace(decision, number=_number(tables))
-        _record(tables, take, decision)
+        return decided if _matches(decided, command) else OTHER_ORDER
+    if command.index <= finished:
+        return AlreadyFinished()
+    decision = _evaluate(tables, now, command)
+    if isinstance(decision, Allocated):
+        if command.numbered:
+            decision = replace(decision, number=_next_order_number(tables))
+        _store_allocation(tables, command, decision)
         catalogue.sell(
-            tables, index, [(line.item, line.quantity) for line in take.lines]
+            tables, index, [(line.item, line.quantity) for line in command.lines]
         )
     else:
         encoded = _ENCODER.encode(decision).decode()
-        refused = RefusedTake(take.group_id, take.index, encoded)
-        tables.note(take.index, refused, _refused(tables, take.group_id))
-        tables.add(refused)
+        rejected = RejectedAllocationRow(command.group_id, command.index, encoded)
+        tables.note(command.index, rejected, _rejections(tables, command.group_id))
+        tables.add(rejected)
     return decision
 
 
-def _finish(tables: Tables, group_id: str, reported: int) -> int:
+def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
     """Record up to which index a shard's orders are finished, and drop their
     rejections.
     """
-    known = tables.get(FinishedOrders, group_id)
+    known = tables.get(ShardProgressRow, group_id)
     if known is not None and reported <= known.finished_index:
         return known.finished_index
     if known is None and reported <= 0:
         return 0
-    tables.put(replace(known or FinishedOrders(group_id, 0), finished_index=reported))
-    refused = _refused(tables, group_id)
-    over = [index for index in refused if index <= reported]
-    for index in over:
-        tables.remove(refused[index])
-    if over:
-        left = {index: refused[index] for index in refused if index > reported}
-        tables.note((RefusedTake, group_id), left)
+    tables.put(replace(known or ShardProgressRow(group_id, 0), finished_index=reported))
+    rejected = _rejections(tables, group_id)
+    finished_indexes = [index for index in rejected if index <= reported]
+    for index in finished_indexes:
+        tables.remove(rejected[index])
+    if finished_indexes:
+        remaining = {index: rejected[index] for index in rejected if index > reported}
+        tables.note((RejectedAllocationRow, group_id), remaining)
     return reported
 
 
-def know_none(tables: Tables, group_id: str) -> None:
+def cache_no_decisions(tables: Tables, group_id: str) -> None:
     """Cache that no decision is stored for a shard, so that the next order counts as
     new.
     """
-    tables.know(FinishedOrders(group_id, 0))
-    tables.note((RefusedTake, group_id), {})
-    tables.note((Taking, group_id), 0)
+    tables.cache(ShardProgressRow(group_id, 0))
+    tables.note((RejectedAllocationRow, group_id), {})
+    tables.note((AllocationRow, group_id), 0)
 
 
-def _refused(tables: Tables, group_id: str) -> dict[int, RefusedTake]:
+def _rejections(tables: Tables, group_id: str) -> dict[int, RejectedAllocationRow]:
     """Return a shard's stored rejections by log index. There are only a few."""
-    refused: dict[int, RefusedTake] | None = tables.notes.get((RefusedTake, group_id))
-    if refused is None:
+    rejected: dict[int, RejectedAllocationRow] | None = tables.notes.get(
+        (RejectedAllocationRow, group_id)
+    )
+    if rejected is None:
         known = tables.select(
-            RefusedTake, "group_id = ? ORDER BY order_index", group_id
+            RejectedAllocationRow, "group_id = ? ORDER BY order_index", group_id
         )
-        refused = {each.order_index: each for each in known}
-        tables.note((RefusedTake, group_id), refused)
-    return refused
+        rejected = {each.order_index: each for each in known}
+        tables.note((RejectedAllocationRow, group_id), rejected)
+    return rejected
 
 
-def _last_taken(tables: Tables, group_id: str) -> int:
+def _last_allocated_index(tables: Tables, group_id: str) -> int:
     """Return the highest log index among a shard's allocated orders."""
-    last: int | None = tables.notes.get((Taking, group_id))
+    last: int | None = tables.notes.get((AllocationRow, group_id))
     if last is None:
         # No flush is needed: recording an allocation fills this cache first.
         tables.cursor.execute(
@@ -139,52 +147,59 @@ def _last_taken(tables: Tables, group_id: str) -> int:
             (group_id,),
         )
         last = int(tables.cursor.fetchone()[0])
-        tables.note((Taking, group_id), last)
+        tables.note((AllocationRow, group_id), last)
     return last
 
 
-def _is_about(decision: Taken | OutOfStock | PriceChanged, take: Take) -> bool:
+def _matches(
+    decision: Allocated | OutOfStock | PriceChanged, command: AllocateStock
+) -> bool:
     """Return whether a stored decision matches the lines of the request."""
-    asked = [(line.item, line.quantity) for line in take.lines]
+    requested = [(line.item, line.quantity) for line in command.lines]
     match decision:
-        case Taken() | PriceChanged():
-            return [(line.item, line.quantity) for line in decision.lines] == asked
+        case Allocated() | PriceChanged():
+            return [(line.item, line.quantity) for line in decision.lines] == requested
         case OutOfStock():
             short = decision.shortages
-            return all((each.item, each.wanted) in asked for each in short)
+            return all((each.item, each.wanted) in requested for each in short)
         case _:
             assert_never(decision)
 
 
-def _decided(
+def _stored_decision(
     tables: Tables, group_id: str, order_index: int
-) -> Taken | OutOfStock | PriceChanged | None:
+) -> Allocated | OutOfStock | PriceChanged | None:
     """Return the stored decision for an order, or None."""
-    taking = None
-    if order_index <= _last_taken(tables, group_id):
-        taking = tables.get(Taking, (group_id, order_index))
-    if taking is not None:
+    allocation = None
+    if order_index <= _last_allocated_index(tables, group_id):
+        allocation = tables.get(AllocationRow, (group_id, order_index))
+    if allocation is not None:
         lines = tuple(
-            [OrderLine(ln.item, ln.name, ln.quantity, ln.price) for ln in taking.lines]
+            [
+                AllocatedLine(ln.item, ln.name, ln.quantity, ln.price)
+                for ln in allocation.lines
+            ]
         )
-        return Taken(
+        return Allocated(
             lines,
-            taking.total,
-            taking.taken_at,
-            taking.number,
-            taking.shipping,
-            taking.tax,
+            allocation.total,
+            allocation.taken_at,
+            allocation.number,
+            allocation.shipping,
+            allocation.tax,
         )
-    refused = _refused(tables, group_id).get(order_index)
-    return None if refused is None else _REFUSAL.decode(refused.decision)
+    rejected = _rejections(tables, group_id).get(order_index)
+    return None if rejected is None else _REFUSAL.decode(rejected.decision)
 
 
-def _judge(tables: Tables, now: int, take: Take) -> Taken | OutOfStock | PriceChanged:
+def _evaluate(
+    tables: Tables, now: int, command: AllocateStock
+) -> Allocated | OutOfStock | PriceChanged:
     """Decide a new order without changing anything. Stock is checked first."""
-    found: list[tuple[TakeLine, Item]] = []
+    found: list[tuple[RequestedLine, ItemRow]] = []
     shortages: list[Shortage] = []
-    for line in take.lines:
-        item = tables.get(Item, line.item)
+    for line in command.lines:
+        item = tables.get(ItemRow, line.item)
         stock = 0 if item is None or item.removed or item.hidden else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
@@ -194,17 +209,17 @@ def _judge(tables: Tables, now: int, take: Take) -> Taken | OutOfStock | PriceCh
         return OutOfStock(tuple(shortages))
     lines = tuple(
         [
-            OrderLine(line.item, item.name, line.quantity, item.price)
+            AllocatedLine(line.item, item.name, line.quantity, item.price)
             for line, item in found
         ]
     )
     total = sum(line.quantity * line.price for line in lines)
-    shipping = shipping_of(total, take.shipping, take.shipping_free_from)
+    shipping = shipping_of(total, command.shipping, command.shipping_free_from)
     total += shipping or 0
-    if take.expected_total is not None and take.expected_total != total:
+    if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
-    tax = _tax(found, shipping or 0, take.tax)
-    return Taken(lines, total, group.date(tables, now), None, shipping, tax)
+    tax = _tax(found, shipping or 0, command.tax)
+    return Allocated(lines, total, group.to_wall_time(tables, now), None, shipping, tax)
 
 
 def shipping_of(total: int, shipping: int | None, free_from: int | None) -> int | None:
@@ -215,7 +230,7 @@ def shipping_of(total: int, shipping: int | None, free_from: int | None) -> int 
 
 
 def _tax(
-    lines: list[tuple[TakeLine, Item]], shipping: int, rate: int | None
+    lines: list[tuple[RequestedLine, ItemRow]], shipping: int, rate: int | None
 ) -> int | None:
     """Return how much of an order is tax: each rate's share of what is sold at it.
 
@@ -223,7 +238,7 @@ def _tax(
     """
     sums: dict[int, int] = {} if rate is None else {rate: shipping}
     for line, item in lines:
-        own = rate if item.tax is None else rate_of(item.tax)
+        own = rate if item.tax is None else parse_tax_rate(item.tax)
         if own is not None:
             sums[own] = sums.get(own, 0) + line.quantity * item.price
     if not sums:
@@ -240,46 +255,50 @@ def share_of_tax(total: int, rate: int) -> int:
     return (total * rate + whole // 2) // whole
 
 
-def take_back(
-    tables: Tables, index: int, now: int, command: TakeBack
-) -> Nothing | Refusal:
+def restock(
+    tables: Tables, index: int, now: int, command: Restock
+) -> NoResult | CommandRejected:
     """Put an order's lines back into stock, unless that has already been done."""
-    taking = tables.get(Taking, (command.group_id, command.index))
-    if taking is None:
-        return NOT_TAKEN
-    if tables.get(Return, (command.group_id, command.index)) is None:
-        tables.add(Return(command.group_id, command.index, group.date(tables, now)))
-        catalogue.take_back(
-            tables, index, [(line.item, line.quantity) for line in taking.lines]
+    allocation = tables.get(AllocationRow, (command.group_id, command.index))
+    if allocation is None:
+        return NOT_ALLOCATED
+    if tables.get(RestockRow, (command.group_id, command.index)) is None:
+        tables.add(
+            RestockRow(command.group_id, command.index, group.to_wall_time(tables, now))
         )
-    return Nothing()
+        catalogue.restock(
+            tables, index, [(line.item, line.quantity) for line in allocation.lines]
+        )
+    return NoResult()
 
 
-def _number(tables: Tables) -> int:
+def _next_order_number(tables: Tables) -> int:
     """Assign the next order number."""
-    counts = tables.get(OrderCounts, 1) or OrderCounts()
+    counts = tables.get(InventoryCountersRow, 1) or InventoryCountersRow()
     tables.put(replace(counts, numbers=counts.numbers + 1))
     return counts.numbers + 1
 
 
-def _record(tables: Tables, take: Take, taken: Taken) -> None:
+def _store_allocation(
+    tables: Tables, command: AllocateStock, allocated: Allocated
+) -> None:
     lines = tuple(
         [
-            TakingLine(position, line.item, line.name, line.quantity, line.price)
-            for position, line in enumerate(taken.lines)
+            AllocationLineRow(position, line.item, line.name, line.quantity, line.price)
+            for position, line in enumerate(allocated.lines)
         ]
     )
     tables.add(
-        Taking(
-            take.group_id,
-            take.index,
-            taken.total,
-            taken.taken_at,
-            taken.number,
-            taken.shipping,
-            taken.tax,
+        AllocationRow(
+            command.group_id,
+            command.index,
+            allocated.total,
+            allocated.taken_at,
+            allocated.number,
+            allocated.shipping,
+            allocated.tax,
             lines,
         )
     )
-    last = max(take.index, _last_taken(tables, take.group_id))
-    tables.note((Taking, take.group_id), last)
+    last = max(command.index, _last_allocated_index(tables, command.group_id))
+    tables.note((AllocationRow, command.group_id), last)

@@ -14,28 +14,28 @@ from twisted.internet.defer import (
 )
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DECISION_FRESH_SECONDS,
+    PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
     SETTLEMENT_RETRY_SECONDS_MIN,
     SETTLEMENTS_AT_ONCE_MAX,
     SETTLEMENTS_REMEMBERED_MAX,
-    SURVEY_SECONDS,
 )
-from cartnet.base.timeouts import Backoff, Turns, pause, within
+from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.machine import group_id
-from cartnet.shop.checkout.saga import Checkout, Outcome, Return
+from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
 from cartnet.shop.machines.commands import (
     Decision,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
+    FinishRestock,
 )
-from cartnet.shop.machines.inventory_commands import Take, TakeBack
-from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
-from cartnet.shop.machines.state import LastOrder
+from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
+from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
+from cartnet.shop.machines.state import ShardCountersRow
 from cartnet.shop.orders import rules as orders
 
 if TYPE_CHECKING:
@@ -52,32 +52,32 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 
-class DeposedError(Exception):
+class LeadershipLostError(Exception):
     """This replica is no longer the leader. The next leader finishes the order."""
 
 
-_Way = tuple[type[CheckoutBegun] | type[ReturnBegun], str]
+_SagaKey = tuple[type[CheckoutBegun] | type[RestockBegun], str]
 """A saga's kind and order id. The id alone is not enough, because an order can be
 cancelled before the coordinator knows that its checkout has finished.
 """
 
 
-def _way(begun: CheckoutBegun | ReturnBegun) -> _Way:
+def _saga_key(begun: CheckoutBegun | RestockBegun) -> _SagaKey:
     return type(begun), begun.order
 
 
-class _Settlement:
+class _SagaRun:
     """A saga that this coordinator is running, and the callers that wait for it."""
 
-    def __init__(self, saga: Checkout | Return) -> None:
+    def __init__(self, saga: CheckoutSaga | RestockSaga) -> None:
         self.order = saga.begun.order
-        self.way = _way(saga.begun)
+        self.key = _saga_key(saga.begun)
         self.saga = saga
         self.work: Deferred[None] | None = None
-        self._waiters: list[Deferred[Outcome]] = []
+        self._waiters: list[Deferred[SagaOutcome]] = []
 
-    def wait(self) -> Deferred[Outcome]:
-        waiter: Deferred[Outcome] = Deferred(self._forget)
+    def wait(self) -> Deferred[SagaOutcome]:
+        waiter: Deferred[SagaOutcome] = Deferred(self._forget)
         self._waiters.append(waiter)
         return waiter
 
@@ -85,22 +85,22 @@ class _Settlement:
         """Pass the saga's outcome to the waiters."""
         outcome = self.saga.outcome
         assert outcome is not None, "a settlement ends with an outcome"
-        for waiter in self._taken():
+        for waiter in self._pop_waiters():
             waiter.callback(outcome)
 
     def abandon(self) -> None:
         """Cancel the saga, and fail the waiters with :class:`LeadershipLostError`."""
         if self.work is not None:
             self.work.cancel()
-        for waiter in self._taken():
-            waiter.errback(DeposedError())
+        for waiter in self._pop_waiters():
+            waiter.errback(LeadershipLostError())
 
-    def _taken(self) -> Iterator[Deferred[Outcome]]:
+    def _pop_waiters(self) -> Iterator[Deferred[SagaOutcome]]:
         # Pop one at a time, because a waiter's callback may cancel another waiter.
         while self._waiters:
             yield self._waiters.pop(0)
 
-    def _forget(self, waiter: Deferred[Outcome]) -> None:
+    def _forget(self, waiter: Deferred[SagaOutcome]) -> None:
         if waiter in self._waiters:
             self._waiters.remove(waiter)
 
@@ -124,7 +124,7 @@ class Coordinator:
         random: Random,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         terms: Terms,
     ) -> None:
         self._terms = terms
@@ -134,156 +134,160 @@ class Coordinator:
         self._random = random
         self._request_timeout = request_timeout
         self._logger = logger
-        self._broken = broken
-        self._leads = False
-        self._leading: Deferred[None] | None = None
-        self._settlements: dict[_Way, _Settlement] = {}
-        self._settled: deque[_Way] = deque(maxlen=SETTLEMENTS_REMEMBERED_MAX)
-        self._turns = Turns(SETTLEMENTS_AT_ONCE_MAX)
+        self._on_fatal_error = on_fatal_error
+        self._is_leader = False
+        self._scan_loop: Deferred[None] | None = None
+        self._runs: dict[_SagaKey, _SagaRun] = {}
+        self._recently_finished: deque[_SagaKey] = deque(
+            maxlen=SETTLEMENTS_REMEMBERED_MAX
+        )
+        self._slots = IterativeSemaphore(SETTLEMENTS_AT_ONCE_MAX)
         self._group_id: str | None = None
         self._finished_index = 0
-        self._surveyed: _Survey | None = None
+        self._last_scan: _Scan | None = None
         self._decided_at: float | None = None
 
     @property
-    def decides(self) -> bool:
+    def has_recent_decision(self) -> bool:
         """Whether the inventory has just decided one of this replica's orders."""
         return (
             self._decided_at is not None
             and self._clock.seconds() - self._decided_at < DECISION_FRESH_SECONDS
         )
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start work. This replica has applied all entries of the previous leaders."""
-        assert not self._leads, "a leader is deposed before it leads again"
-        self._leads = True
-        self._leading = Deferred.fromCoroutine(self._lead())
-        self._leading.addErrback(self._failed)
+        assert not self._is_leader, "a leader is deposed before it leads again"
+        self._is_leader = True
+        self._scan_loop = Deferred.fromCoroutine(self._scan_periodically())
+        self._scan_loop.addErrback(self._on_failure)
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop at once, and fail all waiters with :class:`LeadershipLostError`."""
-        self._leads = False
-        leading, self._leading = self._leading, None
-        if leading is not None:
-            leading.cancel()
-        settlements, self._settlements = self._settlements, {}
-        for settlement in settlements.values():
-            settlement.abandon()
+        self._is_leader = False
+        scan_loop, self._scan_loop = self._scan_loop, None
+        if scan_loop is not None:
+            scan_loop.cancel()
+        runs, self._runs = self._runs, {}
+        for run in runs.values():
+            run.abandon()
 
-    def settle(self, begun: CheckoutBegun | ReturnBegun) -> Deferred[Outcome]:
+    def run_saga(self, begun: CheckoutBegun | RestockBegun) -> Deferred[SagaOutcome]:
         """Run an order's saga to its end, and fire with the outcome.
 
         The Deferred fails with :class:`LeadershipLostError` if this replica steps down.
         Cancelling it stops the wait, but not the saga.
         """
-        if not self._leads:
-            return fail(DeposedError())
-        settlement = self._settlements.get(_way(begun))
-        if settlement is not None:
-            return settlement.wait()
-        settlement = _Settlement(self._saga(begun))
-        waiter = settlement.wait()
-        self._begin(settlement)
+        if not self._is_leader:
+            return fail(LeadershipLostError())
+        run = self._runs.get(_saga_key(begun))
+        if run is not None:
+            return run.wait()
+        run = _SagaRun(self._new_saga(begun))
+        waiter = run.wait()
+        self._begin(run)
         return waiter
 
-    def _saga(self, begun: CheckoutBegun | ReturnBegun) -> Checkout | Return:
-        if isinstance(begun, ReturnBegun):
-            return Return(begun)
-        can_take = self._store.version >= versions.HANDLED
-        return Checkout(begun, self._terms if can_take else None)
+    def _new_saga(
+        self, begun: CheckoutBegun | RestockBegun
+    ) -> CheckoutSaga | RestockSaga:
+        if isinstance(begun, RestockBegun):
+            return RestockSaga(begun)
+        supports_terms = self._store.version >= versions.V4_FULFILMENT
+        return CheckoutSaga(begun, self._terms if supports_terms else None)
 
-    def ended(self, order: str) -> Deferred[Outcome | None]:
+    def wait_for_checkout(self, order: str) -> Deferred[SagaOutcome | None]:
         """Fire once ``order``, which this replica has seen as pending, is finished.
 
         The Deferred fails with :class:`LeadershipLostError` if this replica steps down.
         """
-        return Deferred.fromCoroutine(self._ended(order))
+        return Deferred.fromCoroutine(self._wait_for_checkout(order))
 
-    async def _ended(self, order: str) -> Outcome | None:
-        if not self._leads:
-            raise DeposedError
+    async def _wait_for_checkout(self, order: str) -> SagaOutcome | None:
+        if not self._is_leader:
+            raise LeadershipLostError
         checkout = CheckoutBegun, order
-        if checkout not in self._settlements:
+        if checkout not in self._runs:
             try:
-                await self._survey()
-            except Refused as refused:
+                await self._resume_unfinished()
+            except ApiError as refused:
                 self._logger.info(
                     "cannot see {order}: {why}", order=order, why=refused.message
                 )
                 await pause(self._clock, SETTLEMENT_RETRY_SECONDS_MIN)
-        settlement = self._settlements.get(checkout)
-        return None if settlement is None else await settlement.wait()
+        run = self._runs.get(checkout)
+        return None if run is None else await run.wait()
 
     # --- Finding unfinished orders ---------------------------------------------------
 
-    async def _lead(self) -> None:
+    async def _scan_periodically(self) -> None:
         while True:
             try:
-                await self._survey()
-            except Refused as refused:
+                await self._resume_unfinished()
+            except ApiError as refused:
                 self._logger.warn(
                     "cannot read the pending orders: {message}",
                     message=refused.message,
                 )
             # Scan periodically, to find orders whose handler never got the proposal's
             # result.
-            await pause(self._clock, SURVEY_SECONDS)
+            await pause(self._clock, PENDING_SCAN_SECONDS)
 
-    async def _survey(self) -> None:
+    async def _resume_unfinished(self) -> None:
         """Start a saga for every order that is pending or due to be restocked."""
         # A stale read is enough. It includes everything that previous leaders began,
         # and running a finished order's saga again is harmless.
-        now, last = self._store.now(), self._surveyed
+        now, last = self._store.now(), self._last_scan
         # A stale read waits for the disk and has no timeout of its own.
-        reading = self._store.read(
-            lambda tables: _survey(tables, now, last), stale=True
+        reading = self._store.read(lambda tables: _scan(tables, now, last), stale=True)
+        scan = await with_timeout(
+            self._clock, self._request_timeout, reading, _timed_out
         )
-        survey = await within(self._clock, self._request_timeout, reading, _late)
-        if not self._leads:
-            raise DeposedError
-        self._surveyed = survey
-        self._group_id, self._finished_index = survey.group_id, survey.finished_index
-        for begun in survey.pending:
-            way = _way(begun)
-            if way not in self._settlements and way not in self._settled:
-                self._begin(_Settlement(self._saga(begun)))
-        for returning in survey.returning:
-            if _way(returning) not in self._settlements:
-                self._begin(_Settlement(Return(returning, found=True)))
+        if not self._is_leader:
+            raise LeadershipLostError
+        self._last_scan = scan
+        self._group_id, self._finished_index = scan.group_id, scan.finished_index
+        for begun in scan.pending:
+            key = _saga_key(begun)
+            if key not in self._runs and key not in self._recently_finished:
+                self._begin(_SagaRun(self._new_saga(begun)))
+        for restock in scan.restocks:
+            if _saga_key(restock) not in self._runs:
+                self._begin(_SagaRun(RestockSaga(restock, from_scan=True)))
 
     # --- Running one saga ------------------------------------------------------------
 
-    def _begin(self, settlement: _Settlement) -> None:
-        way = settlement.way
-        assert way not in self._settlements, "one settlement of an order at a time"
-        self._settlements[way] = settlement
-        settlement.work = Deferred.fromCoroutine(self._settle(settlement))
-        settlement.work.addErrback(self._failed)
+    def _begin(self, run: _SagaRun) -> None:
+        key = run.key
+        assert key not in self._runs, "one settlement of an order at a time"
+        self._runs[key] = run
+        run.work = Deferred.fromCoroutine(self._run(run))
+        run.work.addErrback(self._on_failure)
 
-    async def _settle(self, settlement: _Settlement) -> None:
-        saga = settlement.saga
+    async def _run(self, run: _SagaRun) -> None:
+        saga = run.saga
         backoff = None
         while True:
-            await self._turns.acquire()
+            await self._slots.acquire()
             try:
                 while saga.outcome is None:
-                    if self._settlements.get(settlement.way) is not settlement:
+                    if self._runs.get(run.key) is not run:
                         return
-                    if isinstance(saga, Return):
-                        await self._return(saga)
+                    if isinstance(saga, RestockSaga):
+                        await self._restock_step(saga)
                     else:
-                        await self._check_out(saga)
+                        await self._checkout_step(saga)
                 break
-            except (Refused, msgspec.MsgspecError) as error:
+            except (ApiError, msgspec.MsgspecError) as error:
                 # A response that cannot be decoded comes from another release, so retry
                 # it too.
                 self._logger.info(
                     "order {order} stays pending for now: {why}",
-                    order=settlement.order,
-                    why=error.message if isinstance(error, Refused) else error,
+                    order=run.order,
+                    why=error.message if isinstance(error, ApiError) else error,
                 )
             finally:
-                self._turns.release()
+                self._slots.release()
             backoff = backoff or Backoff(
                 self._random,
                 seconds_min=SETTLEMENT_RETRY_SECONDS_MIN,
@@ -291,40 +295,42 @@ class Coordinator:
             )
             # Wait without holding a slot, because some orders may never be decided.
             await pause(self._clock, backoff.next())
-        del self._settlements[settlement.way]
-        self._settled.append(settlement.way)
-        settlement.end()
+        del self._runs[run.key]
+        self._recently_finished.append(run.key)
+        run.end()
 
-    async def _return(self, saga: Return) -> None:
+    async def _restock_step(self, saga: RestockSaga) -> None:
         command = saga.next()
         match command:
-            case TakeBack():
-                await self._ask(command)
-                saga.returned()
-            case ExpireOrder() | FinishReturn():
-                saga.finished(await self._store.propose(command))
+            case Restock():
+                await self._call_inventory(command)
+                saga.on_restocked()
+            case ExpireOrder() | FinishRestock():
+                saga.on_shard_result(await self._store.propose(command))
             case None:
                 raise AssertionError("a settlement ends with its outcome")
             case _:
                 assert_never(command)
 
-    async def _check_out(self, saga: Checkout) -> None:
+    async def _checkout_step(self, saga: CheckoutSaga) -> None:
         if self._group_id is None:
-            await self._survey()
+            await self._resume_unfinished()
         if self._group_id is None:
-            raise Refused("unavailable", "the group is being founded")
+            raise ApiError("unavailable", "the group is being founded")
         command = saga.next(self._group_id, self._finished_index)
         match command:
-            case Take():
-                saga.decided(await self._take(command))
+            case AllocateStock():
+                saga.on_decision(await self._allocate(command))
             case FinishCheckout():
-                saga.finished(await self._store.propose(command))
+                saga.on_shard_result(await self._store.propose(command))
             case None:
                 raise AssertionError("a settlement ends with its outcome")
             case _:
                 assert_never(command)
 
-    def _ask(self, command: Take | TakeBack) -> Deferred[msgspec.Raw]:
+    def _call_inventory(
+        self, command: AllocateStock | Restock
+    ) -> Deferred[msgspec.Raw]:
         """Send a command to the inventory, as the call named by its tag."""
         fields = msgspec.to_builtins(command).items()
         args = {name: value for name, value in fields if value is not None}
@@ -335,32 +341,32 @@ class Coordinator:
             deadline=self._clock.seconds() + self._request_timeout,
         )
 
-    async def _take(self, take: Take) -> Decision:
+    async def _allocate(self, command: AllocateStock) -> Decision:
         try:
-            answer = await self._ask(take)
-        except Refused:
+            result = await self._call_inventory(command)
+        except ApiError:
             self._decided_at = None
             raise
-        decision: Decision = _DECISIONS.decode(answer)
+        decision: Decision = _DECISIONS.decode(result)
         self._decided_at = self._clock.seconds()
         return decision
 
-    def _failed(self, failure: Failure) -> None:
-        if failure.check(CancelledError, DeposedError):
+    def _on_failure(self, failure: Failure) -> None:
+        if failure.check(CancelledError, LeadershipLostError):
             return
         self._logger.failure("the checkout coordinator broke", failure)
-        self._broken(failure)
+        self._on_fatal_error(failure)
 
 
 _DECISIONS: Final = msgspec.json.Decoder[Decision](Decision)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timed_out() -> ApiError:
+    return ApiError("timeout", "no answer in time")
 
 
 @dataclass(frozen=True)
-class _Survey:
+class _Scan:
     """The result of a scan for unfinished orders.
 
     :ivar last_order: The shard's counters, which change with every new checkout or
@@ -371,13 +377,13 @@ class _Survey:
     group_id: str | None
     finished_index: int
     pending: tuple[CheckoutBegun, ...]
-    returning: tuple[ReturnBegun, ...]
-    last_order: LastOrder | None
+    restocks: tuple[RestockBegun, ...]
+    last_order: ShardCountersRow | None
     due_at: int
 
 
-def _survey(tables: Tables, now: int, last: _Survey | None) -> _Survey:
-    time, last_order = time_at(tables, now), tables.get(LastOrder, 1)
+def _scan(tables: Tables, now: int, last: _Scan | None) -> _Scan:
+    time, last_order = time_at(tables, now), tables.get(ShardCountersRow, 1)
     if (
         last is not None
         and (last.group_id, last.last_order) == (group_id(tables), last_order)
@@ -386,11 +392,11 @@ def _survey(tables: Tables, now: int, last: _Survey | None) -> _Survey:
     ):
         # Nothing has changed, so avoid a search, which would force a flush.
         return last
-    return _Survey(
+    return _Scan(
         group_id(tables),
         orders.finished_index(tables),
         orders.pending(tables),
-        orders.returning(tables, time),
+        orders.due_for_restock(tables, time),
         last_order,
         orders.next_hold_end(tables),
     )

@@ -7,27 +7,29 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.shop.machines.commands import Decision, FinishCheckout
-from cartnet.shop.machines.inventory_commands import Take, TakeBack
+from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
+    from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
 
 
-def taking(
+def allocate_command(
     group_id: str, begun: CheckoutBegun, finished: int, terms: Terms | None
-) -> Take:
+) -> AllocateStock:
     """Build the inventory's command for a pending order.
 
     :param group_id: The shard's id.
     :param finished: All orders of the shard up to this log index are finished.
     :param terms: The shop's terms; None if the shard's format version predates them.
     """
-    take = Take(group_id, begun.index, begun.lines, begun.expected_total, finished)
+    command = AllocateStock(
+        group_id, begun.index, begun.lines, begun.expected_total, finished
+    )
     if terms is None:
-        return take
+        return command
     return msgspec.structs.replace(
-        take,
+        command,
         numbered=True,
         shipping=terms.shipping,
         shipping_free_from=terms.shipping_free_from,
@@ -35,7 +37,7 @@ def taking(
     )
 
 
-def finishing(
+def finish_command(
     begun: CheckoutBegun, decision: Decision, terms: Terms | None
 ) -> FinishCheckout:
     """Build the shard's command that applies the inventory's decision."""
@@ -43,6 +45,6 @@ def finishing(
     return FinishCheckout(begun.order, decision, payment_seconds)
 
 
-def returning(begun: ReturnBegun) -> TakeBack:
+def restock_command(begun: RestockBegun) -> Restock:
     """Build the inventory's command for a cancelled order."""
-    return TakeBack(begun.order.rpartition("-")[0], begun.index)
+    return Restock(begun.order.rpartition("-")[0], begun.index)

@@ -10,30 +10,34 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeAlias, assert_never
 
-from cartnet.shop.checkout.messages import finishing, returning, taking
+from cartnet.shop.checkout.messages import (
+    allocate_command,
+    finish_command,
+    restock_command,
+)
 from cartnet.shop.machines.commands import (
+    Allocated,
+    AlreadyFinished,
     Decision,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
-    Lapsed,
+    FinishRestock,
     OutOfStock,
     PriceChanged,
-    Taken,
 )
-from cartnet.shop.machines.inventory_commands import Take, TakeBack
+from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
 from cartnet.shop.machines.results import (
     CheckoutBegun,
+    CommandRejected,
     Order,
-    Refusal,
-    ReturnBegun,
+    RestockBegun,
     out_of_stock,
     price_changed,
 )
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.results import Answer
+    from cartnet.shop.machines.results import CommandResult
 
 
 @dataclass(frozen=True)
@@ -43,10 +47,10 @@ class Superseded:
     """
 
 
-Outcome: TypeAlias = Order | Refusal | Superseded
+SagaOutcome: TypeAlias = Order | CommandRejected | Superseded
 
 
-class Checkout:
+class CheckoutSaga:
     """The saga of one pending order.
 
     :ivar decision: The inventory's decision, once it is known.
@@ -60,9 +64,11 @@ class Checkout:
         self.begun = begun
         self._terms = terms
         self.decision: Decision | None = None
-        self.outcome: Outcome | None = None
+        self.outcome: SagaOutcome | None = None
 
-    def next(self, group_id: str, finished: int) -> Take | FinishCheckout | None:
+    def next(
+        self, group_id: str, finished: int
+    ) -> AllocateStock | FinishCheckout | None:
         """Return the next command, for the inventory or the shard, or None when done.
 
         ``group_id`` is the shard's id. All its orders up to ``finished`` are finished.
@@ -71,22 +77,24 @@ class Checkout:
             return None
         begun = self.begun
         if self.decision is not None:
-            return finishing(begun, self.decision, self._terms)
+            return finish_command(begun, self.decision, self._terms)
         # If an outdated read found this order pending, `finished` may already include
         # it. An order must never report itself as finished.
-        return taking(group_id, begun, min(finished, begun.index - 1), self._terms)
+        return allocate_command(
+            group_id, begun, min(finished, begun.index - 1), self._terms
+        )
 
-    def decided(self, decision: Decision) -> None:
+    def on_decision(self, decision: Decision) -> None:
         """Record the inventory's decision."""
         assert self.decision is None, "an order is decided once"
         self.decision = decision
 
-    def finished(self, answer: Answer) -> None:
+    def on_shard_result(self, result: CommandResult) -> None:
         """Record the shard's result. Another coordinator may have been first."""
         assert self.decision is not None, "what is finished has been decided"
         assert self.outcome is None, "an order is finished once"
-        if isinstance(answer, Order | Refusal):
-            self.outcome = answer
+        if isinstance(result, Order | CommandRejected):
+            self.outcome = result
         else:
             # The order was no longer pending: an earlier proposal was applied although
             # its result was lost, or another coordinator was faster. Both had the same
@@ -94,51 +102,51 @@ class Checkout:
             self.outcome = outcome_of(self.decision)
 
 
-class Return:
+class RestockSaga:
     """The saga that puts the lines of one cancelled order back into stock.
 
     :ivar outcome: The order after the restock.
     """
 
-    def __init__(self, begun: ReturnBegun, *, found: bool = False) -> None:
+    def __init__(self, begun: RestockBegun, *, from_scan: bool = False) -> None:
         """:param from_scan: Whether a scan found its hold expired, so it may need
         cancelling.
         """
         self.begun = begun
-        self.outcome: Outcome | None = None
-        self._found = found
-        self._returned = False
+        self.outcome: SagaOutcome | None = None
+        self._needs_expiry = from_scan
+        self._is_restocked = False
 
-    def next(self) -> ExpireOrder | TakeBack | FinishReturn | None:
+    def next(self) -> ExpireOrder | Restock | FinishRestock | None:
         """Return the next command, or None when done."""
         if self.outcome is not None:
             return None
-        if self._found:
+        if self._needs_expiry:
             return ExpireOrder(self.begun.order)
-        if self._returned:
-            return FinishReturn(self.begun.order)
-        return returning(self.begun)
+        if self._is_restocked:
+            return FinishRestock(self.begun.order)
+        return restock_command(self.begun)
 
-    def returned(self) -> None:
+    def on_restocked(self) -> None:
         """Record that the inventory has restocked the lines."""
-        self._returned = True
+        self._is_restocked = True
 
-    def finished(self, answer: Answer) -> None:
+    def on_shard_result(self, result: CommandResult) -> None:
         """Record the shard's result for the last command."""
-        if self._found and isinstance(answer, ReturnBegun):
-            self._found = False
+        if self._needs_expiry and isinstance(result, RestockBegun):
+            self._needs_expiry = False
         else:
-            self.outcome = answer if isinstance(answer, Order) else Superseded()
+            self.outcome = result if isinstance(result, Order) else Superseded()
 
 
-def outcome_of(decision: Decision) -> Outcome:
+def outcome_of(decision: Decision) -> SagaOutcome:
     """Return the outcome that a decision implies, if the order itself is gone."""
     match decision:
         case OutOfStock():
             return out_of_stock(decision)
         case PriceChanged():
             return price_changed(decision)
-        case Taken() | Lapsed():
+        case Allocated() | AlreadyFinished():
             return Superseded()
         case _:
             assert_never(decision)

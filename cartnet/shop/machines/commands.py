@@ -51,23 +51,23 @@ class KeyedCommand(Command, frozen=True):
     """
 
     call: ClassVar[str]
-    covered: ClassVar[tuple[str, ...]] = ()
+    key_fields: ClassVar[tuple[str, ...]] = ()
 
     session: str | None
     key: str | None
 
-    def arguments(self) -> list[Any]:
+    def key_arguments(self) -> list[Any]:
         """Return the argument values that are stored with the idempotency key."""
-        return [getattr(self, name) for name in self.covered]
+        return [getattr(self, name) for name in self.key_fields]
 
 
-class Found(Command, frozen=True, tag="found"):
+class InitGroup(Command, frozen=True, tag="found"):
     """Give a new group its random id and initial state. This is its first command."""
 
     group_id: str
 
 
-class NoteAhead(Command, frozen=True, tag="note_ahead"):
+class RecordClockSkew(Command, frozen=True, tag="note_ahead"):
     """Record that log time has moved another ``by`` seconds ahead of the clocks."""
 
     by: int
@@ -89,7 +89,7 @@ class AssignShard(Command, frozen=True, tag="assign_shard"):
     shard: str
 
 
-DirectoryCommand = Found | NoteAhead | AssignShard
+DirectoryCommand = InitGroup | RecordClockSkew | AssignShard
 
 
 class CreateAccount(Command, frozen=True, tag="create_account"):
@@ -112,10 +112,10 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
     guest_session: str | None = None
 
 
-class OpenGuest(Command, frozen=True, tag="open_guest"):
+class CreateGuest(Command, frozen=True, tag="open_guest"):
     """Create a guest account, which has no password, and open its only session."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
     session: str
@@ -130,7 +130,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     :ivar session: A session to keep open.
     """
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
     password_hash: str
@@ -139,10 +139,10 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     session: str | None = None
 
 
-class AllowReset(Command, frozen=True, tag="allow_reset"):
+class CreateResetToken(Command, frozen=True, tag="allow_reset"):
     """Store a password reset token for an account. ``token`` is its SHA-256."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
     token: str
@@ -159,7 +159,7 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
 class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
     email: str | None
@@ -168,7 +168,7 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
 class EndSessions(Command, frozen=True, tag="end_sessions"):
     """End all sessions of an account."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
 
@@ -176,7 +176,7 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
 class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
 
     username: str
 
@@ -199,10 +199,10 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     seconds: int | None = None
 
 
-class KeepSession(Command, frozen=True, tag="keep_session"):
+class ExtendSession(Command, frozen=True, tag="keep_session"):
     """Restart the idle timeout of a session, so that it expires in ``seconds``."""
 
-    since = versions.IDLE
+    since = versions.V6_IDLE_SESSIONS
 
     session: str
     seconds: int
@@ -222,7 +222,7 @@ class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
     """
 
     call = "add_to_cart"
-    covered = ("item", "quantity")
+    key_fields = ("item", "quantity")
 
     item: str
     quantity: int
@@ -236,7 +236,7 @@ class SetQuantity(KeyedCommand, frozen=True, tag="set_quantity"):
     """Set the quantity of ``item`` in the cart. A quantity of 0 removes the item."""
 
     call = "set_quantity"
-    covered = ("item", "quantity")
+    key_fields = ("item", "quantity")
 
     item: str
     quantity: int
@@ -247,7 +247,7 @@ class RemoveFromCart(KeyedCommand, frozen=True, tag="remove_from_cart"):
     """Remove ``item`` from the cart, if it is there."""
 
     call = "remove_from_cart"
-    covered = ("item",)
+    key_fields = ("item",)
 
     item: str
 
@@ -265,9 +265,9 @@ class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     :ivar unknown_items: The ids in ``items`` that the inventory does not know.
     """
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
     call = "merge_cart"
-    covered = ("items",)
+    key_fields = ("items",)
 
     items: tuple[CartItem, ...]
     unknown_items: tuple[str, ...] = ()
@@ -290,7 +290,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     """
 
     call = "checkout"
-    covered = ("expected_total",)
+    key_fields = ("expected_total",)
 
     expected_total: int | None
     cart_version: int | None = None
@@ -301,13 +301,13 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     decimals: int | None = None
 
     @override
-    def arguments(self) -> list[Any]:
+    def key_arguments(self) -> list[Any]:
         if self.contact is None:
-            return super().arguments()
-        return [*super().arguments(), sha256(self.contact.encode()).hexdigest()]
+            return super().key_arguments()
+        return [*super().key_arguments(), sha256(self.contact.encode()).hexdigest()]
 
 
-class OrderLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class AllocatedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """An order line with the item's name and price at the time of allocation."""
 
     item: str
@@ -324,7 +324,7 @@ class Shortage(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     stock: int
 
 
-class Taken(
+class Allocated(
     msgspec.Struct,
     frozen=True,
     forbid_unknown_fields=True,
@@ -339,7 +339,7 @@ class Taken(
     :ivar tax: The amount of tax included in ``total``.
     """
 
-    lines: tuple[OrderLine, ...]
+    lines: tuple[AllocatedLine, ...]
     total: int
     taken_at: int
     number: int | None = None
@@ -361,14 +361,16 @@ class PriceChanged(
     """The inventory's decision to allocate nothing, because the total has changed."""
 
     total: int
-    lines: tuple[OrderLine, ...]
+    lines: tuple[AllocatedLine, ...]
 
 
-class Lapsed(msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapsed"):
+class AlreadyFinished(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapsed"
+):
     """The inventory's reply to a late request for an order that is already finished."""
 
 
-Decision = Taken | OutOfStock | PriceChanged | Lapsed
+Decision = Allocated | OutOfStock | PriceChanged | AlreadyFinished
 
 
 class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
@@ -386,26 +388,26 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
     payment_seconds: int = 0
 
 
-class NotedCommand(KeyedCommand, frozen=True):
+class CommandWithNotes(KeyedCommand, frozen=True):
     """A change to an order that can carry an ``internal_note`` (since version 7).
 
     The customer sees ``note``. Only staff see ``internal_note``.
     """
 
     @override
-    def arguments(self) -> list[Any]:
+    def key_arguments(self) -> list[Any]:
         # Keys from before version 7 were stored without this argument.
         internal_note = getattr(self, "internal_note", None)
-        arguments = super().arguments()
+        arguments = super().key_arguments()
         return arguments if internal_note is None else [*arguments, internal_note]
 
 
-class MarkOrder(NotedCommand, frozen=True, tag="mark_order"):
+class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
     """Set an order's delivery status. A null ``tracking`` keeps the current number."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "mark_order"
-    covered = ("order", "delivery", "tracking", "note")
+    key_fields = ("order", "delivery", "tracking", "note")
 
     order: str
     delivery: str
@@ -421,7 +423,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
     :ivar restock: Whether its lines go back into stock.
     """
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "cancel_order"
 
     order: str
@@ -435,7 +437,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     due.
     """
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "confirm_payment"
 
     order: str
@@ -444,12 +446,12 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     by: str | None = None
 
 
-class ConfirmRefund(NotedCommand, frozen=True, tag="confirm_refund"):
+class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
     """Record that the payment for a cancelled order has been refunded."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "confirm_refund"
-    covered = ("order", "note")
+    key_fields = ("order", "note")
 
     order: str
     note: str | None = None
@@ -460,33 +462,33 @@ class ConfirmRefund(NotedCommand, frozen=True, tag="confirm_refund"):
 class ExpireOrder(Command, frozen=True, tag="expire_order"):
     """Cancel an unpaid order if its payment deadline has passed."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     order: str
 
 
-class FinishReturn(Command, frozen=True, tag="finish_return"):
+class FinishRestock(Command, frozen=True, tag="finish_return"):
     """Record that the inventory has restocked the lines of a cancelled order."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     order: str
 
 
 ShardCommand = (
-    Found
-    | NoteAhead
+    InitGroup
+    | RecordClockSkew
     | RecordCurrency
     | CreateAccount
-    | OpenGuest
+    | CreateGuest
     | SetPassword
-    | AllowReset
+    | CreateResetToken
     | RevokeResets
     | ChangeAccount
     | EndSessions
     | DeleteAccount
     | OpenSession
-    | KeepSession
+    | ExtendSession
     | CloseSession
     | AddToCart
     | SetQuantity
@@ -499,14 +501,14 @@ ShardCommand = (
     | ConfirmPayment
     | ConfirmRefund
     | ExpireOrder
-    | FinishReturn
+    | FinishRestock
 )
 
 
 C = TypeVar("C")
 
 
-class Stamped(
+class TimestampedCommand(
     msgspec.Struct, Generic[C], frozen=True, array_like=True, forbid_unknown_fields=True
 ):
     """The payload of a log entry: a command and its leader's clock in Unix seconds."""

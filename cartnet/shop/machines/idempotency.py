@@ -18,28 +18,28 @@ import msgspec
 
 from cartnet.base.limits import (
     KEY_SECONDS_MAX,
-    KEYS_FORGOTTEN_AT_ONCE_MAX,
+    KEYS_EXPIRED_AT_ONCE_MAX,
     KEYS_PER_USER_MAX,
 )
-from cartnet.shop.machines.results import Refusal
-from cartnet.shop.machines.state import Key
+from cartnet.shop.machines.results import CommandRejected
+from cartnet.shop.machines.state import IdempotencyKeyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import KeyedCommand
 
-CONFLICT: Final = Refusal(
+CONFLICT: Final = CommandRejected(
     "conflict",
     "This key was used before with another call or other arguments; use a new key.",
 )
 
-_PRINT_BYTES: Final = 4
+_FINGERPRINT_BYTES: Final = 4
 
-_PRINTS_PER_OBJECT: Final = 32
+_FINGERPRINTS_PER_ROW: Final = 32
 """The number of fingerprints that take about as much memory as one cached row."""
 
 _ENCODER = msgspec.json.Encoder()
-_REFUSAL = msgspec.json.Decoder(Refusal)
+_REFUSAL = msgspec.json.Decoder(CommandRejected)
 
 
 class KeyedCall(msgspec.Struct, frozen=True, gc=False):
@@ -56,58 +56,60 @@ class KeyedCall(msgspec.Struct, frozen=True, gc=False):
     fingerprint: bytes
 
 
-class Remembered(msgspec.Struct, frozen=True):
+class StoredOutcome(msgspec.Struct, frozen=True):
     """The outcome stored for a key. Both fields are None after plain success.
 
     :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
     """
 
     order_index: int | None
-    refusal: Refusal | None
+    refusal: CommandRejected | None
 
 
 def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
     """Describe a user's command as a keyed call, or return None if it has no key."""
     if command.key is None:
         return None
-    encoded = _ENCODER.encode(command.arguments()).decode()
+    encoded = _ENCODER.encode(command.key_arguments()).decode()
     return KeyedCall(
         username, command.key, command.call, encoded, _fingerprint(command.key)
     )
 
 
-def recall(tables: Tables, keyed: KeyedCall, now: int) -> Remembered | Refusal | None:
+def find_outcome(
+    tables: Tables, keyed: KeyedCall, now: int
+) -> StoredOutcome | CommandRejected | None:
     """Return the outcome stored for a key, or None if the key is new or has expired.
 
     Return a ``conflict`` if the key was used with another call or other arguments.
     """
-    used = tables.keys_used.get(keyed.username)
+    summary = tables.keys_used.get(keyed.username)
     # `find` is faster than `in`, which first tries to treat its operand as an integer.
-    if used is not None and used[1].find(keyed.fingerprint) < 0:
+    if summary is not None and summary[1].find(keyed.fingerprint) < 0:
         return None
-    key = tables.get(Key, (keyed.username, keyed.key))
+    key = tables.get(IdempotencyKeyRow, (keyed.username, keyed.key))
     if key is None or now - key.remembered_at >= KEY_SECONDS_MAX:
         return None
     if key.call != keyed.call or key.arguments != keyed.arguments:
         return CONFLICT
-    refusal = None if key.refusal is None else _REFUSAL.decode(key.refusal)
-    return Remembered(key.order_index, refusal)
+    rejection = None if key.refusal is None else _REFUSAL.decode(key.refusal)
+    return StoredOutcome(key.order_index, rejection)
 
 
-def remember(
+def store_outcome(
     tables: Tables,
     index: int,
     now: int,
     keyed: KeyedCall,
-    outcome: Refusal | int | None,
+    outcome: CommandRejected | int | None,
 ) -> None:
     """Store a key's outcome: a rejection, an order's log index, or None for success.
 
     If the user now has more than ``KEYS_PER_USER_MAX`` keys, delete the oldest.
     """
-    last, prints = _used(tables, keyed.username)
+    last, fingerprints = _key_summary(tables, keyed.username)
     number = last + 1
-    new = Key(
+    new = IdempotencyKeyRow(
         index,
         keyed.username,
         keyed.key,
@@ -116,62 +118,70 @@ def remember(
         keyed.arguments,
         now,
         outcome if isinstance(outcome, int) else None,
-        _encoded(outcome) if type(outcome) is Refusal else None,
+        _encode_rejection(outcome) if type(outcome) is CommandRejected else None,
     )
-    if prints.find(keyed.fingerprint) >= 0:
+    if fingerprints.find(keyed.fingerprint) >= 0:
         tables.put(new)  # An expired row with the same key may still exist.
     else:
         tables.add(new)
-    prints = (prints + keyed.fingerprint)[-_PRINT_BYTES * KEYS_PER_USER_MAX :]
-    tables.note(keyed.username, (number, prints), tables.keys_used)
+    fingerprints = (fingerprints + keyed.fingerprint)[
+        -_FINGERPRINT_BYTES * KEYS_PER_USER_MAX :
+    ]
+    tables.note(keyed.username, (number, fingerprints), tables.keys_used)
     surplus = number - KEYS_PER_USER_MAX
     if surplus > 0:
         # If fewer rows are unflushed than a user has keys, the oldest key is on disk
         # already, and the search needs no flush.
-        written = tables.unwritten < KEYS_PER_USER_MAX
-        search = tables.search if written else tables.select
-        for old in search(Key, "username = ? AND number = ?", keyed.username, surplus):
+        written = tables.dirty_count < KEYS_PER_USER_MAX
+        search = tables.select_flushed if written else tables.select
+        for old in search(
+            IdempotencyKeyRow, "username = ? AND number = ?", keyed.username, surplus
+        ):
             # The cached row may have a newer number, if its key has been reused.
             if old.number == surplus:
                 tables.remove(old)
-    elif number % _PRINTS_PER_OBJECT == 0:
-        tables.held += 1
+    elif number % _FINGERPRINTS_PER_ROW == 0:
+        tables.extra_size += 1
 
 
-def refuse(
-    tables: Tables, username: str, key: str, order_index: int, refusal: Refusal
+def store_checkout_rejection(
+    tables: Tables,
+    username: str,
+    key: str,
+    order_index: int,
+    rejection: CommandRejected,
 ) -> None:
     """Replace the pending order stored for a checkout's key with a rejection."""
-    found = tables.get(Key, (username, key))
+    found = tables.get(IdempotencyKeyRow, (username, key))
     if found is not None and found.order_index == order_index:
         undone = msgspec.structs.replace(
-            found, order_index=None, refusal=_encoded(refusal)
+            found, order_index=None, refusal=_encode_rejection(rejection)
         )
         tables.put(undone)
 
 
-def forget_lapsed(tables: Tables, now: int) -> None:
+def delete_expired(tables: Tables, now: int) -> None:
     """Delete one batch of expired keys. Lookups ignore expired keys in any case."""
-    if now < tables.notes.get(Key, 0):
+    if now < tables.notes.get(IdempotencyKeyRow, 0):
         return
     # Log time grows with the log index, so this order puts the oldest first.
     oldest = "TRUE ORDER BY log_index LIMIT ?"
-    for key in tables.select(Key, oldest, KEYS_FORGOTTEN_AT_ONCE_MAX):
+    for key in tables.select(IdempotencyKeyRow, oldest, KEYS_EXPIRED_AT_ONCE_MAX):
         if now - key.remembered_at < KEY_SECONDS_MAX:
             break
-        if _used(tables, key.username)[0] == key.number:
+        if _key_summary(tables, key.username)[0] == key.number:
             # That was the user's last key, so the numbering restarts.
             tables.note(key.username, (0, b""), tables.keys_used)
         tables.remove(key)
-    left = tables.select(Key, oldest, 1)
+    left = tables.select(IdempotencyKeyRow, oldest, 1)
     # Skip the search until the oldest remaining key expires.
     first = left[0].remembered_at if left else now
-    tables.note(Key, first + KEY_SECONDS_MAX)
+    tables.note(IdempotencyKeyRow, first + KEY_SECONDS_MAX)
 
 
-def forget_user(tables: Tables, username: str) -> None:
+def delete_for_user(tables: Tables, username: str) -> None:
     """Delete all keys of a deleted account."""
-    for key in tables.select(Key, "username = ?", username):
+    for key in tables.select(IdempotencyKeyRow, "username = ?", username):
         tables.remove(key)
     # Restart the numbering for a later account with the same name.
     tables.note(username, (0, b""), tables.keys_used)
@@ -179,17 +189,17 @@ def forget_user(tables: Tables, username: str) -> None:
 
 def read_ahead(tables: Tables, username: str) -> int:
     """Load the fingerprints of a user's keys into memory, and return their count."""
-    return len(_used(tables, username)[1]) // _PRINT_BYTES
+    return len(_key_summary(tables, username)[1]) // _FINGERPRINT_BYTES
 
 
-def _used(tables: Tables, username: str) -> tuple[int, bytes]:
+def _key_summary(tables: Tables, username: str) -> tuple[int, bytes]:
     """Return a user's highest key number (0 if none) and all key fingerprints.
 
     The fingerprints are concatenated, oldest first, and may include deleted keys. At a
     few bytes per key, they identify almost every new key as new without a query.
     """
-    used = tables.keys_used.get(username)
-    if used is None:
+    summary = tables.keys_used.get(username)
+    if summary is None:
         # No flush is needed: every change to a user's keys fills this cache first.
         tables.cursor.execute(
             "SELECT number, key FROM remembered_keys WHERE username = ?"
@@ -197,18 +207,18 @@ def _used(tables: Tables, username: str) -> tuple[int, bytes]:
             (username,),
         )
         rows = tables.cursor.fetchall()
-        prints = b"".join([_fingerprint(key) for _, key in rows])
-        used = (rows[-1][0] if rows else 0, prints)
-        tables.note(username, used, tables.keys_used)
-        tables.held += 1 + len(rows) // _PRINTS_PER_OBJECT
-    return used
+        fingerprints = b"".join([_fingerprint(key) for _, key in rows])
+        summary = (rows[-1][0] if rows else 0, fingerprints)
+        tables.note(username, summary, tables.keys_used)
+        tables.extra_size += 1 + len(rows) // _FINGERPRINTS_PER_ROW
+    return summary
 
 
 def _fingerprint(key: str) -> bytes:
-    return crc32(key.encode()).to_bytes(_PRINT_BYTES)
+    return crc32(key.encode()).to_bytes(_FINGERPRINT_BYTES)
 
 
-def know(
+def cache_key_numbers(
     tables: Tables, username: str, key: str | None, last: int, number: int | None
 ) -> None:
     """Cache key numbers that the caller has already read from the database.
@@ -216,9 +226,9 @@ def know(
     :param last: The user's highest key number.
     :param number: The number of ``key``, or None if it is not stored.
     """
-    prints = b"" if key is None or number is None else _fingerprint(key)
-    tables.note(username, (last, prints), tables.keys_used)
+    fingerprints = b"" if key is None or number is None else _fingerprint(key)
+    tables.note(username, (last, fingerprints), tables.keys_used)
 
 
-def _encoded(refusal: Refusal) -> str:
-    return _ENCODER.encode(refusal).decode()
+def _encode_rejection(rejection: CommandRejected) -> str:
+    return _ENCODER.encode(rejection).decode()

@@ -25,57 +25,62 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import (
     CloseSession,
     EndSessions,
-    Found,
-    KeepSession,
-    NoteAhead,
+    ExtendSession,
+    InitGroup,
     OpenSession,
+    RecordClockSkew,
     RecordCurrency,
     SetPassword,
-    Stamped,
+    TimestampedCommand,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
+    AssignOffsets,
     ChangeItem,
     ChangeStock,
     CreateToken,
-    ForgetMail,
     ImportItems,
     InventoryCommand,
-    KeepReceivers,
-    NoteMail,
-    NoteReceiver,
-    PlaceEvents,
+    PruneSubscribers,
     PutItem,
     PutStaff,
+    RecordMailFailure,
     RemoveItem,
+    RemoveMailFailure,
     RemoveToken,
     ResetInventory,
+    Restock,
     RetryMail,
     SetOperatorPassword,
     SetStock,
     StageItems,
-    Take,
-    TakeBack,
+    UpdateSubscriber,
 )
-from cartnet.shop.machines.results import Answer, InventoryChanged, Nothing, Refusal
+from cartnet.shop.machines.results import (
+    CommandRejected,
+    CommandResult,
+    InventoryChanged,
+    NoResult,
+)
 from cartnet.shop.machines.state import (
-    Account,
-    Description,
-    FinishedOrders,
-    Group,
-    Item,
-    Key,
-    OrderCounts,
-    Places,
-    Receiver,
-    RecordedCurrency,
-    RefusedTake,
-    Return,
-    Session,
-    StaffMember,
-    StagedItems,
-    Taking,
-    Token,
-    UndeliveredMail,
+    AccountRow,
+    AllocationRow,
+    ApiTokenRow,
+    CurrencyRow,
+    DescriptionRow,
+    FeedOffsetsRow,
+    GroupRow,
+    IdempotencyKeyRow,
+    InventoryCountersRow,
+    ItemRow,
+    RejectedAllocationRow,
+    RestockRow,
+    SessionRow,
+    ShardProgressRow,
+    StaffMemberRow,
+    StagedItemsRow,
+    SubscriberRow,
+    UndeliveredMailRow,
 )
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.orders import feed_offsets
@@ -85,85 +90,89 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 __all__ = [
+    "CatalogueCommand",
     "InventoryMachine",
-    "OperatorCommand",
     "changes",
     "find",
     "items",
-    "remembered",
+    "known_result",
 ]
 
-OperatorCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
+CatalogueCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
 """The catalogue changes whose outcome is stored under an idempotency key."""
 
-ITEM_UNKNOWN: Final = Refusal("not_found", "There is no such item in the inventory.")
+ITEM_UNKNOWN: Final = CommandRejected(
+    "not_found", "There is no such item in the inventory."
+)
 
-_DECODER = msgspec.json.Decoder(Stamped[InventoryCommand])
+_DECODER = msgspec.json.Decoder(TimestampedCommand[InventoryCommand])
 
 
 class InventoryMachine:
     """The state machine of the inventory group."""
 
     kinds = (
-        Group,
-        RecordedCurrency,
-        Account,
-        Session,
-        Key,
-        Item,
-        Taking,
-        RefusedTake,
-        FinishedOrders,
-        Return,
-        OrderCounts,
-        Places,
-        Receiver,
-        Token,
-        Description,
-        StagedItems,
-        StaffMember,
-        UndeliveredMail,
+        GroupRow,
+        CurrencyRow,
+        AccountRow,
+        SessionRow,
+        IdempotencyKeyRow,
+        ItemRow,
+        AllocationRow,
+        RejectedAllocationRow,
+        ShardProgressRow,
+        RestockRow,
+        InventoryCountersRow,
+        FeedOffsetsRow,
+        SubscriberRow,
+        ApiTokenRow,
+        DescriptionRow,
+        StagedItemsRow,
+        StaffMemberRow,
+        UndeliveredMailRow,
     )
 
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         """Apply the command in the log entry at ``index``, and return its result."""
         stamped = _DECODER.decode(payload)
         now = accounts.advance(tables, stamped.time)
         command = stamped.command
         match command:
-            case NoteAhead():
-                group.note_ahead(tables, command.by)
-                return Nothing()
+            case RecordClockSkew():
+                group.record_clock_skew(tables, command.by)
+                return NoResult()
             case RecordCurrency():
                 currency.record(tables, command)
-                return Nothing()
-            case Found():
-                if group.found(tables, command.group_id):
+                return NoResult()
+            case InitGroup():
+                if group.initialise(tables, command.group_id):
                     catalogue.reset(tables, index)
-                return Nothing()
+                return NoResult()
             case SetOperatorPassword():
                 return accounts.set_operator_password(
                     tables, now, command.password_hash, replaced=command.replace
                 )
-            case NoteReceiver() if group.version(tables) >= versions.V7:
+            case UpdateSubscriber() if group.version(tables) >= versions.V7:
                 # A new shop registers its receivers before it can take an order.
-                return feed_offsets.note(tables, command)
+                return feed_offsets.update_subscriber(tables, command)
             case _ if group.group_id(tables) is None:
                 # The initial items do not exist before the group's first command.
-                return group.FORMING
-            case Take():
+                return group.NOT_BOOTSTRAPPED
+            case AllocateStock():
                 return allocation.decide(tables, index, now, command)
-            case TakeBack():
-                return allocation.take_back(tables, index, now, command)
-            case PlaceEvents():
-                return feed_offsets.place(tables, command)
-            case NoteReceiver():
-                return feed_offsets.note(tables, command)
-            case KeepReceivers():
-                return feed_offsets.keep(tables, command)
-            case NoteMail():
-                return undelivered.note(tables, command)
-            case ForgetMail():
+            case Restock():
+                return allocation.restock(tables, index, now, command)
+            case AssignOffsets():
+                return feed_offsets.assign(tables, command)
+            case UpdateSubscriber():
+                return feed_offsets.update_subscriber(tables, command)
+            case PruneSubscribers():
+                return feed_offsets.prune_subscribers(tables, command)
+            case RecordMailFailure():
+                return undelivered.record(tables, command)
+            case RemoveMailFailure():
                 return undelivered.forget(tables, command)
             case RetryMail():
                 return undelivered.retry(tables, command)
@@ -174,54 +183,58 @@ class InventoryMachine:
                 | ChangeStock()
                 | ResetInventory()
             ):
-                return _do_once(tables, index, now, command)
+                return _apply_once(tables, index, now, command)
             case SetStock():
                 return _set_stock(tables, index, command)
             case OpenSession():
                 return accounts.open_session(tables, index, now, command)
-            case KeepSession():
-                accounts.keep_session(tables, now, command.session, command.seconds)
-                return Nothing()
+            case ExtendSession():
+                accounts.extend_session(tables, now, command.session, command.seconds)
+                return NoResult()
             case CloseSession():
                 return accounts.close_session(tables, now, command.session)
             case SetPassword():
                 return accounts.set_password(tables, now, command)
             case EndSessions():
                 accounts.end_sessions(tables, command.username)
-                return Nothing()
+                return NoResult()
             case StageItems() | ImportItems():
-                asker = _asker(tables, command, now)
-                if isinstance(asker, Refusal):
-                    return asker
+                key_owner = _authorise(tables, command, now)
+                if isinstance(key_owner, CommandRejected):
+                    return key_owner
                 if isinstance(command, StageItems):
                     return imports.stage(tables, now, command)
                 return imports.apply(tables, index, now, command)
             case CreateToken() | RemoveToken() | PutStaff():
-                refused = staff_rules.refuse(tables, command.session, now)
-                if refused is not None:
-                    return refused
-                return staff_rules.manage(tables, now, command)
+                rejection = staff_rules.reject_unless_operator(
+                    tables, command.session, now
+                )
+                if rejection is not None:
+                    return rejection
+                return staff_rules.apply_staff_command(tables, now, command)
             case _:
                 assert_never(command)
 
 
-def remembered(tables: Tables, command: OperatorCommand, now: int) -> Answer | None:
+def known_result(
+    tables: Tables, command: CatalogueCommand, now: int
+) -> CommandResult | None:
     """Return the result of a command if it is known without applying the command.
 
     That is an authorisation failure, or the outcome stored for the command's key.
     Return None if the command has no key or a new one. This only reads; ``now`` is in
     Unix seconds.
     """
-    asker = _asker(tables, command, now)
-    if isinstance(asker, Refusal):
-        return asker
-    keyed = idempotency.keyed_call(asker, command)
-    return None if keyed is None else _recall(tables, keyed, now)
+    key_owner = _authorise(tables, command, now)
+    if isinstance(key_owner, CommandRejected):
+        return key_owner
+    keyed = idempotency.keyed_call(key_owner, command)
+    return None if keyed is None else _stored_result(tables, keyed, now)
 
 
-def _asker(
-    tables: Tables, command: OperatorCommand | StageItems | ImportItems, now: int
-) -> str | Refusal:
+def _authorise(
+    tables: Tables, command: CatalogueCommand | StageItems | ImportItems, now: int
+) -> str | CommandRejected:
     """Authorise a command, and return the name under which its key is stored.
 
     A command without a session comes from the admin line, and counts as the operator's.
@@ -238,30 +251,36 @@ def _asker(
     return found.user
 
 
-def _recall(tables: Tables, keyed: idempotency.KeyedCall, now: int) -> Answer | None:
-    recalled = idempotency.recall(tables, keyed, now)
-    if recalled is None or isinstance(recalled, Refusal):
-        return recalled
-    return recalled.refusal or _changed(tables)
+def _stored_result(
+    tables: Tables, keyed: idempotency.KeyedCall, now: int
+) -> CommandResult | None:
+    stored = idempotency.find_outcome(tables, keyed, now)
+    if stored is None or isinstance(stored, CommandRejected):
+        return stored
+    return stored.refusal or _success(tables)
 
 
-def _do_once(tables: Tables, index: int, now: int, command: OperatorCommand) -> Answer:
+def _apply_once(
+    tables: Tables, index: int, now: int, command: CatalogueCommand
+) -> CommandResult:
     """Apply a catalogue command, unless its key already has a stored outcome."""
-    asker = _asker(tables, command, now)
-    if isinstance(asker, Refusal):
-        return asker
-    keyed = idempotency.keyed_call(asker, command)
+    key_owner = _authorise(tables, command, now)
+    if isinstance(key_owner, CommandRejected):
+        return key_owner
+    keyed = idempotency.keyed_call(key_owner, command)
     if keyed is None:
-        return _do(tables, index, command) or _changed(tables)
-    recalled = _recall(tables, keyed, now)
-    if recalled is not None:
-        return recalled
-    refusal = _do(tables, index, command)
-    idempotency.remember(tables, index, now, keyed, refusal)
-    return refusal or _changed(tables)
+        return _change_catalogue(tables, index, command) or _success(tables)
+    stored = _stored_result(tables, keyed, now)
+    if stored is not None:
+        return stored
+    rejection = _change_catalogue(tables, index, command)
+    idempotency.store_outcome(tables, index, now, keyed, rejection)
+    return rejection or _success(tables)
 
 
-def _do(tables: Tables, index: int, command: OperatorCommand) -> Refusal | None:
+def _change_catalogue(
+    tables: Tables, index: int, command: CatalogueCommand
+) -> CommandRejected | None:
     """Change the catalogue, or return the reason for rejecting the command."""
     match command:
         case PutItem() | ChangeItem():
@@ -287,13 +306,13 @@ def _do(tables: Tables, index: int, command: OperatorCommand) -> Refusal | None:
 
 def _set_stock(
     tables: Tables, index: int, command: SetStock
-) -> InventoryChanged | Refusal:
+) -> InventoryChanged | CommandRejected:
     item = find(tables, command.item)
     if item is None:
         return ITEM_UNKNOWN
-    refusal = catalogue.set_stock(tables, index, item, command.stock)
-    return refusal or _changed(tables)
+    rejection = catalogue.set_stock(tables, index, item, command.stock)
+    return rejection or _success(tables)
 
 
-def _changed(tables: Tables) -> InventoryChanged:
+def _success(tables: Tables) -> InventoryChanged:
     return InventoryChanged(catalogue.revision(tables))

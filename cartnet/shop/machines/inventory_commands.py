@@ -12,16 +12,16 @@ from cartnet.shop.machines.commands import (
     CloseSession,
     Command,
     EndSessions,
-    Found,
-    KeepSession,
+    ExtendSession,
+    InitGroup,
     KeyedCommand,
-    NoteAhead,
     OpenSession,
+    RecordClockSkew,
     RecordCurrency,
     SetPassword,
 )
 
-DETAILS: Final = (
+ITEM_DETAIL_FIELDS: Final = (
     "description",
     "category",
     "picture",
@@ -50,13 +50,13 @@ class StaffCommand(KeyedCommand, frozen=True):
         idempotency key only when set, so that older keys still match.
     """
 
-    details: ClassVar[tuple[str, ...]] = ()
+    optional_key_fields: ClassVar[tuple[str, ...]] = ()
 
     @override
-    def arguments(self) -> list[Any]:
-        given = {name: getattr(self, name) for name in self.details}
+    def key_arguments(self) -> list[Any]:
+        given = {name: getattr(self, name) for name in self.optional_key_fields}
         more = {name: value for name, value in given.items() if value is not None}
-        return [*super().arguments(), more] if more else super().arguments()
+        return [*super().key_arguments(), more] if more else super().key_arguments()
 
 
 class PutItem(StaffCommand, frozen=True, tag="put_item"):
@@ -66,8 +66,8 @@ class PutItem(StaffCommand, frozen=True, tag="put_item"):
     """
 
     call = "put_item"
-    covered = ("item", "name", "price", "stock")
-    details = DETAILS
+    key_fields = ("item", "name", "price", "stock")
+    optional_key_fields = ITEM_DETAIL_FIELDS
 
     item: str
     name: str
@@ -88,8 +88,8 @@ class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
 
     since = 3
     call = "change_item"
-    covered = ("item", "name", "price", "stock")
-    details = DETAILS
+    key_fields = ("item", "name", "price", "stock")
+    optional_key_fields = ITEM_DETAIL_FIELDS
 
     item: str
     name: str | None
@@ -109,7 +109,7 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
     """Remove an item from the catalogue and write off its stock."""
 
     call = "remove_item"
-    covered = ("item",)
+    key_fields = ("item",)
 
     item: str
     by: str | None = None
@@ -136,7 +136,7 @@ class StagedItem(
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):
     """Store one part of a catalogue import, replacing an earlier copy of it."""
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
     call = "stage_items"
 
     batch: str
@@ -153,9 +153,9 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
     :ivar check: Whether this is a dry run, which only reports the result.
     """
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
     call = "import_items"
-    covered = ("batch", "parts", "replace", "check")
+    key_fields = ("batch", "parts", "replace", "check")
 
     batch: str
     parts: int
@@ -173,7 +173,7 @@ class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
     """
 
     call = "update_inventory"
-    covered = ("item", "quantity_change")
+    key_fields = ("item", "quantity_change")
 
     item: str
     quantity_change: int
@@ -195,14 +195,14 @@ class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
     by: str | None = None
 
 
-class TakeLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class RequestedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """An item and the quantity that an order needs."""
 
     item: str
     quantity: int
 
 
-class Take(Command, frozen=True, tag="take"):
+class AllocateStock(Command, frozen=True, tag="take"):
     """Decide a checkout: allocate stock for all of its lines, or for none.
 
     :ivar group_id: The shard's random id. Together with ``index`` it forms the order
@@ -218,7 +218,7 @@ class Take(Command, frozen=True, tag="take"):
 
     group_id: str
     index: int
-    lines: tuple[TakeLine, ...]
+    lines: tuple[RequestedLine, ...]
     expected_total: int | None
     finished: int
     numbered: bool = False
@@ -227,35 +227,35 @@ class Take(Command, frozen=True, tag="take"):
     tax: int | None = None
 
 
-class TakeBack(Command, frozen=True, tag="take_back"):
+class Restock(Command, frozen=True, tag="take_back"):
     """Put an order's lines back into stock. Repeating the command has no effect."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     group_id: str
     index: int
 
 
-class PlaceEvents(Command, frozen=True, tag="place_events"):
+class AssignOffsets(Command, frozen=True, tag="place_events"):
     """Assign offsets in the order feed to a shard's events, up to number ``events``.
 
     :ivar shard: The shard's name; since version 7.
     """
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     group_id: str
     events: int
     shard: str | None = None
 
 
-class NoteReceiver(Command, frozen=True, tag="note_receiver"):
+class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
     """Record a subscriber's progress. A new subscriber starts at the end of the feed.
 
     The fields are those of :class:`SubscriberRow`.
     """
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     name: str
     place: int = 0
@@ -264,15 +264,15 @@ class NoteReceiver(Command, frozen=True, tag="note_receiver"):
     stopped: int = 0
 
 
-class KeepReceivers(Command, frozen=True, tag="keep_receivers"):
+class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
     """Delete all subscribers except ``names``, along with their progress."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
 
     names: tuple[str, ...]
 
 
-class NoteMail(Command, frozen=True, tag="note_mail"):
+class RecordMailFailure(Command, frozen=True, tag="note_mail"):
     """Record that a mail was deferred or has failed.
 
     The fields are those of :class:`UndeliveredMailRow`.
@@ -291,7 +291,7 @@ class NoteMail(Command, frozen=True, tag="note_mail"):
     failed: int
 
 
-class ForgetMail(Command, frozen=True, tag="forget_mail"):
+class RemoveMailFailure(Command, frozen=True, tag="forget_mail"):
     """Remove the record of a mail that was delivered after all, or failed long ago."""
 
     since = versions.V7
@@ -311,7 +311,7 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
 class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
     """Create an API token. ``token`` is its SHA-256, in hex."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "create_token"
 
     name: str
@@ -323,7 +323,7 @@ class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
 class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
     """Revoke an API token."""
 
-    since = versions.HANDLED
+    since = versions.V4_FULFILMENT
     call = "remove_token"
 
     name: str
@@ -336,9 +336,9 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
         same name from inheriting the rights.
     """
 
-    since = versions.DESCRIBED
+    since = versions.V5_ITEM_DETAILS
     call = "put_staff"
-    covered = ("user", "rights")
+    key_fields = ("user", "rights")
 
     user: str
     rights: tuple[str, ...]
@@ -346,13 +346,13 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
 
 
 InventoryCommand = (
-    Found
-    | NoteAhead
+    InitGroup
+    | RecordClockSkew
     | RecordCurrency
     | OpenSession
     | SetPassword
     | EndSessions
-    | KeepSession
+    | ExtendSession
     | CloseSession
     | SetOperatorPassword
     | PutItem
@@ -361,13 +361,13 @@ InventoryCommand = (
     | ChangeStock
     | SetStock
     | ResetInventory
-    | Take
-    | TakeBack
-    | PlaceEvents
-    | NoteReceiver
-    | KeepReceivers
-    | NoteMail
-    | ForgetMail
+    | AllocateStock
+    | Restock
+    | AssignOffsets
+    | UpdateSubscriber
+    | PruneSubscribers
+    | RecordMailFailure
+    | RemoveMailFailure
     | RetryMail
     | CreateToken
     | RemoveToken

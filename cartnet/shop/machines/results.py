@@ -11,14 +11,19 @@ from typing import Any, NoReturn
 
 import msgspec
 
-from cartnet.base.errors import Code, Refused
+from cartnet.base.currencies import Currency
+from cartnet.base.errors import ApiError, Code
 from cartnet.shop.machines import state
-from cartnet.shop.machines.commands import Lapsed, OutOfStock, PriceChanged, Taken
-from cartnet.shop.machines.inventory_commands import TakeLine
-from cartnet.shop.pricing.currencies import Currency
+from cartnet.shop.machines.commands import (
+    Allocated,
+    AlreadyFinished,
+    OutOfStock,
+    PriceChanged,
+)
+from cartnet.shop.machines.inventory_commands import RequestedLine
 
 
-class Refusal(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class CommandRejected(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """The result of a command that the state machine rejected. Nothing was changed.
 
     :ivar code: The error code for the caller.
@@ -30,20 +35,20 @@ class Refusal(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     message: str
     details: dict[str, Any] = {}
 
-    def refused(self) -> Refused:
+    def to_error(self) -> ApiError:
         """Convert the rejection to the exception that callers receive."""
-        return Refused(self.code, self.message, dict(self.details))
+        return ApiError(self.code, self.message, dict(self.details))
 
     def raise_(self) -> NoReturn:
-        """Raise the rejection as :class:`~cartnet.base.errors.Refused`."""
-        raise self.refused()
+        """Raise the rejection as :class:`~cartnet.base.errors.ApiError`."""
+        raise self.to_error()
 
 
-class Nothing(msgspec.Struct, frozen=True):
+class NoResult(msgspec.Struct, frozen=True):
     """The result of a command that has nothing to return."""
 
 
-class Assigned(msgspec.Struct, frozen=True):
+class ShardAssigned(msgspec.Struct, frozen=True):
     """The shard that a username is permanently assigned to."""
 
     shard: str
@@ -76,7 +81,7 @@ class SessionClosed(msgspec.Struct, frozen=True):
     """The session was closed."""
 
 
-class Account(msgspec.Struct, frozen=True, omit_defaults=True):
+class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
     """An account's details, without its orders.
 
     :ivar sessions: The number of open sessions.
@@ -118,7 +123,7 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
     checkout_takes: tuple[str, ...] = ()
 
 
-class Frozen(msgspec.Struct, frozen=True):
+class CartFrozen(msgspec.Struct, frozen=True):
     """A pending checkout has frozen the cart, so the command had no effect.
 
     The idempotency key is not stored. The caller waits until ``order`` is decided, and
@@ -137,11 +142,11 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
 
     order: str
     index: int
-    lines: tuple[TakeLine, ...]
+    lines: tuple[RequestedLine, ...]
     expected_total: int | None
 
 
-class ReturnBegun(msgspec.Struct, frozen=True):
+class RestockBegun(msgspec.Struct, frozen=True):
     """A cancelled order whose lines the inventory has yet to restock.
 
     :ivar order: The order id.
@@ -271,7 +276,7 @@ class OrderEvents(msgspec.Struct, frozen=True):
     events: tuple[OrderEvent, ...]
 
 
-class Part(msgspec.Struct, frozen=True):
+class OffsetRange(msgspec.Struct, frozen=True):
     """A run of consecutive feed offsets that belong to one shard.
 
     The offsets after ``place`` hold the shard's events ``after + 1`` to ``through``.
@@ -285,14 +290,14 @@ class Part(msgspec.Struct, frozen=True):
     through: int
 
 
-class Parts(msgspec.Struct, frozen=True):
+class OffsetRanges(msgspec.Struct, frozen=True):
     """The next offsets of the order feed, grouped into ranges by shard.
 
     :ivar feed: The feed's id, which is the prefix of its cursors.
     """
 
     feed: str
-    parts: tuple[Part, ...]
+    parts: tuple[OffsetRange, ...]
 
 
 class Item(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -372,7 +377,7 @@ class InventoryChanged(msgspec.Struct, frozen=True):
     revision: int
 
 
-class Changes(msgspec.Struct, frozen=True):
+class CatalogueChanges(msgspec.Struct, frozen=True):
     """The changes that bring a subscriber's copy of the catalogue up to ``revision``.
 
     :ivar full: Whether ``items`` is the whole catalogue and replaces the copy.
@@ -414,79 +419,79 @@ class Staff(msgspec.Struct, frozen=True):
     staff: tuple[StaffMember, ...]
 
 
-Answer = (
-    Nothing
-    | Refusal
-    | Assigned
+CommandResult = (
+    NoResult
+    | CommandRejected
+    | ShardAssigned
     | AccountCreated
     | AccountExists
     | SessionOpened
     | SessionClosed
-    | Account
+    | AccountDetails
     | AccountDeleted
-    | state.Cart
-    | Frozen
+    | state.CartRow
+    | CartFrozen
     | CheckoutBegun
-    | ReturnBegun
+    | RestockBegun
     | Order
     | InventoryChanged
     | Staged
     | Imported
     | Tokens
     | Staff
-    | Taken
+    | Allocated
     | OutOfStock
     | PriceChanged
-    | Lapsed
+    | AlreadyFinished
 )
 """Any result that a state machine can return for a command."""
 
 
-def cart_changed(cart: Cart) -> Refusal:
+def cart_changed(cart: Cart) -> CommandRejected:
     """Build the rejection for a checkout that specified an outdated cart version."""
-    return Refusal(
+    return CommandRejected(
         "cart_changed",
         "The cart has changed since it was looked at; nothing was ordered.",
         {
             "cart": {
                 "version": cart.version,
-                "items": [_plain(line) for line in cart.items],
+                "items": [_to_dict(line) for line in cart.items],
                 "pending": cart.pending,
             }
         },
     )
 
 
-def out_of_stock(decision: OutOfStock) -> Refusal:
+def out_of_stock(decision: OutOfStock) -> CommandRejected:
     """Build the rejection for a checkout with too little stock."""
     items = ", ".join(shortage.item for shortage in decision.shortages)
-    return Refusal(
+    return CommandRejected(
         "out_of_stock",
         f"There is not enough stock of {items}; nothing was ordered.",
-        {"shortages": [_plain(shortage) for shortage in decision.shortages]},
+        {"shortages": [_to_dict(shortage) for shortage in decision.shortages]},
     )
 
 
-def price_changed(decision: PriceChanged) -> Refusal:
+def price_changed(decision: PriceChanged) -> CommandRejected:
     """Build the rejection for a checkout whose total is not the expected one."""
-    return Refusal(
+    return CommandRejected(
         "price_changed",
         f"The total is {decision.total} by now, not what was expected;"
         " nothing was ordered.",
         {
             "total": decision.total,
-            "lines": [_plain(line) for line in decision.lines],
+            "lines": [_to_dict(line) for line in decision.lines],
         },
     )
 
 
-def lapsed() -> Refusal:
+def already_finished() -> CommandRejected:
     """Build the rejection for a checkout that the inventory regards as finished."""
-    return Refusal(
+    return CommandRejected(
         "conflict",
         "This checkout was cut off and has been undone; check out again.",
     )
 
 
-def _plain(struct: msgspec.Struct) -> dict[str, Any]:
+def _to_dict(struct: msgspec.Struct) -> dict[str, Any]:
     return {name: getattr(struct, name) for name in struct.__struct_fields__}

@@ -18,49 +18,49 @@ from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency, results, state
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AlreadyFinished,
     BeginCheckout,
     CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
-    Found,
+    FinishRestock,
+    InitGroup,
     KeyedCommand,
-    Lapsed,
     MarkOrder,
     MergeCart,
-    NoteAhead,
     OutOfStock,
     PriceChanged,
+    RecordClockSkew,
     RecordCurrency,
     RemoveFromCart,
     SetQuantity,
     ShardCommand,
-    Stamped,
-    Taken,
+    TimestampedCommand,
 )
 from cartnet.shop.machines.results import (
-    Answer,
+    CartFrozen,
     CheckoutBegun,
-    Frozen,
-    Nothing,
+    CommandRejected,
+    CommandResult,
+    NoResult,
     Order,
-    Refusal,
 )
 from cartnet.shop.machines.state import (
-    Account,
-    Cart,
-    Group,
-    Hold,
-    Key,
-    LastOrder,
-    LookAlike,
-    OrderEvent,
-    Payment,
-    RecordedCurrency,
-    Reset,
-    Session,
+    AccountRow,
+    CartRow,
+    CurrencyRow,
+    GroupRow,
+    HoldRow,
+    IdempotencyKeyRow,
+    LookAlikeRow,
+    OrderEventRow,
+    PaymentRow,
+    ResetTokenRow,
+    SessionRow,
+    ShardCountersRow,
 )
 from cartnet.shop.orders import contacts, fulfilment
 from cartnet.shop.orders import rules as orders
@@ -69,76 +69,84 @@ from cartnet.shop.pricing import rules as currency
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
-UserCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginCheckout
+CartCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginCheckout
 """The commands that act on the cart of a logged-in customer."""
 
 OrderCommand = MarkOrder | CancelOrder | ConfirmPayment | ConfirmRefund
 """The commands by which staff or the customer change an existing order."""
 
-UNKNOWN_ITEM: Final = Refusal("not_found", "There is no such item in the catalogue.")
-EMPTY_CART: Final = Refusal("empty_cart", "The cart is empty; add an item first.")
-NO_EMAIL: Final = Refusal(
+UNKNOWN_ITEM: Final = CommandRejected(
+    "not_found", "There is no such item in the catalogue."
+)
+EMPTY_CART: Final = CommandRejected(
+    "empty_cart", "The cart is empty; add an item first."
+)
+NO_EMAIL: Final = CommandRejected(
     "bad_request",
     "contact.email is missing: whoever has no account hears of an order by mail",
 )
 
-_DECODER = msgspec.json.Decoder(Stamped[ShardCommand])
+_DECODER = msgspec.json.Decoder(TimestampedCommand[ShardCommand])
 
 
-class Shard:
+class ShardMachine:
     """The state machine of a shard group."""
 
     kinds = (
-        Group,
-        Account,
-        Session,
-        Key,
-        Cart,
-        state.Order,
-        LastOrder,
-        OrderEvent,
-        Hold,
-        Payment,
-        LookAlike,
-        Reset,
-        RecordedCurrency,
+        GroupRow,
+        AccountRow,
+        SessionRow,
+        IdempotencyKeyRow,
+        CartRow,
+        state.OrderRow,
+        ShardCountersRow,
+        OrderEventRow,
+        HoldRow,
+        PaymentRow,
+        LookAlikeRow,
+        ResetTokenRow,
+        CurrencyRow,
     )
 
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         """Apply the command in the log entry at ``index``, and return its result."""
         stamped = _DECODER.decode(payload)
         now = accounts.advance(tables, stamped.time)
         command = stamped.command
-        if isinstance(command, UserCommand):
-            return _do_once(tables, index, now, command)
+        if isinstance(command, CartCommand):
+            return _apply_cart_command_once(tables, index, now, command)
         if isinstance(command, FinishCheckout):
-            return _finish(tables, now, command)
+            return _finish_checkout(tables, now, command)
         if isinstance(command, shard_rules.AccountCommand):
-            return shard_rules.do(tables, index, now, command)
+            return shard_rules.apply_account_command(tables, index, now, command)
         match command:
             case MarkOrder() | CancelOrder() | ConfirmPayment() | ConfirmRefund():
-                return _handle(tables, index, now, command)
-            case ExpireOrder() | FinishReturn():
+                return _apply_order_command(tables, index, now, command)
+            case ExpireOrder() | FinishRestock():
                 order = orders.by_id(tables, command.order)
                 if order is None:
-                    return Nothing()
+                    return NoResult()
                 if isinstance(command, ExpireOrder):
                     return fulfilment.expire(tables, now, order)
-                return fulfilment.finish_return(tables, order)
-            case NoteAhead():
-                group.note_ahead(tables, command.by)
-                return Nothing()
+                return fulfilment.finish_restock(tables, order)
+            case RecordClockSkew():
+                group.record_clock_skew(tables, command.by)
+                return NoResult()
             case RecordCurrency():
                 currency.record(tables, command)
-                return Nothing()
-            case Found():
-                group.found(tables, command.group_id)
-                return Nothing()
+                return NoResult()
+            case InitGroup():
+                group.initialise(tables, command.group_id)
+                return NoResult()
             case _:
                 assert_never(command)
 
 
-def remembered(tables: Tables, command: KeyedCommand, now: int) -> Answer | None:
+def known_result(
+    tables: Tables, command: KeyedCommand, now: int
+) -> CommandResult | None:
     """Return the result of a command if it is known without applying the command.
 
     That is ``unauthenticated``, or the outcome stored for the command's key. Return
@@ -149,55 +157,61 @@ def remembered(tables: Tables, command: KeyedCommand, now: int) -> Answer | None
     if username is None:
         return accounts.UNAUTHENTICATED
     keyed = idempotency.keyed_call(username, command)
-    return None if keyed is None else _recall(tables, keyed, now)
+    return None if keyed is None else _stored_result(tables, keyed, now)
 
 
-def _recall(tables: Tables, keyed: idempotency.KeyedCall, now: int) -> Answer | None:
+def _stored_result(
+    tables: Tables, keyed: idempotency.KeyedCall, now: int
+) -> CommandResult | None:
     """Return the result for a retried key, or None if the key is new."""
-    recalled = idempotency.recall(tables, keyed, now)
-    if recalled is None or isinstance(recalled, Refusal):
-        return recalled
-    if recalled.refusal is not None:
-        return recalled.refusal
-    if recalled.order_index is None:
+    stored = idempotency.find_outcome(tables, keyed, now)
+    if stored is None or isinstance(stored, CommandRejected):
+        return stored
+    if stored.refusal is not None:
+        return stored.refusal
+    if stored.order_index is None:
         return carts.find(tables, keyed.username)
-    order = tables.get(state.Order, recalled.order_index)
+    order = tables.get(state.OrderRow, stored.order_index)
     assert order is not None, "a refused checkout's key answers with its refusal"
     return (
-        orders.begun(order) if order.placed_at is None else orders.shown(tables, order)
+        orders.to_checkout_begun(order)
+        if order.placed_at is None
+        else orders.to_response(tables, order)
     )
 
 
-def _do_once(tables: Tables, index: int, now: int, command: UserCommand) -> Answer:
+def _apply_cart_command_once(
+    tables: Tables, index: int, now: int, command: CartCommand
+) -> CommandResult:
     """Apply a cart command, unless its key already has a stored outcome."""
     username = accounts.session_user(tables, command.session, now)
     if username is None:
         return accounts.UNAUTHENTICATED
     keyed = idempotency.keyed_call(username, command)
     if keyed is None:
-        return _do(tables, index, username, command)
-    recalled = _recall(tables, keyed, now)
-    if recalled is not None:
-        return recalled
-    answer = _do(tables, index, username, command)
-    match answer:
-        case Cart():
-            idempotency.remember(tables, index, now, keyed, None)
-        case Frozen() | Refusal(code="unavailable" | "bad_request"):
+        return _apply_cart_command(tables, index, username, command)
+    stored = _stored_result(tables, keyed, now)
+    if stored is not None:
+        return stored
+    result = _apply_cart_command(tables, index, username, command)
+    match result:
+        case CartRow():
+            idempotency.store_outcome(tables, index, now, keyed, None)
+        case CartFrozen() | CommandRejected(code="unavailable" | "bad_request"):
             # These outcomes are not final, so the client may retry with the same key.
             pass
-        case Refusal():
-            idempotency.remember(tables, index, now, keyed, answer)
+        case CommandRejected():
+            idempotency.store_outcome(tables, index, now, keyed, result)
         case CheckoutBegun():
-            idempotency.remember(tables, index, now, keyed, answer.index)
+            idempotency.store_outcome(tables, index, now, keyed, result.index)
         case _:
-            assert_never(answer)
-    return answer
+            assert_never(result)
+    return result
 
 
-def _do(
-    tables: Tables, index: int, username: str, command: UserCommand
-) -> Cart | CheckoutBegun | Frozen | Refusal:
+def _apply_cart_command(
+    tables: Tables, index: int, username: str, command: CartCommand
+) -> CartRow | CheckoutBegun | CartFrozen | CommandRejected:
     cart = carts.find(tables, username)
     match command:
         case AddToCart():
@@ -205,14 +219,16 @@ def _do(
                 return UNKNOWN_ITEM
             assert command.quantity > 0, "form is checked before the log"
             quantity = carts.quantity_of(cart, command.item) + command.quantity
-            return carts.change(tables, index, cart, command.item, quantity)
+            return carts.set_quantity(tables, index, cart, command.item, quantity)
         case SetQuantity():
             # An item that has left the catalogue can still be removed from a cart.
             if command.unknown_item and command.quantity > 0:
                 return UNKNOWN_ITEM
-            return carts.change(tables, index, cart, command.item, command.quantity)
+            return carts.set_quantity(
+                tables, index, cart, command.item, command.quantity
+            )
         case RemoveFromCart():
-            return carts.change(tables, index, cart, command.item, 0)
+            return carts.set_quantity(tables, index, cart, command.item, 0)
         case MergeCart():
             if command.unknown_items:
                 return replace(
@@ -220,12 +236,14 @@ def _do(
                 )
             return carts.merge(tables, index, cart, command.items)
         case BeginCheckout():
-            return _begin(tables, index, cart, command)
+            return _begin_checkout(tables, index, cart, command)
         case _:
             assert_never(command)
 
 
-def _handle(tables: Tables, index: int, now: int, command: OrderCommand) -> Answer:
+def _apply_order_command(
+    tables: Tables, index: int, now: int, command: OrderCommand
+) -> CommandResult:
     """Apply a command to an order. Cancelling and paying are idempotent anyway."""
     user = command.by or accounts.session_user(tables, command.session, now)
     if user is None:
@@ -239,18 +257,18 @@ def _handle(tables: Tables, index: int, now: int, command: OrderCommand) -> Answ
         case ConfirmPayment():
             return fulfilment.confirm_payment(tables, now, order, command, user)
         case MarkOrder() | ConfirmRefund():
-            return _handle_once(tables, index, now, order, command)
+            return _apply_order_command_once(tables, index, now, order, command)
         case _:
             assert_never(command)
 
 
-def _handle_once(
+def _apply_order_command_once(
     tables: Tables,
     index: int,
     now: int,
-    order: state.Order,
+    order: state.OrderRow,
     command: MarkOrder | ConfirmRefund,
-) -> Answer:
+) -> CommandResult:
     """Apply an order command, unless its key already has a stored outcome.
 
     Without the key, a retry could undo a later change, or succeed after the first
@@ -261,78 +279,80 @@ def _handle_once(
     # No username can contain a colon.
     keyed = idempotency.keyed_call(f"staff:{command.by}", command)
     if keyed is not None:
-        recalled = idempotency.recall(tables, keyed, now)
-        if isinstance(recalled, Refusal):
-            return recalled
-        if recalled is not None:
-            return recalled.refusal or orders.shown(tables, order)
+        stored = idempotency.find_outcome(tables, keyed, now)
+        if isinstance(stored, CommandRejected):
+            return stored
+        if stored is not None:
+            return stored.refusal or orders.to_response(tables, order)
     if isinstance(command, MarkOrder):
-        answer = fulfilment.mark(tables, now, order, command)
+        result = fulfilment.mark(tables, now, order, command)
     else:
-        answer = fulfilment.confirm_refund(tables, now, order, command, command.by)
-    if keyed is not None and answer is not fulfilment.PENDING:
-        refusal = answer if isinstance(answer, Refusal) else None
-        idempotency.remember(tables, index, now, keyed, refusal)
-    return answer
+        result = fulfilment.confirm_refund(tables, now, order, command, command.by)
+    if keyed is not None and result is not fulfilment.PENDING:
+        rejection = result if isinstance(result, CommandRejected) else None
+        idempotency.store_outcome(tables, index, now, keyed, rejection)
+    return result
 
 
-def _begin(
-    tables: Tables, index: int, cart: Cart, command: BeginCheckout
-) -> CheckoutBegun | Frozen | Refusal:
+def _begin_checkout(
+    tables: Tables, index: int, cart: CartRow, command: BeginCheckout
+) -> CheckoutBegun | CartFrozen | CommandRejected:
     if cart.pending is not None:
-        return Frozen(cart.pending)
+        return CartFrozen(cart.pending)
     if command.cart_version not in (None, cart.version):
-        return results.cart_changed(carts.shown(cart))
+        return results.cart_changed(carts.to_response(cart))
     if not cart.lines:
         return EMPTY_CART
     if deletion.is_guest(cart.username):
-        contact = contacts.read(command.contact)
+        contact = contacts.decode(command.contact)
         if contact is None or contact.email is None:
             return NO_EMAIL
     group_id = group.group_id(tables)
     if group_id is None:
-        return group.FORMING
+        return group.NOT_BOOTSTRAPPED
     order = orders.begin(tables, index, group_id, cart, command)
     carts.freeze(tables, cart, order.order_id)
-    return orders.begun(order)
+    return orders.to_checkout_begun(order)
 
 
-def _finish(
+def _finish_checkout(
     tables: Tables, now: int, command: FinishCheckout
-) -> Order | Refusal | Nothing:
+) -> Order | CommandRejected | NoResult:
     """Apply the inventory's decision to an order, if the order is still pending."""
     order = orders.by_id(tables, command.order)
     if order is None:
-        return Nothing()
+        return NoResult()
     if order.placed_at is not None:
-        return orders.shown(tables, order)
-    has_left = carts.find(tables, order.username).version == carts.LEFT
-    answer = _decide(tables, now, order, command)
-    if has_left:
-        deletion.forget(tables, order.username)
-    return answer
+        return orders.to_response(tables, order)
+    is_abandoned = carts.find(tables, order.username).version == carts.ABANDONED_VERSION
+    result = _apply_decision(tables, now, order, command)
+    if is_abandoned:
+        deletion.erase_user(tables, order.username)
+    return result
 
 
-def _decide(
-    tables: Tables, now: int, order: state.Order, command: FinishCheckout
-) -> Order | Refusal:
+def _apply_decision(
+    tables: Tables, now: int, order: state.OrderRow, command: FinishCheckout
+) -> Order | CommandRejected:
     decision = command.decision
     match decision:
-        case Taken():
+        case Allocated():
             carts.empty(tables, order.username)
             return orders.place(tables, now, order, decision, command.payment_seconds)
         case OutOfStock():
-            refusal = results.out_of_stock(decision)
+            rejection = results.out_of_stock(decision)
         case PriceChanged():
-            refusal = results.price_changed(decision)
-        case Lapsed():
+            rejection = results.price_changed(decision)
+        case AlreadyFinished():
             # Allocations are never deleted, so this order had none, and cannot get one
             # now.
-            refusal = results.lapsed()
+            rejection = results.already_finished()
         case _:
             assert_never(decision)
     tables.remove(order)
     carts.unfreeze(tables, order.username)
     if order.key is not None:
-        idempotency.refuse(tables, order.username, order.key, order.log_index, refusal)
-    return refusal
+        idempotency.store_checkout_rejection(
+            tables, order.username, order.key, order.log_index, rejection
+        )
+    return rejection

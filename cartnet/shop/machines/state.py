@@ -19,7 +19,7 @@ __all__ = ["TABLES"]
 
 
 @stored("machine", "id", always=True, kept=True)
-class Group(msgspec.Struct, frozen=True, gc=False):
+class GroupRow(msgspec.Struct, frozen=True, gc=False):
     """The single row that describes the group itself.
 
     :ivar group_id: The group's random id; null before its first command.
@@ -40,7 +40,7 @@ class Group(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("recorded_currency", "id", kept=True)
-class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
+class CurrencyRow(msgspec.Struct, frozen=True, gc=False):
     """The currency that the group's leaders were configured with.
 
     :ivar code: The latest ISO 4217 code, or null. ``decimals`` belongs to it.
@@ -57,7 +57,7 @@ class RecordedCurrency(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("homes", "username")
-class Home(msgspec.Struct, frozen=True, gc=False):
+class ShardAssignmentRow(msgspec.Struct, frozen=True, gc=False):
     """The shard that a username is assigned to."""
 
     username: str
@@ -65,7 +65,7 @@ class Home(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("accounts", "username")
-class Account(msgspec.Struct, frozen=True, gc=False):
+class AccountRow(msgspec.Struct, frozen=True, gc=False):
     """An account. A guest's account has a name that is not a valid login.
 
     :ivar creation_key: The idempotency key of the call that created it, or null.
@@ -84,7 +84,7 @@ class Account(msgspec.Struct, frozen=True, gc=False):
     "skeleton",
     indexes=("look_alike_of_user ON look_alikes (username)",),
 )
-class LookAlike(msgspec.Struct, frozen=True, gc=False):
+class LookAlikeRow(msgspec.Struct, frozen=True, gc=False):
     """A reservation that stops others from registering a look-alike of a username.
 
     :ivar skeleton: The form shared by all usernames that look alike. An ASCII name is
@@ -96,7 +96,7 @@ class LookAlike(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("resets", "token", indexes=("resets_of_user ON resets (username, ends_at)",))
-class Reset(msgspec.Struct, frozen=True, gc=False):
+class ResetTokenRow(msgspec.Struct, frozen=True, gc=False):
     """A single-use password reset token.
 
     :ivar token: The token's SHA-256, in hex.
@@ -116,7 +116,7 @@ class Reset(msgspec.Struct, frozen=True, gc=False):
     ),
     kept=True,
 )
-class Session(msgspec.Struct, frozen=True, gc=False):
+class SessionRow(msgspec.Struct, frozen=True, gc=False):
     """A login session.
 
     :ivar session: The SHA-256 of its token, in hex.
@@ -141,7 +141,7 @@ class Session(msgspec.Struct, frozen=True, gc=False):
     primary="log_index",
     unique=("username, key", "username, number"),
 )
-class Key(msgspec.Struct, frozen=True, gc=False):
+class IdempotencyKeyRow(msgspec.Struct, frozen=True, gc=False):
     """The stored outcome of a call that had an idempotency key.
 
     :ivar arguments: Canonical JSON, so that equal arguments compare equal as strings.
@@ -160,7 +160,7 @@ class Key(msgspec.Struct, frozen=True, gc=False):
     refusal: str | None
 
 
-class CartLine(msgspec.Struct, frozen=True, gc=False):
+class CartLineRow(msgspec.Struct, frozen=True, gc=False):
     """One line of a cart.
 
     :ivar added_index: The sort key: the log index at which the item was added, or
@@ -173,7 +173,7 @@ class CartLine(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("carts", "username", lines="cart_lines", ordered_by="added_index", kept=True)
-class Cart(msgspec.Struct, frozen=True, gc=False):
+class CartRow(msgspec.Struct, frozen=True, gc=False):
     """A user's cart.
 
     :ivar version: The number of changes to its lines so far.
@@ -184,10 +184,10 @@ class Cart(msgspec.Struct, frozen=True, gc=False):
     username: str
     version: int = 0
     pending: str | None = None
-    lines: tuple[CartLine, ...] = ()
+    lines: tuple[CartLineRow, ...] = ()
 
 
-class OrderLine(msgspec.Struct, frozen=True, gc=False):
+class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
     """One line of an order. Name and price are null until stock has been allocated."""
 
     position: int
@@ -211,7 +211,7 @@ class OrderLine(msgspec.Struct, frozen=True, gc=False):
     ),
     kept=lambda order: order is not None and order.placed_at is None,
 )
-class Order(msgspec.Struct, frozen=True, gc=False):
+class OrderRow(msgspec.Struct, frozen=True, gc=False):
     """An order. It is pending while ``placed_at`` is null.
 
     :ivar log_index: The log index of its ``begin_checkout``.
@@ -251,11 +251,11 @@ class Order(msgspec.Struct, frozen=True, gc=False):
     access_key: Annotated[str | None, Since(7)] = None
     currency: Annotated[str | None, Since(7)] = None
     decimals: Annotated[int | None, Since(7)] = None
-    lines: tuple[OrderLine, ...] = ()
+    lines: tuple[OrderLineRow, ...] = ()
 
 
 @stored("last_order", "id", always=True, kept=True)
-class LastOrder(msgspec.Struct, frozen=True, gc=False):
+class ShardCountersRow(msgspec.Struct, frozen=True, gc=False):
     """A shard's order counters.
 
     :ivar log_index: The log index of the latest checkout, even if that was rejected.
@@ -272,7 +272,7 @@ class LastOrder(msgspec.Struct, frozen=True, gc=False):
     "number",
     indexes=("events_of_order ON order_events (order_index, number)",),
 )
-class OrderEvent(msgspec.Struct, frozen=True, gc=False):
+class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
     """An immutable record of a change to an order, with the order's state after it.
 
     :ivar number: The event's sequence number in its shard. PostgreSQL leaves gaps.
@@ -292,7 +292,7 @@ class OrderEvent(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)
-class Hold(msgspec.Struct, frozen=True, gc=False):
+class HoldRow(msgspec.Struct, frozen=True, gc=False):
     """A hold on the stock of an unpaid or cancelled order, which may be restocked.
 
     :ivar ends_at: For an unpaid order, the payment deadline in log time. For a
@@ -309,7 +309,7 @@ class Hold(msgspec.Struct, frozen=True, gc=False):
     "log_index",
     indexes=("payments_due ON payments (log_index) WHERE due = 1",),
 )
-class Payment(msgspec.Struct, frozen=True, gc=False):
+class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     """The payment received for an order.
 
     :ivar reference: The payment provider's reference.
@@ -325,7 +325,7 @@ class Payment(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("items", "item", indexes=("items_by_revision ON items (revision)",), kept=True)
-class Item(msgspec.Struct, frozen=True, gc=False):
+class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
 
     ``initial_stock + operator_changes - stock`` is the number of units sold (S7).
@@ -359,7 +359,7 @@ class Item(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("descriptions", "item")
-class Description(msgspec.Struct, frozen=True, gc=False):
+class DescriptionRow(msgspec.Struct, frozen=True, gc=False):
     """An item's description. It has its own table because item rows change often."""
 
     item: str
@@ -367,7 +367,7 @@ class Description(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("staged_items", "batch", "part")
-class StagedItems(msgspec.Struct, frozen=True, gc=False):
+class StagedItemsRow(msgspec.Struct, frozen=True, gc=False):
     """One part of a catalogue import that has not been applied yet.
 
     :ivar items: The part's items, as JSON.
@@ -379,7 +379,7 @@ class StagedItems(msgspec.Struct, frozen=True, gc=False):
     items: str
 
 
-class TakingLine(msgspec.Struct, frozen=True, gc=False):
+class AllocationLineRow(msgspec.Struct, frozen=True, gc=False):
     """One line of an allocation, with the item's name and price at that time."""
 
     position: int
@@ -392,7 +392,7 @@ class TakingLine(msgspec.Struct, frozen=True, gc=False):
 @stored(
     "takings", "group_id", "order_index", lines="taking_lines", ordered_by="position"
 )
-class Taking(msgspec.Struct, frozen=True, gc=False):
+class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     """The stock allocated to one order. These rows are never deleted.
 
     ``number``, ``shipping`` and ``tax`` have the same values as in the order.
@@ -405,11 +405,11 @@ class Taking(msgspec.Struct, frozen=True, gc=False):
     number: Annotated[int | None, Since(4)] = None
     shipping: Annotated[int | None, Since(4)] = None
     tax: Annotated[int | None, Since(4)] = None
-    lines: tuple[TakingLine, ...] = ()
+    lines: tuple[AllocationLineRow, ...] = ()
 
 
 @stored("returns", "group_id", "order_index")
-class Return(msgspec.Struct, frozen=True, gc=False):
+class RestockRow(msgspec.Struct, frozen=True, gc=False):
     """A record that an allocation was restocked, which prevents a second restock."""
 
     group_id: str
@@ -418,7 +418,7 @@ class Return(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("refused_takes", "group_id", "order_index")
-class RefusedTake(msgspec.Struct, frozen=True, gc=False):
+class RejectedAllocationRow(msgspec.Struct, frozen=True, gc=False):
     """A rejected allocation. It is kept until the shard reports the order as finished.
 
     :ivar decision: The inventory's decision, as JSON.
@@ -430,7 +430,7 @@ class RefusedTake(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("finished_orders", "group_id", kept=True)
-class FinishedOrders(msgspec.Struct, frozen=True, gc=False):
+class ShardProgressRow(msgspec.Struct, frozen=True, gc=False):
     """The progress that one shard has reported to the inventory.
 
     :ivar finished_index: All of the shard's orders up to this log index are finished.
@@ -446,7 +446,7 @@ class FinishedOrders(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("order_counts", "id", kept=True)
-class OrderCounts(msgspec.Struct, frozen=True, gc=False):
+class InventoryCountersRow(msgspec.Struct, frozen=True, gc=False):
     """The inventory's counters: the last order number and the last feed offset."""
 
     id: int = 1
@@ -455,7 +455,7 @@ class OrderCounts(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("places", "place")
-class Places(msgspec.Struct, frozen=True, gc=False):
+class FeedOffsetsRow(msgspec.Struct, frozen=True, gc=False):
     """A run of consecutive feed offsets, assigned to consecutive events of one shard.
 
     :ivar place: The last offset of the run.
@@ -470,7 +470,7 @@ class Places(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("receivers", "name", kept=True)
-class Receiver(msgspec.Struct, frozen=True, gc=False):
+class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
     """The progress of a subscriber to the order feed: a webhook or a mail queue.
 
     :ivar place: The offset of the last event that it has received.
@@ -496,7 +496,7 @@ class Receiver(msgspec.Struct, frozen=True, gc=False):
         "undelivered_mails_of_order ON undelivered_mails (order_id)",
     ),
 )
-class UndeliveredMail(msgspec.Struct, frozen=True, gc=False):
+class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
     """A mail about an order that the mail server has not accepted (since version 7).
 
     It holds no address and no text, because deleting an account does not reach the
@@ -523,7 +523,7 @@ class UndeliveredMail(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("tokens", "session", unique=("name",), kept=True)
-class Token(msgspec.Struct, frozen=True, gc=False):
+class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
     """An API token.
 
     :ivar session: The token's SHA-256, in hex.
@@ -538,7 +538,7 @@ class Token(msgspec.Struct, frozen=True, gc=False):
 
 
 @stored("staff", "username", kept=True)
-class StaffMember(msgspec.Struct, frozen=True, gc=False):
+class StaffMemberRow(msgspec.Struct, frozen=True, gc=False):
     """An account that has staff rights.
 
     :ivar rights: The names of its rights, separated by spaces.

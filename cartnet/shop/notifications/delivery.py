@@ -10,20 +10,24 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    DELIVERY_GIVEN_UP_SECONDS,
     DELIVERY_RETRY_SECONDS_MAX,
     DELIVERY_RETRY_SECONDS_MIN,
     DELIVERY_SECONDS_MAX,
+    DELIVERY_SUSPEND_SECONDS,
     FEED_RETRY_SECONDS,
 )
-from cartnet.base.timeouts import Backoff, pause, within
+from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.machines import state
-from cartnet.shop.machines.inventory_commands import NoteReceiver
-from cartnet.shop.notifications.errors import ReceiverGone, Undelivered, described
-from cartnet.shop.notifications.mail import MailReceiver
+from cartnet.shop.machines.inventory_commands import UpdateSubscriber
+from cartnet.shop.notifications.errors import (
+    SubscriberGone,
+    Undelivered,
+    describe_error,
+)
+from cartnet.shop.notifications.mail import MailSubscriber
 from cartnet.shop.notifications.mail_queue import MailQueue
 
 if TYPE_CHECKING:
@@ -33,10 +37,10 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.orders.feed import Event, OrderFeed
+    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 T = TypeVar("T")
 
@@ -44,28 +48,28 @@ RETRY_AFTER_SECONDS_MAX: Final = 24 * 3600
 """The longest Retry-After that is honoured."""
 
 
-class Receiver(Protocol):
+class FeedSubscriber(Protocol):
     """A subscriber to the order feed, such as a webhook."""
 
     @property
     def name(self) -> str:
         """The name under which the inventory's log records its progress."""
 
-    def send(self, event: Event) -> Coroutine[Deferred[Any], Any, None]:
+    def send(self, event: FeedEvent) -> Coroutine[Deferred[Any], Any, None]:
         """Deliver one event.
 
         :raises Undelivered: if it should be retried.
         """
 
 
-class GivenUp(Protocol):
+class SuspensionAlert(Protocol):
     """Reports that deliveries to a subscriber have been suspended."""
 
     def __call__(self, receiver: str, why: str) -> Coroutine[Deferred[Any], Any, None]:
         """Send the report on a best-effort basis."""
 
 
-class Delivery:
+class SubscriberDelivery:
     """Delivers events to one subscriber, from its recorded position, until stopped.
 
     :param store: the inventory's store, which records the subscriber's progress.
@@ -76,43 +80,43 @@ class Delivery:
 
     def __init__(
         self,
-        receiver: Receiver | MailReceiver,
+        subscriber: FeedSubscriber | MailSubscriber,
         store: Store,
         orders: OrderFeed,
-        seams: Seams,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
         broken: Callable[[Failure], None],
-        given_up: GivenUp,
+        on_suspended: SuspensionAlert,
     ) -> None:
-        self._receiver = receiver
+        self._subscriber = subscriber
         self._store = store
         self._orders = orders
-        self._clock = seams.clock
-        self._random = seams.random
+        self._clock = environment.clock
+        self._random = environment.random
         self._request_timeout = request_timeout
         self._logger = logger
-        self._broken = broken
-        self._given_up = given_up
+        self._on_fatal_error = broken
+        self._on_suspended = on_suspended
         self._stopped = False
         self._mails: MailQueue | None = None
-        if isinstance(receiver, MailReceiver):
+        if isinstance(subscriber, MailSubscriber):
             self._mails = MailQueue(
-                receiver,
+                subscriber,
                 store,
                 orders,
-                seams.clock,
+                environment.clock,
                 request_timeout,
                 logger,
-                self._failed,
+                self._on_failure,
             )
-        self._work = Deferred.fromCoroutine(self._run())
-        self._work.addErrback(self._failed)
+        self._task = Deferred.fromCoroutine(self._run())
+        self._task.addErrback(self._on_failure)
 
     def stop(self) -> None:
         """Stop delivering. The next leader may send the last event again."""
         self._stopped = True
-        self._work.cancel()
+        self._task.cancel()
         if self._mails is not None:
             self._mails.stop()
 
@@ -120,33 +124,35 @@ class Delivery:
         while True:
             try:
                 await self._deliver()
-            except Refused as refused:
+            except ApiError as refused:
                 # The shop itself is unavailable, which does not count against the
                 # subscriber.
                 self._logger.info(
                     "{receiver} waits: {why}",
-                    receiver=self._receiver.name,
+                    receiver=self._subscriber.name,
                     why=refused.message,
                 )
             await pause(self._clock, FEED_RETRY_SECONDS)
 
     async def _deliver(self) -> None:
         """Deliver events one at a time, until the subscriber is suspended."""
-        if self._store.version < versions.HANDLED:
+        if self._store.version < versions.V4_FULFILMENT:
             return
-        found, feed_id = await self._state()
-        if found is None:
+        progress, feed_id = await self._read_progress()
+        if progress is None:
             # Register a new subscriber. The state machine starts it at the feed's end.
-            await self._note(state.Receiver(self._receiver.name, 0))
-            found, feed_id = await self._state()
-        while found is not None and not found.stopped:
-            after = f"{feed_id}-{found.place}" if found.place else None
+            await self._record(state.SubscriberRow(self._subscriber.name, 0))
+            progress, feed_id = await self._read_progress()
+        while progress is not None and not progress.stopped:
+            after = f"{feed_id}-{progress.place}" if progress.place else None
             for event in await self._orders.next(after):
-                found = await self._hand_over(event, found)
-                if found.stopped:
+                progress = await self._deliver_event(event, progress)
+                if progress.stopped:
                     break
 
-    async def _hand_over(self, event: Event, found: state.Receiver) -> state.Receiver:
+    async def _deliver_event(
+        self, event: FeedEvent, progress: state.SubscriberRow
+    ) -> state.SubscriberRow:
         """Retry an event until it is accepted or the subscriber is suspended."""
         backoff = Backoff(
             self._random,
@@ -157,29 +163,33 @@ class Delivery:
             try:
                 await self._send(event)
             except Undelivered as undelivered:
-                found = await self._fail(found, undelivered)
-                if found.stopped:
-                    return found
-                asked = min(undelivered.retry_after, RETRY_AFTER_SECONDS_MAX)
-                await pause(self._clock, max(asked, backoff.next()))
+                progress = await self._record_failure(progress, undelivered)
+                if progress.stopped:
+                    return progress
+                requested = min(undelivered.retry_after, RETRY_AFTER_SECONDS_MAX)
+                await pause(self._clock, max(requested, backoff.next()))
             else:
-                place = int(event.cursor.rpartition("-")[2])
-                return await self._note_delivery(state.Receiver(found.name, place))
+                offset = int(event.cursor.rpartition("-")[2])
+                return await self._record_delivery(
+                    state.SubscriberRow(progress.name, offset)
+                )
 
-    async def _note_delivery(self, progress: state.Receiver) -> state.Receiver:
+    async def _record_delivery(
+        self, progress: state.SubscriberRow
+    ) -> state.SubscriberRow:
         """Record a delivery, with retries, so that the event is not sent again."""
         while True:
-            with suppress(Refused):
-                return await self._note(progress)
+            with suppress(ApiError):
+                return await self._record(progress)
             await pause(self._clock, FEED_RETRY_SECONDS)
 
-    async def _send(self, event: Event) -> None:
+    async def _send(self, event: FeedEvent) -> None:
         try:
-            if isinstance(self._receiver, MailReceiver):
+            if isinstance(self._subscriber, MailSubscriber):
                 assert self._mails is not None
                 await self._mails.send(event)  # SMTP has timeouts of its own.
             else:
-                sending = Deferred.fromCoroutine(self._receiver.send(event))
+                sending = Deferred.fromCoroutine(self._subscriber.send(event))
                 await sending.addTimeout(DELIVERY_SECONDS_MAX, self._clock)
         except NoAnswer:
             raise Undelivered(f"no answer within {DELIVERY_SECONDS_MAX:g} s") from None
@@ -190,55 +200,61 @@ class Delivery:
             if isinstance(error, Undelivered):
                 raise
             # A faulty subscriber must not stop the shop.
-            self._logger.failure("{receiver} broke", receiver=self._receiver.name)
-            raise Undelivered(described(error)) from None
+            self._logger.failure("{receiver} broke", receiver=self._subscriber.name)
+            raise Undelivered(describe_error(error)) from None
 
-    async def _fail(self, found: state.Receiver, error: Undelivered) -> state.Receiver:
+    async def _record_failure(
+        self, progress: state.SubscriberRow, error: Undelivered
+    ) -> state.SubscriberRow:
         """Record a failure, unless its reason is already recorded.
 
         The subscriber is suspended if it is gone or has been failing for days.
         """
         now, why = self._store.now(), str(error)
-        since = now if found.failing_since is None else found.failing_since
-        gone = isinstance(error, ReceiverGone)
-        stopped = int(gone or now - since >= DELIVERY_GIVEN_UP_SECONDS)
-        if (found.why, found.stopped) == (why, stopped):
-            return found
+        since = now if progress.failing_since is None else progress.failing_since
+        gone = isinstance(error, SubscriberGone)
+        stopped = int(gone or now - since >= DELIVERY_SUSPEND_SECONDS)
+        if (progress.why, progress.stopped) == (why, stopped):
+            return progress
         self._logger.warn(
             "{receiver} {what}: {why}",
-            receiver=found.name,
+            receiver=progress.name,
             what="is given up until it is resumed" if stopped else "does not take it",
             why=why,
         )
-        noted = await self._note(
-            state.Receiver(found.name, found.place, since, why, stopped)
+        recorded = await self._record(
+            state.SubscriberRow(progress.name, progress.place, since, why, stopped)
         )
         if stopped:
-            await self._given_up(found.name, why)
-        return noted
+            await self._on_suspended(progress.name, why)
+        return recorded
 
-    async def _state(self) -> tuple[state.Receiver | None, str | None]:
-        name = self._receiver.name
+    async def _read_progress(self) -> tuple[state.SubscriberRow | None, str | None]:
+        name = self._subscriber.name
 
-        def query(tables: Tables) -> tuple[state.Receiver | None, str | None]:
-            return tables.get(state.Receiver, name), group_id(tables)
+        def query(tables: Tables) -> tuple[state.SubscriberRow | None, str | None]:
+            return tables.get(state.SubscriberRow, name), group_id(tables)
 
-        return await self._timely(self._store.read(query))
+        return await self._with_timeout(self._store.read(query))
 
-    async def _note(self, now: state.Receiver) -> state.Receiver:
+    async def _record(self, progress: state.SubscriberRow) -> state.SubscriberRow:
         """Record the subscriber's state in the inventory's log."""
-        await self._timely(self._store.propose(NoteReceiver(*astuple(now))))
-        return now
+        await self._with_timeout(
+            self._store.propose(UpdateSubscriber(*astuple(progress)))
+        )
+        return progress
 
-    def _timely(self, waited: Deferred[T]) -> Deferred[T]:
-        return within(self._clock, self._request_timeout, waited, _late)
+    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+        return with_timeout(
+            self._clock, self._request_timeout, deferred, _timeout_error
+        )
 
-    def _failed(self, failure: Failure) -> None:
+    def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
         self._logger.failure("the delivery to a receiver broke", failure)
-        self._broken(failure)
+        self._on_fatal_error(failure)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timeout_error() -> ApiError:
+    return ApiError("timeout", "no answer in time")

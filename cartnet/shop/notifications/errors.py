@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cartnet.base.quoting import one_line
+from cartnet.base.escapes import one_line
 
 
 class Undelivered(Exception):
@@ -14,12 +14,12 @@ class Undelivered(Exception):
     :ivar retry_after: the number of seconds that the subscriber asks us to wait.
     """
 
-    def __init__(self, why: str, *, retry_after: float = 0.0) -> None:
-        super().__init__(why)
+    def __init__(self, reason: str, *, retry_after: float = 0.0) -> None:
+        super().__init__(reason)
         self.retry_after = retry_after
 
 
-class ReceiverGone(Undelivered):
+class SubscriberGone(Undelivered):
     """The subscriber wants no more events. It is suspended until staff resume it."""
 
 
@@ -31,11 +31,11 @@ class MailRejected(Exception):
     :ivar permanent: whether the same mail would be rejected again.
     """
 
-    def __init__(self, why: str, *, permanent: bool) -> None:
-        super().__init__(why)
+    def __init__(self, reason: str, *, permanent: bool) -> None:
+        super().__init__(reason)
         self.permanent = permanent
 
 
-def described(error: BaseException) -> str:
+def describe_error(error: BaseException) -> str:
     """Return the first line of an error's message, or else the name of its class."""
     return one_line(str(error).partition("\n")[0] or type(error).__name__, 200)

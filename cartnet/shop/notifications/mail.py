@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.notifications import Mail
     from cartnet.shop.machines.results import Order
-    from cartnet.shop.notifications.mail_texts import Message
+    from cartnet.shop.notifications.mail_texts import MailMessage
 
 
 class Mailer:
@@ -31,7 +31,7 @@ class Mailer:
         self._reactor = reactor
         self._clock = clock
 
-    async def send(self, message: Message, message_id: str) -> None:
+    async def send(self, message: MailMessage, message_id: str) -> None:
         """Make one attempt to send a message.
 
         :param message_id: the same for every attempt, so that mail clients recognise a
@@ -55,12 +55,12 @@ class Mailer:
         try:
             return encode_address(address)
         except ValueError as error:
-            why = f"the address cannot be used: {error}"
-            raise MailRejected(why, permanent=True) from None
+            reason = f"the address cannot be used: {error}"
+            raise MailRejected(reason, permanent=True) from None
 
 
 @dataclass(frozen=True)
-class MailReceiver:
+class MailSubscriber:
     """A subscriber to the order feed that gets mail: the customers or the owner.
 
     :ivar name: the name under which the inventory's log records its progress.
@@ -68,7 +68,7 @@ class MailReceiver:
     """
 
     name: str
-    write: Callable[[Order], Message | None]
+    compose: Callable[[Order], MailMessage | None]
     mailer: Mailer
 
 
@@ -77,7 +77,9 @@ def _mailbox(configured: str) -> str:
     return parseaddr(configured)[1] or configured
 
 
-def _encode(message: Message, sender: str, recipient: str, message_id: str) -> bytes:
+def _encode(
+    message: MailMessage, sender: str, recipient: str, message_id: str
+) -> bytes:
     mail = EmailMessage(SMTP.clone(cte_type="7bit"))
     mail["Subject"] = " ".join(message.subject.split())
     mail["Date"] = format_datetime(datetime.fromtimestamp(message.at, UTC))

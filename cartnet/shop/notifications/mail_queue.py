@@ -16,16 +16,19 @@ from msgspec.structs import asdict, replace
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
-from cartnet.base.timeouts import Turns, pause, within
+from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.machines.inventory_commands import ForgetMail, NoteMail
+from cartnet.shop.machines.inventory_commands import (
+    RecordMailFailure,
+    RemoveMailFailure,
+)
 from cartnet.shop.machines.results import Order
-from cartnet.shop.machines.state import UndeliveredMail
+from cartnet.shop.machines.state import UndeliveredMailRow
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail_texts import happened
+from cartnet.shop.notifications.mail_texts import latest_change
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -37,8 +40,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import Command
-    from cartnet.shop.notifications.mail import MailReceiver
-    from cartnet.shop.orders.feed import Event, OrderFeed
+    from cartnet.shop.notifications.mail import MailSubscriber
+    from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 T = TypeVar("T")
 
@@ -74,29 +77,29 @@ class MailQueue:
 
     def __init__(
         self,
-        receiver: MailReceiver,
+        subscriber: MailSubscriber,
         store: Store,
         orders: OrderFeed,
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
-        failed: Callable[[Failure], None],
+        on_failure: Callable[[Failure], None],
     ) -> None:
-        self._receiver = receiver
+        self._subscriber = subscriber
         self._store = store
         self._orders = orders
         self._clock = clock
         self._request_timeout = request_timeout
         self._logger = logger
-        self._failed = failed
-        self._first_attempts = Turns(CONNECTIONS_MAX)
-        self._retries = Turns(CONNECTIONS_MAX)
+        self._on_failure = on_failure
+        self._first_attempts = IterativeSemaphore(CONNECTIONS_MAX)
+        self._retries = IterativeSemaphore(CONNECTIONS_MAX)
         self._tasks: list[Deferred[Any]] = []
         # The feed offsets of the mails being sent, until their outcome is recorded.
         self._busy: set[int] = set()
         # During an upgrade: the current mail's cursor, and when it was first tried.
         self._unrecorded = "", 0.0
-        self._start(self._retry_forever()).addErrback(failed)
+        self._start(self._retry_forever()).addErrback(on_failure)
 
     def stop(self) -> None:
         """Abort all attempts. The caller cancels a pending :meth:`send` first."""
@@ -107,25 +110,25 @@ class MailQueue:
 
     # --- First attempts --------------------------------------------------------------
 
-    async def send(self, event: Event) -> None:
+    async def send(self, event: FeedEvent) -> None:
         """Deliver the mail for an event, if it has one, or record it as undelivered.
 
         :raises Undelivered: the server accepts no mail at the moment.
         """
         order = _ORDER.decode(event.order)
-        place = int(event.cursor.rpartition("-")[2])
+        offset = int(event.cursor.rpartition("-")[2])
         if order is None or not self._has_mail(order):
             return
         if self._store.version < versions.V7:
             await self._send_unrecorded(event.cursor, order)
             return
         now = self._store.now()
-        mail = UndeliveredMail(
-            self._receiver.name,
-            place,
+        mail = UndeliveredMailRow(
+            self._subscriber.name,
+            offset,
             order.id,
             order.number,
-            event=happened(order)[0],
+            event=latest_change(order)[0],
             first_tried_at=now,
             why="the server has not answered yet",
             due_at=now,
@@ -140,9 +143,9 @@ class MailQueue:
         attempt = self._start(self._attempt(event.cursor, order))
         _finally(attempt, self._first_attempts.release)
         if not await self._ends_soon(attempt):
-            self._busy.add(place)
+            self._busy.add(offset)
             await self._record(mail)
-            self._start_busy(place, self._settle(mail, attempt))
+            self._start_busy(offset, self._record_outcome(mail, attempt))
             return
         error = await attempt
         if isinstance(error, Undelivered):
@@ -163,7 +166,7 @@ class MailQueue:
 
     def _has_mail(self, order: Order) -> bool:
         try:
-            return self._receiver.write(order) is not None
+            return self._subscriber.compose(order) is not None
         except Exception:
             return True  # The attempt fails in the same way, and records that.
 
@@ -171,18 +174,18 @@ class MailQueue:
         self, cursor: str, order: Order
     ) -> MailRejected | Undelivered | None:
         """Compose a mail and send it. Return the error, or None on success."""
-        receiver = self._receiver
+        subscriber = self._subscriber
         try:
-            message = receiver.write(order)
+            message = subscriber.compose(order)
             if message is not None:
-                message_id = f"{cursor}.{receiver.name.rpartition(' ')[2]}"
-                await receiver.mailer.send(message, message_id)
+                message_id = f"{cursor}.{subscriber.name.rpartition(' ')[2]}"
+                await subscriber.mailer.send(message, message_id)
         except (MailRejected, Undelivered) as error:
             return error
         except CancelledError:
             raise
         except Exception as error:
-            self._logger.failure("{name}: a mail cannot be made", name=receiver.name)
+            self._logger.failure("{name}: a mail cannot be made", name=subscriber.name)
             why = f"the mail cannot be made ({type(error).__name__})"
             return MailRejected(why, permanent=True)
         return None
@@ -190,7 +193,7 @@ class MailQueue:
     # --- Retries ---------------------------------------------------------------------
 
     async def _retry_forever(self) -> None:
-        name = self._receiver.name
+        name = self._subscriber.name
         while True:
             await pause(self._clock, POLL_SECONDS)
             due = await self._read(
@@ -203,25 +206,25 @@ class MailQueue:
                     _finally(retry, self._retries.release)
                     await self._ends_soon(retry)
 
-    async def _retry(self, place: int) -> None:
+    async def _retry(self, offset: int) -> None:
         # The mail may have been delivered since it was listed as due.
-        key = self._receiver.name, place
-        mail = await self._read(lambda tables: tables.get(UndeliveredMail, key))
+        key = self._subscriber.name, offset
+        mail = await self._read(lambda tables: tables.get(UndeliveredMailRow, key))
         if mail is None or mail.due_at > self._store.now():
             return
         if mail.failed:
-            await self._propose(ForgetMail(*key))
+            await self._propose(RemoveMailFailure(*key))
             return
         try:
             found = await self._event_of(mail)
-        except Refused:
+        except ApiError:
             return  # Its shard is unavailable, so the mail stays due.
         if found is None:
-            await self._propose(ForgetMail(*key))
+            await self._propose(RemoveMailFailure(*key))
         else:
-            await self._settle(mail, self._attempt(*found))
+            await self._record_outcome(mail, self._attempt(*found))
 
-    async def _event_of(self, mail: UndeliveredMail) -> tuple[str, Order] | None:
+    async def _event_of(self, mail: UndeliveredMailRow) -> tuple[str, Order] | None:
         """Return the cursor and the order of a mail's event, or None if it was lost."""
         feed_id = await self._read(group_id)
         after = f"{feed_id}-{mail.place - 1}" if mail.place > 1 else None
@@ -234,20 +237,20 @@ class MailQueue:
 
     # --- Outcomes --------------------------------------------------------------------
 
-    async def _settle(
+    async def _record_outcome(
         self,
-        mail: UndeliveredMail,
+        mail: UndeliveredMailRow,
         attempt: Awaitable[MailRejected | Undelivered | None],
     ) -> None:
         """Wait for an attempt to send a recorded mail, and record its outcome."""
         error = await attempt
         if error is None:
-            await self._propose(ForgetMail(mail.name, mail.place))
+            await self._propose(RemoveMailFailure(mail.name, mail.place))
         else:
             await self._record_error(mail, error)
 
     async def _record_error(
-        self, mail: UndeliveredMail, error: MailRejected | Undelivered
+        self, mail: UndeliveredMailRow, error: MailRejected | Undelivered
     ) -> None:
         now, why = self._store.now(), str(error)
         waited = now - mail.first_tried_at
@@ -265,31 +268,33 @@ class MailQueue:
     def _warn(self, order: int | str, outcome: str, why: str) -> None:
         self._logger.warn(
             "{name}: the mail about order {order} {outcome}: {why}",
-            name=self._receiver.name,
+            name=self._subscriber.name,
             order=order,
             outcome=outcome,
             why=why,
         )
 
-    async def _record(self, mail: UndeliveredMail) -> None:
-        await self._propose(NoteMail(**asdict(mail)))
+    async def _record(self, mail: UndeliveredMailRow) -> None:
+        await self._propose(RecordMailFailure(**asdict(mail)))
 
     # --- Waiting ---------------------------------------------------------------------
 
     async def _propose(self, command: Command) -> None:
-        await self._until_answered(lambda: self._store.propose(command))
+        await self._retry_request(lambda: self._store.propose(command))
 
     async def _read(self, query: Callable[[Tables], T]) -> T:
-        return await self._until_answered(lambda: self._store.read(query))
+        return await self._retry_request(lambda: self._store.read(query))
 
-    async def _until_answered(self, ask: Callable[[], Deferred[T]]) -> T:
+    async def _retry_request(self, request: Callable[[], Deferred[T]]) -> T:
         """Retry a request to the store until it succeeds.
 
         Losing the record of an outcome would duplicate a mail.
         """
         while True:
-            with suppress(Refused):
-                return await within(self._clock, self._request_timeout, ask(), _late)
+            with suppress(ApiError):
+                return await with_timeout(
+                    self._clock, self._request_timeout, request(), _timeout_error
+                )
             await pause(self._clock, FEED_RETRY_SECONDS)
 
     def _start(self, work: Coroutine[Deferred[Any], Any, T]) -> Deferred[T]:
@@ -299,12 +304,12 @@ class MailQueue:
         return _finally(task, lambda: self._tasks.remove(task))
 
     def _start_busy(
-        self, place: int, work: Coroutine[Deferred[Any], Any, None]
+        self, offset: int, work: Coroutine[Deferred[Any], Any, None]
     ) -> Deferred[None]:
         """Run a task for a recorded mail, which is not retried until the task ends."""
-        self._busy.add(place)
-        task = _finally(self._start(work), lambda: self._busy.remove(place))
-        return task.addErrback(self._failed)
+        self._busy.add(offset)
+        task = _finally(self._start(work), lambda: self._busy.remove(offset))
+        return task.addErrback(self._on_failure)
 
     async def _ends_soon(self, task: Deferred[Any]) -> bool:
         """Wait up to ``PATIENCE_SECONDS``, and return whether a task has ended."""
@@ -325,5 +330,5 @@ def _finally(task: Deferred[T], action: Callable[[], None]) -> Deferred[T]:
     return task
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timeout_error() -> ApiError:
+    return ApiError("timeout", "no answer in time")

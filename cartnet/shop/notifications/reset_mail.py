@@ -15,57 +15,62 @@ from cartnet.base.limits import (
     RESET_MAIL_SECONDS_MAX,
     RESET_MAILS_WAITING_MAX,
 )
-from cartnet.base.timeouts import Turns, pause
+from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import Mailer
-from cartnet.shop.notifications.mail_texts import new_password
+from cartnet.shop.notifications.mail_texts import password_reset_mail
 
 if TYPE_CHECKING:
     from typing import Any
 
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.notifications import Mail
-    from cartnet.config.shop import Shop
-    from cartnet.shop.notifications.mail_texts import Message
+    from cartnet.config.shop import ShopConfig
+    from cartnet.shop.notifications.mail_texts import MailMessage
 
 CONNECTIONS_MAX: Final = 32
 
 
-class LinkMail:
+class ResetMailer:
     """Sends reset mails in the background, so that the request need not wait."""
 
     def __init__(
-        self, shop: Shop, mail: Mail, reactor: Any, seams: Seams, logger: Logger
+        self,
+        shop: ShopConfig,
+        mail: Mail,
+        reactor: Any,
+        environment: Environment,
+        logger: Logger,
     ) -> None:
         self._shop = shop
-        self._seams = seams
+        self._environment = environment
         self._logger = logger
-        self._mailer = Mailer(mail, reactor, seams.clock)
-        self._connections = Turns(CONNECTIONS_MAX)
-        self._waiting = 0
+        self._mailer = Mailer(mail, reactor, environment.clock)
+        self._connections = IterativeSemaphore(CONNECTIONS_MAX)
+        self._waiting_count = 0
 
     def __call__(self, address: str, username: str, link: str) -> None:
         """Queue a reset mail, or drop it if too many are waiting."""
-        if self._waiting >= RESET_MAILS_WAITING_MAX:
+        if self._waiting_count >= RESET_MAILS_WAITING_MAX:
             self._logger.warn("a link to a new password is not sent: too many wait")
             return
-        self._waiting += 1
-        at = int(self._seams.wall())
-        message = new_password(self._shop, address, username, link, at)
-        name = f"password.{self._seams.token_bytes(16).hex()}"
-        sending = Deferred.fromCoroutine(self._send(message, name))
+        self._waiting_count += 1
+        at = int(self._environment.wall())
+        message = password_reset_mail(self._shop, address, username, link, at)
+        message_id = f"password.{self._environment.token_bytes(16).hex()}"
+        sending = Deferred.fromCoroutine(self._send(message, message_id))
         sending.addErrback(
             lambda failure: self._logger.failure("a mail broke", failure)
         )
-        sending.addBoth(self._sent)
+        sending.addBoth(self._on_done)
 
-    def _sent(self, _: object) -> None:
-        self._waiting -= 1
+    def _on_done(self, _: object) -> None:
+        self._waiting_count -= 1
 
-    async def _send(self, message: Message, name: str) -> None:
-        clock, delay = self._seams.clock, DELIVERY_RETRY_SECONDS_MIN
+    async def _send(self, message: MailMessage, message_id: str) -> None:
+        clock, delay = self._environment.clock, DELIVERY_RETRY_SECONDS_MIN
         deadline = clock.seconds() + RESET_MAIL_SECONDS_MAX
         why = "too many others were being sent"
         while True:
@@ -73,7 +78,7 @@ class LinkMail:
                 async with self._connections:
                     if clock.seconds() > deadline:
                         break
-                    await self._mailer.send(message, name)
+                    await self._mailer.send(message, message_id)
                 return
             except (MailRejected, Undelivered) as error:
                 why = str(error)

@@ -6,36 +6,40 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.machines.results import Nothing
-from cartnet.shop.machines.state import Receiver, UndeliveredMail
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.machines.state import SubscriberRow, UndeliveredMailRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import ForgetMail, NoteMail, RetryMail
+    from cartnet.shop.machines.inventory_commands import (
+        RecordMailFailure,
+        RemoveMailFailure,
+        RetryMail,
+    )
 
 
-def note(tables: Tables, command: NoteMail) -> Nothing:
+def record(tables: Tables, command: RecordMailFailure) -> NoResult:
     """Record an undelivered mail and advance its subscriber, in one step.
 
     A new leader therefore finds the mail in the feed or in this table, never in both.
     """
-    receiver = tables.get(Receiver, command.name)
-    if receiver is not None:
-        tables.put(replace(receiver, place=max(receiver.place, command.place)))
-        fields = UndeliveredMail.__struct_fields__
-        tables.put(UndeliveredMail(*[getattr(command, name) for name in fields]))
-    return Nothing()
+    subscriber = tables.get(SubscriberRow, command.name)
+    if subscriber is not None:
+        tables.put(replace(subscriber, place=max(subscriber.place, command.place)))
+        fields = UndeliveredMailRow.__struct_fields__
+        tables.put(UndeliveredMailRow(*[getattr(command, name) for name in fields]))
+    return NoResult()
 
 
-def forget(tables: Tables, command: ForgetMail) -> Nothing:
+def forget(tables: Tables, command: RemoveMailFailure) -> NoResult:
     """Remove the record of a mail."""
-    mail = tables.get(UndeliveredMail, (command.name, command.place))
+    mail = tables.get(UndeliveredMailRow, (command.name, command.place))
     if mail is not None:
         tables.remove(mail)
-    return Nothing()
+    return NoResult()
 
 
-def retry(tables: Tables, command: RetryMail) -> Nothing:
+def retry(tables: Tables, command: RetryMail) -> NoResult:
     """Make undelivered mails due at once.
 
     A failed mail may be out of date, so it is retried only if its order is named.
@@ -43,22 +47,22 @@ def retry(tables: Tables, command: RetryMail) -> Nothing:
     for mail in of_order(tables, command.order):
         if command.order is not None or not mail.failed:
             tables.put(replace(mail, due_at=0, failed=0))
-    return Nothing()
+    return NoResult()
 
 
-def of_order(tables: Tables, order: str | None) -> list[UndeliveredMail]:
+def of_order(tables: Tables, order: str | None) -> list[UndeliveredMailRow]:
     """Return the undelivered mails of one order, or of all orders, oldest first."""
     if order is None:
-        return tables.select(UndeliveredMail, "TRUE ORDER BY place, name")
-    return tables.select(UndeliveredMail, "order_id = ? ORDER BY place, name", order)
+        return tables.select(UndeliveredMailRow, "TRUE ORDER BY place, name")
+    return tables.select(UndeliveredMailRow, "order_id = ? ORDER BY place, name", order)
 
 
-def of_receiver(tables: Tables, name: str) -> list[UndeliveredMail]:
+def of_subscriber(tables: Tables, name: str) -> list[UndeliveredMailRow]:
     """Return the undelivered mails of one subscriber, oldest first."""
-    return tables.select(UndeliveredMail, "name = ? ORDER BY place", name)
+    return tables.select(UndeliveredMailRow, "name = ? ORDER BY place", name)
 
 
-def due(tables: Tables, name: str, now: int) -> list[UndeliveredMail]:
+def due(tables: Tables, name: str, now: int) -> list[UndeliveredMailRow]:
     """Return a subscriber's mails that are due to be retried or forgotten.
 
     Mails that are behind another one (:func:`is_behind`) are left out.
@@ -71,10 +75,10 @@ def due(tables: Tables, name: str, now: int) -> list[UndeliveredMail]:
             AND other.place < undelivered_mails.place AND other.failed = 0)
         ORDER BY place
     """
-    return tables.select(UndeliveredMail, condition, name, now)
+    return tables.select(UndeliveredMailRow, condition, name, now)
 
 
-def is_behind(tables: Tables, mail: UndeliveredMail) -> bool:
+def is_behind(tables: Tables, mail: UndeliveredMailRow) -> bool:
     """Return whether an earlier mail about the same order is still deferred."""
     return any(
         other.name == mail.name and other.place < mail.place and not other.failed

@@ -20,10 +20,10 @@ from twisted.internet.ssl import optionsForClientTLS
 from twisted.mail.smtp import DNSNAME
 from typing_extensions import override
 
+from cartnet.base.escapes import one_line
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
-from cartnet.base.quoting import one_line
-from cartnet.shop.notifications.errors import MailRejected, Undelivered, described
-from cartnet.shop.notifications.smtp_replies import Reply, rejection
+from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
+from cartnet.shop.notifications.smtp_replies import SmtpReply, rejection
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
@@ -68,7 +68,7 @@ async def submit(
         connection.close()
 
 
-class _Connection(Protocol):
+class _SmtpConnection(Protocol):
     """Sends commands and reads their replies, one at a time."""
 
     transport: Any
@@ -77,7 +77,7 @@ class _Connection(Protocol):
         self._clock = clock
         self._received = b""
         self._lost: str | None = None
-        self._woken: Deferred[None] | None = None
+        self._waiter: Deferred[None] | None = None
         self._awaits_reply = False
 
     @override
@@ -91,17 +91,17 @@ class _Connection(Protocol):
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         assert reason.value is not None
-        self._lost = self._lost or described(reason.value)
+        self._lost = self._lost or describe_error(reason.value)
         self._wake()
 
     def _wake(self) -> None:
-        woken, self._woken = self._woken, None
-        if woken is not None and not woken.called:
-            woken.callback(None)
+        waiter, self._waiter = self._waiter, None
+        if waiter is not None and not waiter.called:
+            waiter.callback(None)
 
-    async def ask(
+    async def command(
         self, step: str, line: bytes | None, seconds: float = COMMAND_SECONDS
-    ) -> Reply:
+    ) -> SmtpReply:
         """Send a line, if there is one, and return the next reply.
 
         :param step: the name of the command in error messages.
@@ -118,15 +118,15 @@ class _Connection(Protocol):
         self._awaits_reply = False
         return reply
 
-    async def _read_reply(self, step: str) -> Reply:
+    async def _read_reply(self, step: str) -> SmtpReply:
         while (reply := self._take_reply(step)) is None:
             if self._lost is not None:
                 raise Undelivered(f"no answer to {step}: {self._lost}")
-            self._woken = Deferred()
-            await self._woken
+            self._waiter = Deferred()
+            await self._waiter
         return reply
 
-    def _take_reply(self, step: str) -> Reply | None:
+    def _take_reply(self, step: str) -> SmtpReply | None:
         """Remove the first reply from the buffer and return it, if it is complete."""
         *lines, rest = self._received.split(b"\n")
         texts = []
@@ -137,7 +137,7 @@ class _Connection(Protocol):
             texts.append(parsed[3] or "")
             if parsed[2] != "-":
                 self._received = b"\n".join([*lines[count:], rest])
-                return Reply(int(parsed[1]), tuple(texts))
+                return SmtpReply(int(parsed[1]), tuple(texts))
         return None
 
     def start_tls(self, host: str) -> None:
@@ -156,39 +156,41 @@ class _Connection(Protocol):
             self.transport.loseConnection()
 
 
-async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _Connection:
+async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _SmtpConnection:
     try:
         endpoint: Any = HostnameEndpoint(
             reactor, server.server.encode(), server.port, DELIVERY_CONNECT_SECONDS_MAX
         )
         if server.tls == "tls":
             endpoint = wrapClientTLS(optionsForClientTLS(server.server), endpoint)
-        factory = Factory.forProtocol(lambda: _Connection(clock))
+        factory = Factory.forProtocol(lambda: _SmtpConnection(clock))
         factory.noisy = False
-        connection: _Connection = await endpoint.connect(factory)
+        connection: _SmtpConnection = await endpoint.connect(factory)
     except (CancelledError, ConnectingCancelledError):
         raise CancelledError from None
     except Exception as error:
         # Errors of name resolution, of sockets and of TLS have no common base.
-        raise Undelivered(described(error)) from None
+        raise Undelivered(describe_error(error)) from None
     return connection
 
 
-def _require_success(reply: Reply, step: str) -> None:
+def _require_success(reply: SmtpReply, step: str) -> None:
     """Check the reply to a step that comes before the server knows the recipient."""
     if reply.code // 100 != 2:
-        said = one_line(" ".join(reply.lines), 160)
-        raise Undelivered(f"the server answers {step} with {reply.code} {said}".strip())
+        text = one_line(" ".join(reply.lines), 160)
+        raise Undelivered(f"the server answers {step} with {reply.code} {text}".strip())
 
 
-async def _open_session(connection: _Connection, server: Mail) -> dict[str, list[str]]:
+async def _open_session(
+    connection: _SmtpConnection, server: Mail
+) -> dict[str, list[str]]:
     """Greet, secure and authenticate as configured; return the server's extensions."""
-    _require_success(await connection.ask("the connection", None), "the connection")
+    _require_success(await connection.command("the connection", None), "the connection")
     extensions = await _greet(connection)
     if server.tls == "starttls":
         if "STARTTLS" not in extensions:
             raise Undelivered("the server does not offer STARTTLS: check [mail] tls")
-        _require_success(await connection.ask("STARTTLS", b"STARTTLS"), "STARTTLS")
+        _require_success(await connection.command("STARTTLS", b"STARTTLS"), "STARTTLS")
         connection.start_tls(server.server)
         extensions = await _greet(connection, "EHLO over TLS")
     if server.user is not None:
@@ -203,34 +205,36 @@ async def _open_session(connection: _Connection, server: Mail) -> dict[str, list
     return extensions
 
 
-async def _greet(connection: _Connection, step: str = "EHLO") -> dict[str, list[str]]:
+async def _greet(
+    connection: _SmtpConnection, step: str = "EHLO"
+) -> dict[str, list[str]]:
     """Introduce this host; return each extension's keyword with its parameters."""
     name = DNSNAME
     if b"." not in name:
         # A host without a qualified name gives its address (RFC 5321, section 4.1.4).
         host = connection.transport.getHost().host
         name = (f"[IPv6:{host}]" if ":" in host else f"[{host}]").encode()
-    reply = await connection.ask(step, b"EHLO " + name)
+    reply = await connection.command(step, b"EHLO " + name)
     if reply.code in (500, 502):
-        _require_success(await connection.ask("HELO", b"HELO " + name), "HELO")
+        _require_success(await connection.command("HELO", b"HELO " + name), "HELO")
         return {}
     _require_success(reply, step)
-    offers = [line.upper().split() for line in reply.lines[1:]]
-    return {words[0]: words[1:] for words in offers if words}
+    keywords = [line.upper().split() for line in reply.lines[1:]]
+    return {words[0]: words[1:] for words in keywords if words}
 
 
 async def _log_in(
-    connection: _Connection, mechanisms: list[str], user: bytes, password: bytes
-) -> Reply:
+    connection: _SmtpConnection, mechanisms: list[str], user: bytes, password: bytes
+) -> SmtpReply:
     """Authenticate with a mechanism that the server offers (RFC 4954)."""
 
-    async def respond(challenge: Reply, response: bytes) -> Reply:
+    async def respond(challenge: SmtpReply, response: bytes) -> SmtpReply:
         if challenge.code != 334:
             return challenge
-        return await connection.ask("AUTH", base64.b64encode(response))
+        return await connection.command("AUTH", base64.b64encode(response))
 
     if "CRAM-MD5" in mechanisms:
-        reply = await connection.ask("AUTH", b"AUTH CRAM-MD5")
+        reply = await connection.command("AUTH", b"AUTH CRAM-MD5")
         try:
             nonce = base64.b64decode(reply.lines[0])
         except ValueError:
@@ -238,11 +242,11 @@ async def _log_in(
         digest = hmac.new(password, nonce, "md5").hexdigest().encode()
         return await respond(reply, user + b" " + digest)
     if "LOGIN" in mechanisms:
-        reply = await connection.ask("AUTH", b"AUTH LOGIN")
+        reply = await connection.command("AUTH", b"AUTH LOGIN")
         return await respond(await respond(reply, user), password)
     if "PLAIN" in mechanisms:
         credentials = base64.b64encode(b"\0" + user + b"\0" + password)
-        return await connection.ask("AUTH", b"AUTH PLAIN " + credentials)
+        return await connection.command("AUTH", b"AUTH PLAIN " + credentials)
     raise Undelivered(
         "the server offers no AUTH with PLAIN, LOGIN or CRAM-MD5:"
         " check [mail] user and tls"
@@ -250,14 +254,14 @@ async def _log_in(
 
 
 async def _send_sender(
-    connection: _Connection,
+    connection: _SmtpConnection,
     sender: str,
     recipient: str,
     extensions: dict[str, list[str]],
 ) -> None:
     command = f"MAIL FROM:<{sender}>".encode()
     if recipient.isascii():
-        _require_success(await connection.ask("MAIL", command), "MAIL")
+        _require_success(await connection.command("MAIL", command), "MAIL")
     elif "SMTPUTF8" in extensions:
         # The command depends on the recipient now, and so may its failure.
         await _mail_step(connection, "MAIL", command + b" SMTPUTF8")
@@ -268,7 +272,9 @@ async def _send_sender(
         )
 
 
-async def _send_mail(connection: _Connection, recipient: str, content: bytes) -> None:
+async def _send_mail(
+    connection: _SmtpConnection, recipient: str, content: bytes
+) -> None:
     await _mail_step(connection, "RCPT", f"RCPT TO:<{recipient}>".encode())
     await _mail_step(connection, "DATA", b"DATA", DATA_SECONDS, expected=3)
     stuffed = re.sub(rb"(?m)^\.", b"..", content)
@@ -276,7 +282,7 @@ async def _send_mail(connection: _Connection, recipient: str, content: bytes) ->
 
 
 async def _mail_step(
-    connection: _Connection,
+    connection: _SmtpConnection,
     step: str,
     line: bytes,
     seconds: float = COMMAND_SECONDS,
@@ -287,7 +293,7 @@ async def _mail_step(
     :param expected: the first digit of a positive reply.
     """
     try:
-        reply = await connection.ask(step, line, seconds)
+        reply = await connection.command(step, line, seconds)
     except Undelivered as error:
         raise MailRejected(str(error), permanent=False) from None
     if reply.code // 100 != expected:

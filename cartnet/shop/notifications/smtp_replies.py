@@ -12,7 +12,7 @@ _STATUS: Final = re.compile(r"[245]\.\d{1,3}\.\d{1,3}(?!\S)")
 
 
 @dataclass(frozen=True)
-class Reply:
+class SmtpReply:
     """A reply's code, and the text of each of its lines."""
 
     code: int
@@ -59,7 +59,7 @@ _CAUSES: Final = (
 )
 
 
-def rejection(reply: Reply, step: str) -> MailRejected:
+def rejection(reply: SmtpReply, step: str) -> MailRejected:
     """Interpret a negative reply that concerns a single mail.
 
     A 4xx reply is temporary. A 5xx reply is permanent unless its cause is curable. The
@@ -67,11 +67,11 @@ def rejection(reply: Reply, step: str) -> MailRejected:
     """
     text = " ".join(word for word in " ".join(reply.lines).split() if "@" not in word)
     searched = f"{reply.codes} : {text}".lower()
-    why = f"the server answers {step} with {reply.codes}"
+    reason = f"the server answers {step} with {reply.codes}"
     permanent = reply.code >= 500
     for cause in _CAUSES:
         if re.search(cause.pattern, searched):
             return MailRejected(
-                f"{why}: {cause.text}", permanent=permanent and not cause.curable
+                f"{reason}: {cause.text}", permanent=permanent and not cause.curable
             )
-    return MailRejected(why, permanent=permanent)
+    return MailRejected(reason, permanent=permanent)

@@ -9,46 +9,56 @@ from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as TimedOut
 
 from cartnet.config.notifications import CUSTOMERS, OWNER
-from cartnet.shop.notifications.errors import MailRejected, Undelivered, described
-from cartnet.shop.notifications.mail import Mailer, MailReceiver
-from cartnet.shop.notifications.mail_texts import given_up, to_owner, to_shopper
-from cartnet.shop.notifications.webhook import WebhookReceiver
+from cartnet.shop.notifications.errors import MailRejected, Undelivered, describe_error
+from cartnet.shop.notifications.mail import Mailer, MailSubscriber
+from cartnet.shop.notifications.mail_texts import (
+    customer_mail,
+    owner_mail,
+    suspension_mail,
+)
+from cartnet.shop.notifications.webhook import WebhookSubscriber
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
-    from cartnet.shop.notifications.delivery import Delivery, GivenUp, Receiver
+    from cartnet.shop.notifications.delivery import (
+        FeedSubscriber,
+        SubscriberDelivery,
+        SuspensionAlert,
+    )
     from cartnet.shop.orders.feed import OrderFeed
 
-WARNING_SECONDS_MAX: Final = 60.0
+ALERT_SECONDS_MAX: Final = 60.0
 """The timeout of the owner's alert. The subscriber cannot be resumed until it ends."""
 
 
-def receivers(
-    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
-) -> list[Receiver | MailReceiver]:
+def make_subscribers(
+    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
+) -> list[FeedSubscriber | MailSubscriber]:
     """Create the webhook and mail subscribers that the configuration lists."""
-    found: list[Receiver | MailReceiver] = [
-        WebhookReceiver(webhook, reactor, seams.wall)
+    subscribers: list[FeedSubscriber | MailSubscriber] = [
+        WebhookSubscriber(webhook, reactor, environment.wall)
         for webhook in configuration.webhooks
     ]
     mail, shop = configuration.mail, configuration.shop
     if mail is not None:
-        mailer = Mailer(mail, reactor, seams.clock)
-        found.append(MailReceiver(CUSTOMERS, partial(to_shopper, shop), mailer))
+        mailer = Mailer(mail, reactor, environment.clock)
+        subscribers.append(
+            MailSubscriber(CUSTOMERS, partial(customer_mail, shop), mailer)
+        )
         if mail.owner is not None:
-            write = partial(to_owner, shop, mail.owner)
-            found.append(MailReceiver(OWNER, write, mailer))
-    return found
+            compose = partial(owner_mail, shop, mail.owner)
+            subscribers.append(MailSubscriber(OWNER, compose, mailer))
+    return subscribers
 
 
-def warning(
-    configuration: Configuration, reactor: Any, seams: Seams, logger: Logger
-) -> GivenUp:
+def make_suspension_alert(
+    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
+) -> SuspensionAlert:
     """Return a function that mails the owner when a subscriber is suspended.
 
     It makes only one attempt, since the operator's page shows the suspension too.
@@ -58,51 +68,57 @@ def warning(
     async def warn(receiver: str, why: str) -> None:
         if mail is None or mail.owner is None:
             return
-        at = int(seams.wall())
-        message = given_up(shop, mail.owner, receiver, why, at)
-        sending = Mailer(mail, reactor, seams.clock).send(message, f"given-up.{at}")
+        at = int(environment.wall())
+        message = suspension_mail(shop, mail.owner, receiver, why, at)
+        sending = Mailer(mail, reactor, environment.clock).send(
+            message, f"given-up.{at}"
+        )
         try:
             await Deferred.fromCoroutine(sending).addTimeout(
-                WARNING_SECONDS_MAX, seams.clock
+                ALERT_SECONDS_MAX, environment.clock
             )
         except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
                 "the owner is not told that {receiver} is given up: {why}",
                 receiver=receiver,
-                why=described(error),
+                why=describe_error(error),
             )
 
     return warn
 
 
-class Deliveries:
+class NotificationJob:
     """Delivers to all subscribers, for as long as this replica leads the inventory."""
 
     def __init__(
         self,
-        receivers: list[Receiver | MailReceiver],
+        subscribers: list[FeedSubscriber | MailSubscriber],
         feed: OrderFeed,
         mail_feed: OrderFeed,
-        begin: Callable[..., Delivery],
+        start_delivery: Callable[..., SubscriberDelivery],
     ) -> None:
         """:param mail_feed: like ``feed``, but with the orders' private links.
         :param start_delivery: starts a delivery, given a subscriber and a feed as
             ``orders``.
         """
-        self._receivers = receivers
+        self._subscribers = subscribers
         self._feed = feed
         self._mail_feed = mail_feed
-        self._begin = begin
-        self._deliveries: list[Delivery] = []
+        self._start_delivery = start_delivery
+        self._deliveries: list[SubscriberDelivery] = []
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Start a delivery for each subscriber."""
         assert not self._deliveries, "a leader is deposed before it leads again"
-        for receiver in self._receivers:
-            feed = self._mail_feed if isinstance(receiver, MailReceiver) else self._feed
-            self._deliveries.append(self._begin(receiver, orders=feed))
+        for subscriber in self._subscribers:
+            feed = (
+                self._mail_feed
+                if isinstance(subscriber, MailSubscriber)
+                else self._feed
+            )
+            self._deliveries.append(self._start_delivery(subscriber, orders=feed))
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         """Stop all deliveries, leaving them to the next leader."""
         deliveries, self._deliveries = self._deliveries, []
         for delivery in deliveries:

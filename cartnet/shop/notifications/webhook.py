@@ -21,18 +21,22 @@ from typing_extensions import override
 import cartnet
 from cartnet.base.limits import DELIVERY_CONNECT_SECONDS_MAX
 from cartnet.config.notifications import PREFIX
-from cartnet.shop.notifications.errors import ReceiverGone, Undelivered, described
+from cartnet.shop.notifications.errors import (
+    SubscriberGone,
+    Undelivered,
+    describe_error,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.config.notifications import Webhook
-    from cartnet.shop.orders.feed import Event
+    from cartnet.shop.orders.feed import FeedEvent
 
 _USERINFO: Final = re.compile(r"(?<=://)([^/?#]*)@")
 
 
-class WebhookReceiver:
+class WebhookSubscriber:
     """Posts events to a URL. Any 2xx response acknowledges an event.
 
     Redirects are not followed.
@@ -54,7 +58,7 @@ class WebhookReceiver:
         )
         self._http = treq.client.HTTPClient(agent)
 
-    async def send(self, event: Event) -> None:
+    async def send(self, event: FeedEvent) -> None:
         """Post an event.
 
         :raises SubscriberGone: if the response has the status 410.
@@ -66,7 +70,7 @@ class WebhookReceiver:
             "Content-Type": "application/json",
             "User-Agent": f"cartnet/{cartnet.__version__}",
             **self._authorization,
-            **signed(self._secret, event.cursor, self._wall(), body),
+            **signature_headers(self._secret, event.cursor, self._wall(), body),
         }
         try:
             response = await self._http.post(
@@ -82,28 +86,28 @@ class WebhookReceiver:
             cause = _cause(error)
             if isinstance(cause, CancelledError):
                 raise cause from None
-            raise Undelivered(described(cause)) from None
-        response.original.deliverBody(_Unread())
+            raise Undelivered(describe_error(cause)) from None
+        response.original.deliverBody(_DiscardBody())
         if 200 <= response.code < 300:
             return
-        why = f"it answers with status {response.code}"
+        reason = f"it answers with status {response.code}"
         if response.code == 410:
-            raise ReceiverGone(why)
+            raise SubscriberGone(reason)
         header = response.headers.getRawHeaders(b"Retry-After", [b""])[0]
         seconds = _retry_after(header.decode("latin-1").strip(), self._wall())
         if seconds > 0:
-            why += " and asks for a pause (Retry-After)"
-        raise Undelivered(why, retry_after=seconds)
+            reason += " and asks for a pause (Retry-After)"
+        raise Undelivered(reason, retry_after=seconds)
 
 
 def _split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
     """Move ``user:password@`` from a URL into a header for Basic authentication."""
-    found = _USERINFO.match(url, url.index("://") + 3)
-    if found is None:
+    match = _USERINFO.match(url, url.index("://") + 3)
+    if match is None:
         return url, {}
-    user, _, password = found[1].partition(":")
+    user, _, password = match[1].partition(":")
     credentials = base64.b64encode(unquote_to_bytes(f"{user}:{password}"))
-    bare = url[: found.start()] + url[found.end() :]
+    bare = url[: match.start()] + url[match.end() :]
     return bare, {"Authorization": b"Basic " + credentials}
 
 
@@ -118,7 +122,7 @@ def _retry_after(header: str, now: float) -> float:
     return max(0.0, date.replace(tzinfo=date.tzinfo or UTC).timestamp() - now)
 
 
-def signed(
+def signature_headers(
     secret: bytes, name: str, time: float, body: bytes
 ) -> dict[bytes | str, bytes | str]:
     """Return the headers that let a subscriber verify a body's sender and time."""
@@ -131,7 +135,7 @@ def signed(
     }
 
 
-class _Unread(Protocol):
+class _DiscardBody(Protocol):
     """Closes the connection without reading the body, since only the status matters."""
 
     @override

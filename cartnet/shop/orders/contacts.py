@@ -12,22 +12,22 @@ _encode = msgspec.json.Encoder().encode
 _decode = msgspec.json.Decoder(Contact).decode
 
 
-def stored(contact: Contact) -> str:
+def encode(contact: Contact) -> str:
     """Encode a contact as the JSON that is stored in the order's row."""
     return _encode(contact).decode()
 
 
-def read(kept: str | None) -> Contact | None:
+def decode(encoded: str | None) -> Contact | None:
     """Decode the stored JSON of a contact, if there is any."""
-    return None if kept is None else _decode(kept)
+    return None if encoded is None else _decode(encoded)
 
 
-def found_by(contact: Contact) -> str:
+def search_text(contact: Contact) -> str:
     """Return all fields of a contact as one normalised string for searching."""
-    return folded("\n".join(filter(None, msgspec.structs.astuple(contact))))
+    return normalise("\n".join(filter(None, msgspec.structs.astuple(contact))))
 
 
-def folded(text: str) -> str:
+def normalise(text: str) -> str:
     """Remove case and accents, so that a search matches without them."""
-    plain = unicodedata.normalize("NFKD", text.casefold())
-    return "".join(each for each in plain if not unicodedata.combining(each))
+    decomposed = unicodedata.normalize("NFKD", text.casefold())
+    return "".join(each for each in decomposed if not unicodedata.combining(each))

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING, TypeVar
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import EVENTS_SECONDS, FEED_RETRY_SECONDS
-from cartnet.base.timeouts import within
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
+from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.api.poller import Rounds
+from cartnet.shop.api.poller import CoalescingPoller
 from cartnet.shop.orders import events as order_events
 
 if TYPE_CHECKING:
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class EventReports:
+class EventReporter:
     """Sends the shard's event count to the inventory while this replica is the leader.
 
     One report covers any number of new events, so the feed does not cost the inventory
@@ -41,60 +41,64 @@ class EventReports:
         self,
         store: Store,
         inventory: Client,
-        seams: Seams,
+        environment: Environment,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self._store = store
         self._inventory = inventory
-        self._clock = seams.clock
+        self._clock = environment.clock
         self._request_timeout = request_timeout
         self._reported = 0
         self._version = 0
-        self._rounds = Rounds(seams.clock, self._report, logger, broken)
+        self._poller = CoalescingPoller(
+            environment.clock, self._report, logger, on_fatal_error
+        )
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         """Report at once, because the previous leader may not have reported every
         event.
         """
         self._reported = 0
-        self._rounds.wake()
+        self._poller.wake()
 
     def applied(self) -> None:
         """Schedule a report, because the applied entries may have added events."""
         if self._version != self._store.version:
             # An inventory that has just been upgraded does not know this shard's name.
             self._version, self._reported = self._store.version, 0
-        if self._store.leads and self._store.version >= versions.HANDLED:
-            self._rounds.wake()
+        if self._store.is_leader and self._store.version >= versions.V4_FULFILMENT:
+            self._poller.wake()
 
     def stop(self) -> None:
-        self._rounds.stop()
+        self._poller.stop()
 
     async def _report(self) -> float:
-        if not self._store.leads:
-            return EVENTS_SECONDS
+        if not self._store.is_leader:
+            return EVENT_REPORT_SECONDS
         try:
-            known, events = await self._timely(self._store.read(_state, stale=True))
-            if known is not None and events > self._reported:
+            shard_id, events = await self._with_timeout(
+                self._store.read(_group_id_and_event_count, stale=True)
+            )
+            if shard_id is not None and events > self._reported:
                 name = self._store.group.name
-                args = {"group_id": known, "events": events, "shard": name}
-                asked = self._inventory.call("place_events", args, resend=True)
-                await self._timely(asked)
+                args = {"group_id": shard_id, "events": events, "shard": name}
+                call = self._inventory.call("place_events", args, resend=True)
+                await self._with_timeout(call)
                 self._reported = events
-        except Refused:
-            self._rounds.due = True
+        except ApiError:
+            self._poller.due = True
             return FEED_RETRY_SECONDS
-        return EVENTS_SECONDS
+        return EVENT_REPORT_SECONDS
 
-    def _timely(self, waited: Deferred[T]) -> Deferred[T]:
-        return within(self._clock, self._request_timeout, waited, _late)
+    def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
+        return with_timeout(self._clock, self._request_timeout, deferred, _timed_out)
 
 
-def _state(tables: Tables) -> tuple[str | None, int]:
+def _group_id_and_event_count(tables: Tables) -> tuple[str | None, int]:
     return group_id(tables), order_events.count(tables)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timed_out() -> ApiError:
+    return ApiError("timeout", "no answer in time")

@@ -17,33 +17,33 @@ from cartnet.shop.machines.results import Change, Paid
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
-BEGINNINGS: Final = ("placed", "unpaid")
+FIRST_EVENT_KINDS: Final = ("placed", "unpaid")
 """The kinds of an order's first event. All later events count as changes."""
 
-OF_ORDER: Final = "order_index = ? ORDER BY number"
+BY_ORDER: Final = "order_index = ? ORDER BY number"
 """The SQL condition that selects all events of one order."""
 
 
 def record(
     tables: Tables,
     now: int,
-    order: state.Order,
-    what: str,
+    order: state.OrderRow,
+    kind: str,
     by: str | None = None,
     note: str | None = None,
     internal_note: str | None = None,
-) -> state.OrderEvent:
+) -> state.OrderEventRow:
     """Store the changed row of an order, and append an event for the change."""
-    last = tables.get(state.LastOrder, 1)
+    last = tables.get(state.ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
-    if what not in BEGINNINGS:
+    if kind not in FIRST_EVENT_KINDS:
         order = replace(order, changes=order.changes + 1)
     tables.put(order)
-    event = state.OrderEvent(
+    event = state.OrderEventRow(
         last.events + 1,
         order.log_index,
-        group.date(tables, now),
-        what,
+        group.to_wall_time(tables, now),
+        kind,
         by,
         note,
         order.status,
@@ -53,53 +53,59 @@ def record(
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)
-    known = tables.notes.get((state.OrderEvent, order.log_index))
-    if known is not None:
-        know(tables, order.log_index, [*known, event])
+    cached = tables.notes.get((state.OrderEventRow, order.log_index))
+    if cached is not None:
+        cache(tables, order.log_index, [*cached, event])
     return event
 
 
 def count(tables: Tables) -> int:
     """Return the number of the shard's latest event."""
-    last = tables.get(state.LastOrder, 1)
+    last = tables.get(state.ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     return last.events
 
 
-def between(tables: Tables, after: int, through: int) -> list[state.OrderEvent]:
+def between(tables: Tables, after: int, through: int) -> list[state.OrderEventRow]:
     """Return the events with the numbers ``after + 1`` to ``through``."""
     return tables.select(
-        state.OrderEvent, "number > ? AND number <= ? ORDER BY number", after, through
+        state.OrderEventRow,
+        "number > ? AND number <= ? ORDER BY number",
+        after,
+        through,
     )
 
 
-def know(tables: Tables, order_index: int, events: list[state.OrderEvent]) -> None:
+def cache(tables: Tables, order_index: int, events: list[state.OrderEventRow]) -> None:
     """Cache all events of an order, which the caller has read with :data:`BY_ORDER`."""
-    tables.note((state.OrderEvent, order_index), events)
+    tables.note((state.OrderEventRow, order_index), events)
 
 
-def changes(tables: Tables, order: state.Order, through: int | None) -> list[Change]:
+def changes(tables: Tables, order: state.OrderRow, through: int | None) -> list[Change]:
     """Return an order's history after its first event, up to event ``through``."""
     if order.changes == 0:
         return []
-    events = tables.notes.get((state.OrderEvent, order.log_index))
+    events = tables.notes.get((state.OrderEventRow, order.log_index))
     if events is None:
-        events = tables.select(state.OrderEvent, OF_ORDER, order.log_index)
+        events = tables.select(state.OrderEventRow, BY_ORDER, order.log_index)
     return [
         Change(event.at, event.by, event.what, event.note, event.internal_note)
         for event in events
-        if event.what not in BEGINNINGS and (through is None or event.number <= through)
+        if event.what not in FIRST_EVENT_KINDS
+        and (through is None or event.number <= through)
     ]
 
 
-def payment(tables: Tables, order: state.Order, happened: list[Change]) -> Paid | None:
+def payment(
+    tables: Tables, order: state.OrderRow, history: list[Change]
+) -> Paid | None:
     """Return an order's payment, if the given part of its history includes one."""
-    if not any(change.what in ("paid", "settled") for change in happened):
+    if not any(change.what in ("paid", "settled") for change in history):
         return None
-    paid = tables.get(state.Payment, order.log_index)
+    paid = tables.get(state.PaymentRow, order.log_index)
     assert paid is not None, "there is an event of it"
     refund = None
     if order.status == "cancelled":
-        is_done = any(change.what == "refunded" for change in happened)
+        is_done = any(change.what == "refunded" for change in history)
         refund = "done" if is_done else "due"
     return Paid(paid.reference, paid.amount, refund)

@@ -7,14 +7,14 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     EVENTS_AT_ONCE_MAX,
     FEED_RETRY_SECONDS,
     ORDERS_PAGE_BYTES_MAX,
 )
 from cartnet.base.timeouts import pause
-from cartnet.shop.machines.results import Part, Parts
+from cartnet.shop.machines.results import OffsetRange, OffsetRanges
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -23,12 +23,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.orders.shard_ids import ShardIds
 
 
-class Event(msgspec.Struct, frozen=True):
+class FeedEvent(msgspec.Struct, frozen=True):
     """A feed event. The order stays in the JSON that the shard sent."""
 
     cursor: str
@@ -39,7 +39,7 @@ class _Orders(msgspec.Struct):
     orders: list[msgspec.Raw]
 
 
-_PARTS = msgspec.json.Decoder(Parts)
+_PARTS = msgspec.json.Decoder(OffsetRanges)
 _ORDERS = msgspec.json.Decoder(_Orders)
 _encode = msgspec.json.Encoder().encode
 
@@ -66,13 +66,15 @@ class OrderFeed:
         self._clock = clock
         self._request_timeout = request_timeout
         self._ids = ids
-        self._following: Following | None = None
-        self._place = 0
+        self._following: WatchHandle | None = None
+        self._last_offset = 0
         self._waiting: dict[Callable[[], None], None] = {}
 
     # --- Reading ---------------------------------------------------------------------
 
-    async def read(self, after: str | None, limit: int, deadline: float) -> list[Event]:
+    async def read(
+        self, after: str | None, limit: int, deadline: float
+    ) -> list[FeedEvent]:
         """Return up to ``limit`` events after a cursor, as many as fit in one response.
 
         The list is empty at the end of the feed.
@@ -82,33 +84,33 @@ class OrderFeed:
         try:
             return await self._read(after, limit, deadline)
         except msgspec.MsgspecError as error:
-            raise Refused("unavailable", f"another version answers: {error}") from None
+            raise ApiError("unavailable", f"another version answers: {error}") from None
 
     async def _read(
         self, after: str | None, limit: int, deadline: float
-    ) -> list[Event]:
-        answer = await self._inventory.call(
+    ) -> list[FeedEvent]:
+        response = await self._inventory.call(
             "list_places",
             {"limit": limit} if after is None else {"after": after, "limit": limit},
             resend=True,
             deadline=deadline,
         )
-        places = _PARTS.decode(answer)
+        ranges = _PARTS.decode(response)
         orders: dict[str, Iterator[msgspec.Raw]] = {}
-        away: Refused | None = None
-        for group_id, parts in _by_shard(places.parts).items():
+        shard_error: ApiError | None = None
+        for group_id, parts in _by_shard(ranges.parts).items():
             try:
-                orders[group_id] = iter(await self._read_parts(parts, deadline))
-            except Refused as refused:
+                orders[group_id] = iter(await self._read_ranges(parts, deadline))
+            except ApiError as refused:
                 # The events before this shard's first one can still be returned.
-                orders[group_id], away = iter(()), refused
-        events = _in_order(places, orders)
-        if away is not None and not events:
-            raise away
+                orders[group_id], shard_error = iter(()), refused
+        events = _merge(ranges, orders)
+        if shard_error is not None and not events:
+            raise shard_error
         return events
 
-    async def _read_parts(
-        self, parts: list[Part], deadline: float
+    async def _read_ranges(
+        self, parts: list[OffsetRange], deadline: float
     ) -> list[msgspec.Raw]:
         """Read the events of one shard's ranges, which are consecutive, in one call."""
         group_id, after, through = parts[0].group_id, parts[0].after, parts[-1].through
@@ -119,75 +121,75 @@ class OrderFeed:
             if shard is None:
                 break
             try:
-                answer = await shard.call(
+                response = await shard.call(
                     "list_events",
                     {**args, **self._options},
                     stale=stale,
                     resend=True,
                     deadline=deadline,
                 )
-            except Refused as refused:
+            except ApiError as refused:
                 if refused.code != "not_found":
                     raise
                 if not stale:
                     self._ids.forget(group_id)
                     shard = None
             else:
-                found = _ORDERS.decode(answer).orders
+                found = _ORDERS.decode(response).orders
                 if found:
                     return found
         if shard is not None:
-            raise Refused("unavailable", "the events are not there yet: try again")
+            raise ApiError("unavailable", "the events are not there yet: try again")
         await self._ids.confirm_lost(deadline)
         # That shard has lost all its data, so its events have no order.
         return [msgspec.Raw(b"null")] * (through - after)
 
     # --- Following -------------------------------------------------------------------
 
-    async def next(self, after: str | None) -> list[Event]:
+    async def next(self, after: str | None) -> list[FeedEvent]:
         """Return the events after a cursor, and wait without a time limit if there are
         none.
 
         :raises Refused: ``not_found`` if the cursor does not belong to this feed.
         """
         while True:
-            place = self._place
+            offset = self._last_offset
             deadline = self._clock.seconds() + self._request_timeout
             try:
                 events = await self.read(after, EVENTS_AT_ONCE_MAX, deadline)
-            except Refused as refused:
+            except ApiError as refused:
                 if refused.code == "not_found":
                     raise
                 await pause(self._clock, FEED_RETRY_SECONDS)
                 continue
             if events:
                 return events
-            if place == self._place:
-                await self._news()
+            if offset == self._last_offset:
+                await self._wait_for_growth()
 
-    def _news(self) -> Deferred[None]:
+    def _wait_for_growth(self) -> Deferred[None]:
         """Fire when the feed may have grown."""
-        heard: Deferred[None] = Deferred(lambda _: self._leave(wake))
+        grown: Deferred[None] = Deferred(lambda _: self._remove_waiter(wake))
 
         def wake() -> None:
-            self._leave(wake)
-            heard.callback(None)
+            self._remove_waiter(wake)
+            grown.callback(None)
 
         self._waiting[wake] = None
         if self._following is None:
             self._following = self._inventory.watch(
-                "watch_places", lambda: None, self._heard
+                "watch_places", lambda: None, self._on_offset
             )
-        return heard
+        return grown
 
-    def _heard(self, event: msgspec.Raw) -> None:
-        place = msgspec.json.decode(event)["place"]
-        if place != self._place:
-            self._place = place
+    def _on_offset(self, event: msgspec.Raw) -> None:
+        offset = msgspec.json.decode(event)["place"]
+        if offset != self._last_offset:
+            self._last_offset = offset
             for wake in list(self._waiting):
                 wake()
 
-    def _leave(self, wake: Callable[[], None]) -> None:
+    def _remove_waiter(self, wake: Callable[[], None]) -> None:
         self._waiting.pop(wake, None)
 
     def stop(self) -> None:
@@ -197,30 +199,30 @@ class OrderFeed:
             following.stop()
 
 
-def _in_order(
-    places: Parts, orders: Mapping[str, Iterator[msgspec.Raw]]
-) -> list[Event]:
+def _merge(
+    ranges: OffsetRanges, orders: Mapping[str, Iterator[msgspec.Raw]]
+) -> list[FeedEvent]:
     """Merge the shards' events in feed order, and stop at the first missing event."""
-    events: list[Event] = []
-    room = ORDERS_PAGE_BYTES_MAX
-    for part in places.parts:
+    events: list[FeedEvent] = []
+    bytes_left = ORDERS_PAGE_BYTES_MAX
+    for part in ranges.parts:
         for number in range(1, part.through - part.after + 1):
             order = next(orders[part.group_id], None)
-            room -= 0 if order is None else len(order) + len(places.feed) + 64
-            if order is None or (events and room < 0):
+            bytes_left -= 0 if order is None else len(order) + len(ranges.feed) + 64
+            if order is None or (events and bytes_left < 0):
                 return events
-            events.append(Event(f"{places.feed}-{part.place + number}", order))
+            events.append(FeedEvent(f"{ranges.feed}-{part.place + number}", order))
     return events
 
 
-def _by_shard(parts: Iterable[Part]) -> dict[str, list[Part]]:
-    found: dict[str, list[Part]] = {}
+def _by_shard(parts: Iterable[OffsetRange]) -> dict[str, list[OffsetRange]]:
+    found: dict[str, list[OffsetRange]] = {}
     for part in parts:
         found.setdefault(part.group_id, []).append(part)
     return found
 
 
-class Subscription:
+class OrderSubscription:
     """Sends every feed event to one subscriber, in order, as fast as it reads them."""
 
     def __init__(
@@ -230,33 +232,33 @@ class Subscription:
         self._feed = feed
         self._after = after
         self._sink = sink
-        self._room: Deferred[None] | None = None
+        self._writable: Deferred[None] | None = None
         self._sending: Deferred[Any] = Deferred.fromCoroutine(self._send())
-        self._sending.addErrback(self._ended)
+        self._sending.addErrback(self._on_failure)
 
     async def _send(self) -> None:
         while True:
             for event in await self._feed.next(self._after):
                 while not self._sink.writable:
-                    self._room = Deferred()
-                    await self._room
+                    self._writable = Deferred()
+                    await self._writable
                 self._after = event.cursor
                 self._sink.send(_encode(event))
 
-    def _ended(self, failure: Failure) -> None:
+    def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
         refused = failure.value
-        if not isinstance(refused, Refused):
+        if not isinstance(refused, ApiError):
             self._logger.failure("the feed of orders broke for a watcher", failure)
-            refused = Refused("internal", "the feed broke here: watch again")
+            refused = ApiError("internal", "the feed broke here: watch again")
         self._sink.end(refused)
 
     def wake(self) -> None:
         """Resume sending, now that the sink is writable again."""
-        room, self._room = self._room, None
-        if room is not None:
-            room.callback(None)
+        writable, self._writable = self._writable, None
+        if writable is not None:
+            writable.callback(None)
 
     def cancel(self) -> None:
         """End the subscription."""

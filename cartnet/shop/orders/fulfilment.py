@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.shop.machines import state
-from cartnet.shop.machines.results import Refusal
+from cartnet.shop.machines.results import CommandRejected
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import record
 
@@ -26,31 +26,33 @@ if TYPE_CHECKING:
         MarkOrder,
     )
 
-Outcome = orders.Standing | Refusal
+CancelResult = orders.OrderOrSaga | CommandRejected
 
-UNKNOWN: Final = Refusal("not_found", "There is no such order.")
-PENDING: Final = Refusal(
+UNKNOWN: Final = CommandRejected("not_found", "There is no such order.")
+PENDING: Final = CommandRejected(
     "unavailable", "This order's checkout is not decided yet: try again in a moment."
 )
-CANCELLED: Final = Refusal("conflict", "This order is cancelled.")
-UNPAID: Final = Refusal(
+CANCELLED: Final = CommandRejected("conflict", "This order is cancelled.")
+UNPAID: Final = CommandRejected(
     "conflict", "This order is not paid yet: confirm its payment first."
 )
-PLACED: Final = Refusal(
+PLACED: Final = CommandRejected(
     "conflict", "This order is placed: only the shop can cancel it now."
 )
-CHANGED_TOO_OFTEN: Final = Refusal(
+CHANGED_TOO_OFTEN: Final = CommandRejected(
     "too_large", f"An order takes at most {ORDER_CHANGES_MAX} changes."
 )
-OTHER_PAYMENT: Final = Refusal(
+OTHER_PAYMENT: Final = CommandRejected(
     "conflict", "This order was paid under another reference."
 )
-NOTHING_DUE: Final = Refusal("conflict", "Nothing has to be paid back for this order.")
+NOTHING_DUE: Final = CommandRejected(
+    "conflict", "Nothing has to be paid back for this order."
+)
 
 
 def mark(
-    tables: Tables, now: int, order: state.Order, command: MarkOrder
-) -> results.Order | Refusal:
+    tables: Tables, now: int, order: state.OrderRow, command: MarkOrder
+) -> results.Order | CommandRejected:
     """Set an order's delivery status and tracking number."""
     if order.placed_at is None:
         return PENDING
@@ -61,21 +63,21 @@ def mark(
     marked = replace(order, delivery=delivery, tracking=tracking or None)
     notes = command.note, command.internal_note
     if marked == order and notes == (None, None):
-        return orders.shown(tables, order)
+        return orders.to_response(tables, order)
     if order.changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
     record(tables, now, marked, command.delivery, command.by, *notes)
-    return _now(tables, order)
+    return _current_response(tables, order)
 
 
 def cancel(
-    tables: Tables, now: int, order: state.Order, command: CancelOrder, user: str
-) -> Outcome:
+    tables: Tables, now: int, order: state.OrderRow, command: CancelOrder, user: str
+) -> CancelResult:
     """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
         return PENDING
     if order.status == "cancelled":
-        return orders.standing(tables, order)
+        return orders.response_or_saga(tables, order)
     if command.by is None and order.status != "unpaid":
         return PLACED
     # Only staff can decide not to restock.
@@ -87,32 +89,32 @@ def cancel(
         command.reason,
         restock=command.restock or command.by is None,
     )
-    return orders.standing(tables, _order(tables, order))
+    return orders.response_or_saga(tables, _reload(tables, order))
 
 
-def expire(tables: Tables, now: int, order: state.Order) -> orders.Standing:
+def expire(tables: Tables, now: int, order: state.OrderRow) -> orders.OrderOrSaga:
     """Cancel an unpaid order if its payment deadline has passed."""
-    hold = tables.get(state.Hold, order.log_index)
+    hold = tables.get(state.HoldRow, order.log_index)
     if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
         _cancel(tables, now, order, None, "not paid in time", restock=True)
-    return orders.standing(tables, _order(tables, order))
+    return orders.response_or_saga(tables, _reload(tables, order))
 
 
 def _cancel(
     tables: Tables,
     now: int,
-    order: state.Order,
+    order: state.OrderRow,
     by: str | None,
     reason: str | None,
     *,
     restock: bool,
 ) -> None:
-    hold = tables.get(state.Hold, order.log_index)
+    hold = tables.get(state.HoldRow, order.log_index)
     if restock:
-        tables.put(state.Hold(order.log_index, 0))
+        tables.put(state.HoldRow(order.log_index, 0))
     elif hold is not None:
         tables.remove(hold)
-    paid = tables.get(state.Payment, order.log_index)
+    paid = tables.get(state.PaymentRow, order.log_index)
     if paid is not None:
         tables.put(replace(paid, due=1))
     delivery = "returned" if order.delivery == "shipped" else order.delivery
@@ -120,17 +122,17 @@ def _cancel(
     record(tables, now, cancelled, "cancelled", by, reason)
 
 
-def finish_return(tables: Tables, order: state.Order) -> results.Order:
+def finish_restock(tables: Tables, order: state.OrderRow) -> results.Order:
     """Drop a cancelled order's hold, now that the inventory has restocked its lines."""
-    hold = tables.get(state.Hold, order.log_index)
+    hold = tables.get(state.HoldRow, order.log_index)
     if hold is not None and order.status == "cancelled":
         tables.remove(hold)
-    return orders.shown(tables, order)
+    return orders.to_response(tables, order)
 
 
 def confirm_payment(
-    tables: Tables, now: int, order: state.Order, command: ConfirmPayment, user: str
-) -> results.Order | Refusal:
+    tables: Tables, now: int, order: state.OrderRow, command: ConfirmPayment, user: str
+) -> results.Order | CommandRejected:
     """Record a payment. It places an unpaid order; for a cancelled one, a refund is
     due.
 
@@ -139,41 +141,41 @@ def confirm_payment(
     if order.placed_at is None:
         return PENDING
     if order.total != command.amount:
-        return Refusal(
+        return CommandRejected(
             "conflict",
             f"The order's total is {order.total}, not {command.amount}.",
             {"total": order.total},
         )
-    paid = tables.get(state.Payment, order.log_index)
+    paid = tables.get(state.PaymentRow, order.log_index)
     if paid is not None:
         if paid.reference != command.reference:
             return OTHER_PAYMENT
-        event = tables.get(state.OrderEvent, paid.event)
+        event = tables.get(state.OrderEventRow, paid.event)
         assert event is not None, "events are kept for ever"
-        return orders.then(tables, event)
-    placed, what = order, "paid"
+        return orders.order_at_event(tables, event)
+    placed, kind = order, "paid"
     if order.status is None:
-        what = "settled"  # The order was placed without waiting for payment.
+        kind = "settled"  # The order was placed without waiting for payment.
     elif order.status == "unpaid":
-        hold = tables.get(state.Hold, order.log_index)
+        hold = tables.get(state.HoldRow, order.log_index)
         assert hold is not None, "an unpaid order has its stock for a time"
         tables.remove(hold)
         placed = replace(order, status=None)
-    event = record(tables, now, placed, what, user, command.reference)
+    event = record(tables, now, placed, kind, user, command.reference)
     due = int(order.status == "cancelled")
     tables.put(
-        state.Payment(
+        state.PaymentRow(
             order.log_index, command.reference, command.amount, event.number, due
         )
     )
-    return orders.then(tables, event)
+    return orders.order_at_event(tables, event)
 
 
 def confirm_refund(
-    tables: Tables, now: int, order: state.Order, command: ConfirmRefund, user: str
-) -> results.Order | Refusal:
+    tables: Tables, now: int, order: state.OrderRow, command: ConfirmRefund, user: str
+) -> results.Order | CommandRejected:
     """Record that the payment for a cancelled order has been refunded."""
-    paid = tables.get(state.Payment, order.log_index)
+    paid = tables.get(state.PaymentRow, order.log_index)
     if paid is None or order.status != "cancelled":
         return NOTHING_DUE
     if paid.due:
@@ -181,14 +183,14 @@ def confirm_refund(
         record(
             tables, now, order, "refunded", user, command.note, command.internal_note
         )
-    return _now(tables, order)
+    return _current_response(tables, order)
 
 
-def _order(tables: Tables, order: state.Order) -> state.Order:
-    now = tables.get(state.Order, order.log_index)
-    assert now is not None, "a placed order stays"
-    return now
+def _reload(tables: Tables, order: state.OrderRow) -> state.OrderRow:
+    current = tables.get(state.OrderRow, order.log_index)
+    assert current is not None, "a placed order stays"
+    return current
 
 
-def _now(tables: Tables, order: state.Order) -> results.Order:
-    return orders.shown(tables, _order(tables, order))
+def _current_response(tables: Tables, order: state.OrderRow) -> results.Order:
+    return orders.to_response(tables, _reload(tables, order))

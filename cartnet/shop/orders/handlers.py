@@ -9,12 +9,12 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.accounts.deletion import GUEST
+from cartnet.shop.accounts.deletion import GUEST_PREFIX
 from cartnet.shop.api.definitions import writes_via
-from cartnet.shop.checkout.coordinator import DeposedError
-from cartnet.shop.machines.results import Order, ReturnBegun
+from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.machines.results import Order, RestockBegun
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search
 from cartnet.shop.orders.fulfilment import UNKNOWN
@@ -24,13 +24,13 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.api.dispatcher import Answering
-    from cartnet.shop.api.request_context import Asked, Method
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.machines.results import Orders
 
 
-class OrderCalls:
+class OrderHandlers:
     """Handles the calls that read and change a shard's orders.
 
     :ivar public: The handlers that any client may call, by call name.
@@ -40,38 +40,40 @@ class OrderCalls:
     def __init__(self, coordinator: Coordinator) -> None:
         """:param coordinator: Restocks cancelled orders."""
         self._coordinator = coordinator
-        self.public: Mapping[str, Method] = {
+        self.public: Mapping[str, Handler] = {
             "list_orders": self._list_orders,
             "get_order": self._get_order,
-            "cancel_order": self._handle,
+            "cancel_order": self._change_order,
         }
-        self.internal: Mapping[str, Method] = {
+        self.internal: Mapping[str, Handler] = {
             "view_order": self._view_order,
             "find_orders": self._find_orders,
             "list_events": self._list_events,
-            **dict.fromkeys(writes_via("order"), self._handle),
+            **dict.fromkeys(writes_via("order"), self._change_order),
         }
 
-    answering: Answering
+    dispatcher: Dispatcher
     """Set by the owner after construction, because it is built from these handlers."""
 
-    def _user(self, asked: Asked) -> Callable[[Tables], str | None]:
+    def _customer_query(
+        self, context: RequestContext
+    ) -> Callable[[Tables], str | None]:
         """Return a query for the calling customer, which is None for staff."""
-        if asked.caller.trusted and asked.request.session is None:
+        if context.caller.trusted and context.request.session is None:
             return lambda tables: None
-        return self.answering.user(asked)
+        return self.dispatcher.user_query(context)
 
-    async def _list_orders(self, asked: Asked) -> object:
-        user, args = self.answering.user(asked), asked.args
+    async def _list_orders(self, context: RequestContext) -> object:
+        user, args = self.dispatcher.user_query(context), context.args
 
         def query(tables: Tables) -> Orders:
-            page = orders.listing(tables, user(tables), args.limit, args.before)
+            page = orders.list_page(tables, user(tables), args.limit, args.before)
             return replace(page, orders=tuple(map(for_customer, page.orders)))
 
-        return await self.answering.shown(asked, query)
+        return await self.dispatcher.read_response(context, query)
 
-    async def _get_order(self, asked: Asked) -> object:
-        user, order = self._user(asked), asked.args.order
+    async def _get_order(self, context: RequestContext) -> object:
+        user, order = self._customer_query(context), context.args.order
 
         def query(tables: Tables) -> Order:
             customer = user(tables)
@@ -79,91 +81,93 @@ class OrderCalls:
             if found is None and customer is None:
                 UNKNOWN.raise_()
             if found is None:
-                raise Refused("not_found", "There is no such order of yours.")
+                raise ApiError("not_found", "There is no such order of yours.")
             return for_staff(found) if customer is None else for_customer(found)
 
-        return await self.answering.shown(asked, query)
+        return await self.dispatcher.read_response(context, query)
 
-    async def _view_order(self, asked: Asked) -> object:
+    async def _view_order(self, context: RequestContext) -> object:
         """Return an order to a caller who has the secret of its private link."""
-        found = await self.answering.read_now(
-            asked, lambda tables: orders.find(tables, None, asked.args.order)
+        found = await self.dispatcher.read_linearizable(
+            context, lambda tables: orders.find(tables, None, context.args.order)
         )
         # An older process on PostgreSQL leaves the key when it deletes an account.
-        if found is None or found.user == GUEST:
+        if found is None or found.user == GUEST_PREFIX:
             UNKNOWN.raise_()
-        if not hmac.compare_digest(found.access_key or "", asked.args.access_key):
+        if not hmac.compare_digest(found.access_key or "", context.args.access_key):
             UNKNOWN.raise_()
         return for_customer(found)
 
-    async def _handle(self, asked: Asked) -> object:
-        has_internal_note = getattr(asked.args, "internal_note", None) is not None
-        if has_internal_note and self.answering.store.version < versions.V7:
-            raise Refused(
+    async def _change_order(self, context: RequestContext) -> object:
+        has_internal_note = getattr(context.args, "internal_note", None) is not None
+        if has_internal_note and self.dispatcher.store.version < versions.V7:
+            raise ApiError(
                 "unavailable",
                 "this shard is still being upgraded: leave out the internal note until"
                 " that is done",
             )
-        order = await self._change(asked)
-        return for_staff(order) if asked.args.by else for_customer(order)
+        order = await self._propose_and_restock(context)
+        return for_staff(order) if context.args.by else for_customer(order)
 
-    async def _change(self, asked: Asked) -> Order:
+    async def _propose_and_restock(self, context: RequestContext) -> Order:
         """Propose a change to an order. If that starts a restock, wait for it to
         finish.
         """
-        session = None if asked.args.by else self.answering.session(asked)
-        command = self.answering.command(asked, session)
-        answer = await self.answering.propose(command, asked.deadline)
-        if not isinstance(answer, ReturnBegun):
-            assert isinstance(answer, Order)
-            return answer
-        settled = self._coordinator.settle(answer)
+        session = None if context.args.by else self.dispatcher.session_hash(context)
+        command = self.dispatcher.build_command(context, session)
+        result = await self.dispatcher.propose(command, context.deadline)
+        if not isinstance(result, RestockBegun):
+            assert isinstance(result, Order)
+            return result
+        saga = self._coordinator.run_saga(result)
         try:
-            returned = await self.answering.until(
-                asked.deadline, settled, _not_returned
+            restocked = await self.dispatcher.wait_until(
+                context.deadline, saga, _restock_pending
             )
-        except DeposedError:
-            raise _not_returned() from None
-        if not isinstance(returned, Order):
-            raise _not_returned()
-        return returned
+        except LeadershipLostError:
+            raise _restock_pending() from None
+        if not isinstance(restocked, Order):
+            raise _restock_pending()
+        return restocked
 
-    async def _find_orders(self, asked: Asked) -> object:
-        if self.answering.store.version < versions.HANDLED:
-            raise Refused(
+    async def _find_orders(self, context: RequestContext) -> object:
+        if self.dispatcher.store.version < versions.V4_FULFILMENT:
+            raise ApiError(
                 "unavailable",
                 "this shard is still being upgraded: its orders can be searched once"
                 " that is done",
             )
-        wanted = search.Wanted(**msgspec.structs.asdict(asked.args))
+        order_filter = search.OrderFilter(**msgspec.structs.asdict(context.args))
 
         def query(tables: Tables) -> Orders:
             try:
-                page = search.find(tables, wanted)
+                page = search.find(tables, order_filter)
             except ValueError:
-                raise Refused("not_found", "There is no such page of orders.") from None
+                raise ApiError(
+                    "not_found", "There is no such page of orders."
+                ) from None
             return replace(page, orders=tuple(map(for_staff, page.orders)))
 
-        return await self.answering.read_now(asked, query)
+        return await self.dispatcher.read_linearizable(context, query)
 
-    async def _list_events(self, asked: Asked) -> object:
+    async def _list_events(self, context: RequestContext) -> object:
         """Return the orders of the requested events that this replica has, up to a
         page.
         """
-        args = asked.args
+        args = context.args
 
         def query(tables: Tables) -> dict[str, Any]:
             if group_id(tables) != args.group_id:
                 UNKNOWN.raise_()
-            found = orders.events(tables, args.after, args.through)
-            shown = found if args.with_access_keys else map(for_staff, found)
-            return {"orders": orders.fitting(shown)}
+            found = orders.orders_at_events(tables, args.after, args.through)
+            visible = found if args.with_access_keys else map(for_staff, found)
+            return {"orders": orders.page_by_size(visible)}
 
-        return await self.answering.read(asked, query)
+        return await self.dispatcher.read(context, query)
 
 
-def _not_returned() -> Refused:
-    return Refused(
+def _restock_pending() -> ApiError:
+    return ApiError(
         "timeout",
         "the order is cancelled, and its stock will be back without your help: asking"
         " again finds out",

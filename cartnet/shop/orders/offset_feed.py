@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import EVENTS_SECONDS, FEED_RETRY_SECONDS
-from cartnet.base.timeouts import within
-from cartnet.shop.api.poller import Audience, Watcher
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
+from cartnet.base.timeouts import with_timeout
+from cartnet.shop.api.poller import FeedSubscription, Subscribers
 from cartnet.shop.orders import feed_offsets
 
 if TYPE_CHECKING:
@@ -25,10 +25,10 @@ if TYPE_CHECKING:
 _encode = msgspec.json.Encoder().encode
 
 
-class _Watcher(Watcher):
+class _Watcher(FeedSubscription):
     """A subscription, with the last offset that was sent to it."""
 
-    def __init__(self, audience: Audience[_Watcher], sink: Sink) -> None:
+    def __init__(self, audience: Subscribers[_Watcher], sink: Sink) -> None:
         super().__init__(audience, sink)
         self.place = -1
 
@@ -38,7 +38,7 @@ class _Watcher(Watcher):
             self.sink.send(_encode({"place": place}))
 
 
-class PlaceFeed:
+class OffsetFeed:
     """Sends the newest offset whenever it changes, and repeats it as a keep-alive.
 
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
@@ -50,17 +50,17 @@ class PlaceFeed:
         clock: IReactorTime,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
         self._store = store
         self._clock = clock
         self._request_timeout = request_timeout
         self._place = 0
-        self._audience: Audience[_Watcher] = Audience(
-            clock, self._send_news, self._keep_alive, logger, broken
+        self._audience: Subscribers[_Watcher] = Subscribers(
+            clock, self._send_news, self._keep_alive, logger, on_fatal_error
         )
 
-    def subscribe(self, sink: Sink) -> Watcher:
+    def subscribe(self, sink: Sink) -> FeedSubscription:
         return self._audience.join(_Watcher(self._audience, sink))
 
     def applied(self) -> None:
@@ -72,23 +72,23 @@ class PlaceFeed:
         self._audience.stop()
 
     async def _send_news(self) -> float:
-        reading = self._store.read(feed_offsets.last_place, stale=True)
+        reading = self._store.read(feed_offsets.last_offset, stale=True)
         try:
-            self._place = await within(
+            self._place = await with_timeout(
                 self._clock, self._request_timeout, reading, _unread
             )
-        except Refused:
-            self._audience.rounds.due = True
+        except ApiError:
+            self._audience.poller.due = True
             return FEED_RETRY_SECONDS
         for watcher in self._audience:
             if watcher.place != self._place:
                 watcher.tell(self._place)
-        return EVENTS_SECONDS
+        return EVENT_REPORT_SECONDS
 
     def _keep_alive(self) -> None:
         for watcher in self._audience:
             watcher.tell(self._place)
 
 
-def _unread() -> Refused:
-    return Refused("unavailable", "not read in time")
+def _unread() -> ApiError:
+    return ApiError("unavailable", "not read in time")

@@ -14,12 +14,12 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX, RETURNS_AT_ONCE_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX, RESTOCKS_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.machines import results, state
-from cartnet.shop.machines.inventory_commands import TakeLine
-from cartnet.shop.machines.results import CheckoutBegun, Orders, ReturnBegun, ShownLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
+from cartnet.shop.machines.results import CheckoutBegun, Orders, RestockBegun, ShownLine
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.pricing import rules as currency
@@ -28,11 +28,11 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import BeginCheckout, Taken
+    from cartnet.shop.machines.commands import Allocated, BeginCheckout
 
 INDEX_MAX: Final = 2**63 - 1
 
-Standing = CheckoutBegun | ReturnBegun | results.Order
+OrderOrSaga = CheckoutBegun | RestockBegun | results.Order
 """An order, or the saga that must finish before the order is returned to a caller."""
 
 
@@ -47,10 +47,10 @@ def find(tables: Tables, username: str | None, order: str) -> results.Order | No
     found = by_id(tables, order)
     if found is None or username not in (None, found.username):
         return None
-    return shown(tables, found)
+    return to_response(tables, found)
 
 
-def listing(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
+def list_page(tables: Tables, username: str, limit: int, before: str | None) -> Orders:
     """Return up to ``limit`` of a user's orders, newest first, within one response.
 
     :param before: The previous page's ``next``, or None for the first page. That order
@@ -60,9 +60,9 @@ def listing(tables: Tables, username: str, limit: int, before: str | None) -> Or
     assert limit > 0
     below = INDEX_MAX
     if before is not None:
-        index = index_in(before)
+        index = parse_log_index(before)
         if index is None or before.rpartition("-")[0] != group.group_id(tables):
-            raise Refused("not_found", "There is no such order to list from.")
+            raise ApiError("not_found", "There is no such order to list from.")
         below = index
     tables.cursor.execute(
         "SELECT log_index FROM orders WHERE username = ? AND log_index < ?"
@@ -70,63 +70,65 @@ def listing(tables: Tables, username: str, limit: int, before: str | None) -> Or
         (username, below, limit + 1),
     )
     indexes = [row[0] for row in tables.cursor.fetchall()]
-    page = fitting(shown(tables, _at(tables, index)) for index in indexes[:limit])
+    page = page_by_size(
+        to_response(tables, _existing_row(tables, index)) for index in indexes[:limit]
+    )
     assert page or not indexes, "one order always fits"
     return Orders(tuple(page), page[-1].id if len(page) < len(indexes) else None)
 
 
-def fitting(found: Iterable[results.Order]) -> list[results.Order]:
+def page_by_size(found: Iterable[results.Order]) -> list[results.Order]:
     """Return the leading orders that fit in one response."""
     page: list[results.Order] = []
-    room = ORDERS_PAGE_BYTES_MAX
+    bytes_left = ORDERS_PAGE_BYTES_MAX
     for order in found:
-        room -= len(msgspec.json.encode(order)) + 1
-        if room < 0:
+        bytes_left -= len(msgspec.json.encode(order)) + 1
+        if bytes_left < 0:
             break
         page.append(order)
     return page
 
 
-def _at(tables: Tables, index: int) -> state.Order:
-    found = tables.get(state.Order, index)
+def _existing_row(tables: Tables, index: int) -> state.OrderRow:
+    found = tables.get(state.OrderRow, index)
     assert found is not None, "it has just been found, and a placed one stays"
     return found
 
 
 def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
     """Return the orders that await the inventory's decision, oldest first."""
-    undecided = tables.select(state.Order, "placed_at IS NULL ORDER BY log_index")
-    return tuple([begun(order) for order in undecided])
+    undecided = tables.select(state.OrderRow, "placed_at IS NULL ORDER BY log_index")
+    return tuple([to_checkout_begun(order) for order in undecided])
 
 
-def returning(tables: Tables, now: int) -> tuple[ReturnBegun, ...]:
+def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
     """Return one batch of the orders whose holds have expired.
 
     Unpaid orders among them must be cancelled before they are restocked.
     """
     ended = tables.select(
-        state.Hold,
+        state.HoldRow,
         "ends_at <= ? ORDER BY ends_at, log_index LIMIT ?",
         now,
-        RETURNS_AT_ONCE_MAX,
+        RESTOCKS_AT_ONCE_MAX,
     )
-    found = [_at(tables, hold.log_index) for hold in ended]
-    return tuple([ReturnBegun(order.order_id, order.log_index) for order in found])
+    found = [_existing_row(tables, hold.log_index) for hold in ended]
+    return tuple([RestockBegun(order.order_id, order.log_index) for order in found])
 
 
 def next_hold_end(tables: Tables) -> int:
     """Return the log time at which the next hold expires, or ``INDEX_MAX`` if none
     does.
     """
-    first = tables.select(state.Hold, "TRUE ORDER BY ends_at LIMIT 1")
+    first = tables.select(state.HoldRow, "TRUE ORDER BY ends_at LIMIT 1")
     return first[0].ends_at if first else INDEX_MAX
 
 
-def unpaid(tables: Tables, username: str) -> Counter[str]:
+def unpaid_units(tables: Tables, username: str) -> Counter[str]:
     """Return the units of each item in a user's unpaid orders."""
     held: Counter[str] = Counter()
     condition = "username = ? AND status = 'unpaid'"
-    for order in tables.select(state.Order, condition, username):
+    for order in tables.select(state.OrderRow, condition, username):
         for line in order.lines:
             held[line.item] += line.quantity
     return held
@@ -138,20 +140,20 @@ def finished_index(tables: Tables) -> int:
     oldest = tables.cursor.fetchone()[0]
     if oldest is not None:
         return int(oldest) - 1
-    last = tables.get(state.LastOrder, 1)
+    last = tables.get(state.ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     return last.log_index
 
 
-def by_id(tables: Tables, order: str) -> state.Order | None:
+def by_id(tables: Tables, order: str) -> state.OrderRow | None:
     """Return an order's row by id, regardless of its owner."""
-    index = index_in(order)
-    found = None if index is None else tables.get(state.Order, index)
+    index = parse_log_index(order)
+    found = None if index is None else tables.get(state.OrderRow, index)
     return found if found is not None and found.order_id == order else None
 
 
-def shown(
-    tables: Tables, order: state.Order, through: int | None = None
+def to_response(
+    tables: Tables, order: state.OrderRow, through: int | None = None
 ) -> results.Order:
     """Convert an order row to a response.
 
@@ -162,10 +164,10 @@ def shown(
     status = order.status or ("pending" if order.placed_at is None else "placed")
     pay_by = None
     if status == "unpaid":
-        hold = tables.get(state.Hold, order.log_index)
+        hold = tables.get(state.HoldRow, order.log_index)
         # For a past event, the order may have been paid or cancelled since.
         if hold is not None and hold.ends_at:
-            pay_by = group.date(tables, hold.ends_at)
+            pay_by = group.to_wall_time(tables, hold.ends_at)
     return results.Order(
         order.order_id,
         status,
@@ -175,7 +177,7 @@ def shown(
         order.cart_version,
         order.number,
         order.username,
-        contacts.read(order.contact),
+        contacts.decode(order.contact),
         order.delivery or "open",
         tuple(changes),
         order.tracking,
@@ -188,56 +190,62 @@ def shown(
     )
 
 
-def then(tables: Tables, event: state.OrderEvent) -> results.Order:
+def order_at_event(tables: Tables, event: state.OrderEventRow) -> results.Order:
     """Return an order as it was just after an event, but with its current contact."""
     order = replace(
-        _at(tables, event.order_index),
+        _existing_row(tables, event.order_index),
         status=event.status,
         delivery=event.delivery,
         tracking=event.tracking,
     )
-    return shown(tables, order, event.number)
+    return to_response(tables, order, event.number)
 
 
-def events(tables: Tables, after: int, through: int) -> Iterator[results.Order]:
+def orders_at_events(
+    tables: Tables, after: int, through: int
+) -> Iterator[results.Order]:
     """Yield the order of each event in a range, as it was just after that event."""
     # Cache all the orders with one query, to save round trips to PostgreSQL.
     tables.select(
-        state.Order,
+        state.OrderRow,
         "log_index IN"
         " (SELECT order_index FROM order_events WHERE number > ? AND number <= ?)",
         after,
         through,
     )
     for event in order_events.between(tables, after, through):
-        yield then(tables, event)
+        yield order_at_event(tables, event)
 
 
-def begun(order: state.Order) -> CheckoutBegun:
+def to_checkout_begun(order: state.OrderRow) -> CheckoutBegun:
     """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
-    lines = tuple([TakeLine(line.item, line.quantity) for line in order.lines])
+    lines = tuple([RequestedLine(line.item, line.quantity) for line in order.lines])
     return CheckoutBegun(order.order_id, order.log_index, lines, order.expected_total)
 
 
-def standing(tables: Tables, order: state.Order) -> Standing:
+def response_or_saga(tables: Tables, order: state.OrderRow) -> OrderOrSaga:
     """Return an order as a response, or the saga that has to finish first."""
     if order.placed_at is None:
-        return begun(order)
-    if order.status == "cancelled" and tables.get(state.Hold, order.log_index):
-        return ReturnBegun(order.order_id, order.log_index)
-    return shown(tables, order)
+        return to_checkout_begun(order)
+    if order.status == "cancelled" and tables.get(state.HoldRow, order.log_index):
+        return RestockBegun(order.order_id, order.log_index)
+    return to_response(tables, order)
 
 
 # --- Writes --------------------------------------------------------------------------
 
 
 def begin(
-    tables: Tables, index: int, group_id: str, cart: state.Cart, command: BeginCheckout
-) -> state.Order:
+    tables: Tables,
+    index: int,
+    group_id: str,
+    cart: state.CartRow,
+    command: BeginCheckout,
+) -> state.OrderRow:
     """Copy the lines of a non-empty cart into a new pending order."""
     assert cart.lines, "an empty cart has been refused"
-    order = state.Order(
+    order = state.OrderRow(
         index,
         f"{group_id}-{index}",
         cart.username,
@@ -251,20 +259,24 @@ def begin(
         decimals=command.decimals,
         lines=tuple(
             [
-                state.OrderLine(line.added_index, line.item, line.quantity)
+                state.OrderLineRow(line.added_index, line.item, line.quantity)
                 for line in cart.lines
             ]
         ),
     )
     tables.add(order)
-    last = tables.get(state.LastOrder, 1)
+    last = tables.get(state.ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     tables.put(replace(last, log_index=index))
     return order
 
 
 def place(
-    tables: Tables, now: int, order: state.Order, taken: Taken, payment_seconds: int
+    tables: Tables,
+    now: int,
+    order: state.OrderRow,
+    allocated: Allocated,
+    payment_seconds: int,
 ) -> results.Order:
     """Place a pending order with the names, prices and total of its allocation.
 
@@ -273,33 +285,33 @@ def place(
     """
     assert order.placed_at is None
     assert [(line.item, line.quantity) for line in order.lines] == [
-        (line.item, line.quantity) for line in taken.lines
+        (line.item, line.quantity) for line in allocated.lines
     ], "what was taken is what was ordered (S8)"
     placed = replace(
         order,
-        total=taken.total,
-        placed_at=taken.taken_at,
-        number=taken.number,
-        shipping=taken.shipping,
-        tax=taken.tax,
+        total=allocated.total,
+        placed_at=allocated.taken_at,
+        number=allocated.number,
+        shipping=allocated.shipping,
+        tax=allocated.tax,
         status="unpaid" if payment_seconds else None,
         lines=tuple(
             [
                 replace(line, name=priced.name, price=priced.price)
-                for line, priced in zip(order.lines, taken.lines, strict=True)
+                for line, priced in zip(order.lines, allocated.lines, strict=True)
             ]
         ),
     )
     if payment_seconds:
-        tables.add(state.Hold(order.log_index, now + payment_seconds))
-    if group.version(tables) >= versions.HANDLED:
+        tables.add(state.HoldRow(order.log_index, now + payment_seconds))
+    if group.version(tables) >= versions.V4_FULFILMENT:
         order_events.record(tables, now, placed, placed.status or "placed")
     else:
         tables.put(placed)
-    return shown(tables, placed)
+    return to_response(tables, placed)
 
 
-def index_in(order: str) -> int | None:
+def parse_log_index(order: str) -> int | None:
     """Return the log index at the end of an order id, or None if it is malformed."""
     digits = order.rpartition("-")[2]
     if not (digits.isascii() and digits.isdecimal() and len(digits) <= 18):

@@ -11,13 +11,13 @@ from cartnet.replication.objects import group
 from cartnet.shop.machines import state
 from cartnet.shop.machines.results import Order, Orders
 from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders.contacts import folded
+from cartnet.shop.orders.contacts import normalise
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 
-class Wanted(msgspec.Struct, frozen=True):
+class OrderFilter(msgspec.Struct, frozen=True):
     """The criteria of a search. A null field matches every order.
 
     :ivar text: An order number, order id, tracking number or payment reference; or part
@@ -38,10 +38,10 @@ class Wanted(msgspec.Struct, frozen=True):
     before: str | None = None
 
 
-_MARK: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
+_POSITION: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
 
 
-class Mark(NamedTuple):
+class OrderPosition(NamedTuple):
     """An order's sort key across all shards. Newer orders compare greater."""
 
     placed_at: int
@@ -49,13 +49,13 @@ class Mark(NamedTuple):
     log_index: int
 
     @classmethod
-    def of(cls, order: Order) -> Mark:
-        return cls.read(f"{order.placed_at or 0}-{order.id}")
+    def of(cls, order: Order) -> OrderPosition:
+        return cls.parse(f"{order.placed_at or 0}-{order.id}")
 
     @classmethod
-    def read(cls, text: str) -> Mark:
+    def parse(cls, text: str) -> OrderPosition:
         """Parse the string form of a position, or raise ValueError."""
-        if not _MARK.fullmatch(text):
+        if not _POSITION.fullmatch(text):
             raise ValueError(text)
         placed_at, group_id, index = text.split("-")
         return cls(int(placed_at), group_id, int(index))
@@ -64,47 +64,47 @@ class Mark(NamedTuple):
         return "-".join(map(str, self))
 
 
-def find(tables: Tables, wanted: Wanted) -> Orders:
+def find(tables: Tables, criteria: OrderFilter) -> Orders:
     """Return the newest matching orders that fit in one response.
 
     :raises ValueError: ``before`` is not a valid position.
     """
-    conditions, values = _conditions(wanted)
-    if wanted.before is not None:
-        mark = Mark.read(wanted.before)
-        own = group.group_id(tables) or ""
+    conditions, values = _conditions(criteria)
+    if criteria.before is not None:
+        position = OrderPosition.parse(criteria.before)
+        own_id = group.group_id(tables) or ""
         # Orders placed in the same second are sorted by group id, then by log index.
-        below = mark.log_index if own == mark.group_id else 0
-        if own < mark.group_id:
+        below = position.log_index if own_id == position.group_id else 0
+        if own_id < position.group_id:
             below = orders.INDEX_MAX
         conditions.append(
             "(COALESCE(placed_at, 0) < ? OR COALESCE(placed_at, 0) = ?"
             " AND log_index < ?)"
         )
-        values += [mark.placed_at, mark.placed_at, below]
-        if wanted.status != "pending":
+        values += [position.placed_at, position.placed_at, below]
+        if criteria.status != "pending":
             # Repeat the bound in a form that can use the index on `placed_at`, so that
             # later pages cost no more than the first.
             conditions.append("placed_at <= ?")
-            values.append(mark.placed_at)
+            values.append(position.placed_at)
     found = tables.select(
-        state.Order,
+        state.OrderRow,
         f"{' AND '.join(conditions)} ORDER BY placed_at DESC, log_index DESC LIMIT ?",
         *values,
-        wanted.limit + 1,
+        criteria.limit + 1,
     )
-    page = orders.fitting(
-        orders.shown(tables, order) for order in found[: wanted.limit]
+    page = orders.page_by_size(
+        orders.to_response(tables, order) for order in found[: criteria.limit]
     )
     return Orders(
-        tuple(page), str(Mark.of(page[-1])) if len(page) < len(found) else None
+        tuple(page), str(OrderPosition.of(page[-1])) if len(page) < len(found) else None
     )
 
 
-def _conditions(wanted: Wanted) -> tuple[list[str], list[Any]]:
+def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
     conditions = ["placed_at IS NOT NULL"]
     values: list[Any] = []
-    match wanted.status:
+    match criteria.status:
         case "pending":
             conditions = ["placed_at IS NULL"]
         case "placed":
@@ -112,39 +112,39 @@ def _conditions(wanted: Wanted) -> tuple[list[str], list[Any]]:
         case str(status):
             conditions.append("status = ?")
             values.append(status)
-    match wanted.delivery:
+    match criteria.delivery:
         case "open":
             conditions.append("delivery IS NULL")
         case str(delivery):
             conditions.append("delivery = ?")
             values.append(delivery)
-    if wanted.user is not None:
+    if criteria.user is not None:
         conditions.append("username = ?")
-        values.append(wanted.user)
-    if wanted.since is not None:
+        values.append(criteria.user)
+    if criteria.since is not None:
         conditions.append("placed_at >= ?")
-        values.append(wanted.since)
-    if wanted.until is not None:
+        values.append(criteria.since)
+    if criteria.until is not None:
         conditions.append("placed_at < ?")
-        values.append(wanted.until)
-    if wanted.status == "unpaid":
+        values.append(criteria.until)
+    if criteria.status == "unpaid":
         # Every unpaid order has a hold, and that table is small, so this avoids a full
         # scan.
         conditions.append("log_index IN (SELECT log_index FROM holds)")
-    if wanted.refund:
+    if criteria.refund:
         conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")
-    if wanted.text is not None:
-        typed = wanted.text.strip()
-        text = folded(typed)
+    if criteria.text is not None:
+        typed = criteria.text.strip()
+        text = normalise(typed)
         number = text.removeprefix("#")
-        part = "%" + "".join(f"~{c}" if c in "~%_" else c for c in text) + "%"
+        pattern = "%" + "".join(f"~{c}" if c in "~%_" else c for c in text) + "%"
         conditions.append(
             "(number = ? OR order_id = ? OR username LIKE ? ESCAPE '~'"
             " OR found_by LIKE ? ESCAPE '~' OR LOWER(tracking) = LOWER(?)"
             " OR log_index IN (SELECT log_index FROM payments"
             " WHERE LOWER(reference) = LOWER(?)))"
         )
-        known = number.isascii() and number.isdecimal() and len(number) < 18
-        values += [int(number) if known else None, text, part, part]
+        is_number = number.isascii() and number.isdecimal() and len(number) < 18
+        values += [int(number) if is_number else None, text, pattern, pattern]
         values += [typed, typed]
     return conditions, values

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -35,10 +35,10 @@ class ShardIds:
         known = self._known.get(group_id)
         if known is not None:
             return known
-        away: Refused | None = None
+        shard_error: ApiError | None = None
         # A group id never changes, so try a stale read from any replica first.
         for stale in (True, False):
-            away = None
+            shard_error = None
             for shard in self._shards.values():
                 try:
                     await shard.call(
@@ -48,14 +48,14 @@ class ShardIds:
                         resend=True,
                         deadline=deadline,
                     )
-                except Refused as refused:
-                    if refused.code != "not_found":
-                        away = refused
+                except ApiError as error:
+                    if error.code != "not_found":
+                        shard_error = error
                 else:
                     self._known[group_id] = shard
                     return shard
-        if away is not None:
-            raise away
+        if shard_error is not None:
+            raise shard_error
         return None
 
     async def confirm_lost(self, deadline: float) -> None:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.accounts.deletion import GUEST
+from cartnet.shop.accounts.deletion import GUEST_PREFIX
 
 if TYPE_CHECKING:
     from cartnet.shop.machines.results import Order
@@ -37,7 +37,7 @@ def for_payments(order: Order) -> Order:
     changes = [
         replace(
             change,
-            by=GUEST if change.by == order.user else change.by,
+            by=GUEST_PREFIX if change.by == order.user else change.by,
             note=change.note if change.what in ("paid", "settled") else None,
             internal_note=None,
         )

@@ -18,22 +18,22 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.results import Item
 
 
-class _Answered(Cart, frozen=True):
+class _ShardCart(Cart, frozen=True):
     stale: bool = False
 
 
-_CART = msgspec.json.Decoder(_Answered)
+_CART = msgspec.json.Decoder(_ShardCart)
 
 
-def priced(
-    answer: msgspec.Raw, catalogue: Mapping[str, Item], terms: Terms, version: int
+def price_cart(
+    response: msgspec.Raw, catalogue: Mapping[str, Item], terms: Terms, version: int
 ) -> PricedCart:
     """Add names, prices and the checkout total to a cart that a shard returned.
 
     :param version: The format version of the processes that may get the user's next
         call.
     """
-    cart = _CART.decode(answer)
+    cart = _CART.decode(response)
     lines = []
     total = 0
     for line in cart.items:
@@ -47,9 +47,9 @@ def priced(
     if lines:
         shipping = shipping_of(total, terms.shipping, terms.shipping_free_from)
         total += shipping or 0
-    takes, offered = cart.checkout_takes, capabilities.of_checkout(version)
-    if takes != offered:
-        takes = tuple([name for name in takes if name in offered])
+    accepted, offered = cart.checkout_takes, capabilities.checkout_arguments(version)
+    if accepted != offered:
+        accepted = tuple([name for name in accepted if name in offered])
     return PricedCart(
-        cart.version, lines, total, cart.pending, cart.stale, takes, shipping
+        cart.version, lines, total, cart.pending, cart.stale, accepted, shipping
     )

@@ -10,21 +10,21 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.machines.state import RecordedCurrency
-from cartnet.shop.pricing.currencies import Currency
+from cartnet.base.currencies import Currency
+from cartnet.shop.machines.state import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import RecordCurrency
-    from cartnet.shop.machines.state import Order
+    from cartnet.shop.machines.state import OrderRow
 
 
 def record(tables: Tables, command: RecordCurrency) -> None:
     """Record a currency as the latest one."""
     code, decimals = command.code, command.decimals
-    known = tables.get(RecordedCurrency, 1)
+    known = tables.get(CurrencyRow, 1)
     if known is None:
-        known = RecordedCurrency(1, code, decimals, code, decimals)
+        known = CurrencyRow(1, code, decimals, code, decimals)
     elif known.first_code is None and known.first_decimals == decimals:
         known = replace(known, first_code=code)
     tables.put(replace(known, code=code, decimals=decimals))
@@ -32,13 +32,13 @@ def record(tables: Tables, command: RecordCurrency) -> None:
 
 def latest(tables: Tables) -> Currency | None:
     """Return the currency that was recorded last, if any was."""
-    known = tables.get(RecordedCurrency, 1)
+    known = tables.get(CurrencyRow, 1)
     return None if known is None else Currency(known.code, known.decimals)
 
 
-def of_order(tables: Tables, order: Order) -> tuple[str | None, int | None]:
+def of_order(tables: Tables, order: OrderRow) -> tuple[str | None, int | None]:
     """Return the code and decimals of an order's amounts, as far as they are known."""
-    known = None if order.currency else tables.get(RecordedCurrency, 1)
+    known = None if order.currency else tables.get(CurrencyRow, 1)
     if known is not None and order.decimals in (None, known.first_decimals):
         return known.first_code, known.first_decimals
     return order.currency, order.decimals

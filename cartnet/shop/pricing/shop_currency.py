@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING, Final, TypeAlias
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
+from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
-from cartnet.base.timeouts import within
+from cartnet.base.timeouts import with_timeout
 from cartnet.shop.machines.commands import RecordCurrency
 from cartnet.shop.pricing import rules as currency
-from cartnet.shop.pricing.currencies import Currency, decimals_before_v7, iso_decimals
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -20,35 +20,35 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-    from cartnet.config.shop import Shop
+    from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
 
-Origin: TypeAlias = "Callable[[float], Awaitable[int]]"
+FirstVersionSource: TypeAlias = "Callable[[float], Awaitable[int]]"
 """Takes a deadline, and returns the version that created the shop (0 if below 7)."""
 
 _EXAMPLE_PRICE: Final = 1250
 
 
-def ask_origin(inventory: Client) -> Origin:
+def first_version_from(inventory: Client) -> FirstVersionSource:
     """Return a function that fetches the shop's first format version from the
     inventory.
     """
 
-    async def ask(deadline: float) -> int:
+    async def fetch(deadline: float) -> int:
         try:
-            answer = await inventory.call(
+            response = await inventory.call(
                 "get_origin", {}, stale=True, resend=True, deadline=deadline
             )
-        except Refused as refused:
-            if refused.code == "bad_request":
+        except ApiError as error:
+            if error.code == "bad_request":
                 return 0  # The inventory runs an older release.
-            raise Refused(
+            raise ApiError(
                 "unavailable", "the inventory does not answer: try again later"
-            ) from refused
-        return int(msgspec.json.decode(answer)["version"])
+            ) from error
+        return int(msgspec.json.decode(response)["version"])
 
-    return ask
+    return fetch
 
 
 class ShopCurrency:
@@ -59,10 +59,10 @@ class ShopCurrency:
     decimals, so the inventory is queried once for the version that created the shop.
     """
 
-    def __init__(self, shop: Shop, origin: Origin) -> None:
+    def __init__(self, shop: ShopConfig, get_first_version: FirstVersionSource) -> None:
         self._code = shop.currency
         self._decimals = shop.decimals
-        self._origin = origin
+        self._get_first_version = get_first_version
 
     async def get(self, deadline: float) -> Currency:
         """Return the currency.
@@ -70,7 +70,7 @@ class ShopCurrency:
         :raises Refused: ``unavailable`` if the inventory is needed and is down.
         """
         if self._decimals is None:
-            is_new = await self._origin(deadline) >= versions.V7
+            is_new = await self._get_first_version(deadline) >= versions.V7
             table = iso_decimals if is_new else decimals_before_v7
             self._decimals = table(self._code)
         return Currency(self._code, self._decimals)
@@ -103,7 +103,9 @@ class CurrencyRecorder:
         """
         store, clock, timeout = self._store, self._clock, self._timeout
         new = await self._configured.get(clock.seconds() + timeout)
-        old = await within(clock, timeout, store.read(currency.latest), _late)
+        old = await with_timeout(
+            clock, timeout, store.read(currency.latest), _timed_out
+        )
         if old == new:
             return
         # Naming the currency for the first time does not change what a price means.
@@ -115,8 +117,8 @@ class CurrencyRecorder:
                 " Check all prices and shipping. Existing orders keep their currency",
             )
         proposed = store.propose(RecordCurrency(new.code, new.decimals))
-        await within(clock, timeout, proposed, _late)
+        await with_timeout(clock, timeout, proposed, _timed_out)
 
 
-def _late() -> Refused:
-    return Refused("timeout", "no answer in time")
+def _timed_out() -> ApiError:
+    return ApiError("timeout", "no answer in time")

@@ -37,11 +37,11 @@ if TYPE_CHECKING:
 
     from cartnet.replication.cluster.topology import Group, Kind
 
-NEVER_KEPT: Final = frozenset({"sessions", "resets"})
+EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
 """Tables that are never backed up: they give access to accounts and are expendable."""
 
 
-class Writer:
+class BackupWriter:
     """Writes the groups into a backup archive, one after another.
 
     :ivar coverage: the groups written so far, and the shards that they refer to.
@@ -53,14 +53,14 @@ class Writer:
         self._archive = archive
         self._credentials = credentials
         self._groups: list[GroupPart] = []
-        self._names = 0
+        self._file_count = 0
         self._pictures: list[str] = []
         self.begin()
 
     def begin(self) -> None:
         """Start a group, discarding any rows of an unfinished attempt."""
         self._files: list[str] = []
-        self._sent = self._kept = self._rows = 0
+        self._received_digest = self._written_digest = self._row_count = 0
 
     def write(self, part: Rows, kind: Kind) -> None:
         """Write a batch of the current group's rows."""
@@ -68,18 +68,20 @@ class Writer:
         for table, rows in part:
             self.coverage.add_rows(table, rows)
             row_hash = digest.hasher(table)
-            some = []
+            kept_rows = []
             for row in rows:
                 hashed = row_hash(tuple(row))
-                self._sent += hashed
-                left = self._left_of(table, row, kind)
-                if left is not None:
-                    some.append(left)
-                    self._kept += hashed if left is row else row_hash(tuple(left))
-            self._rows += len(some)
-            kept.append((table, some))
-        self._names += 1
-        self._files.append(f"{self._names}.json")
+                self._received_digest += hashed
+                redacted = self._redact(table, row, kind)
+                if redacted is not None:
+                    kept_rows.append(redacted)
+                    self._written_digest += (
+                        hashed if redacted is row else row_hash(tuple(redacted))
+                    )
+            self._row_count += len(kept_rows)
+            kept.append((table, kept_rows))
+        self._file_count += 1
+        self._files.append(f"{self._file_count}.json")
         self._archive.writestr(self._files[-1], msgspec.json.encode(kept))
 
     def end(
@@ -90,13 +92,15 @@ class Writer:
         :param expected: the digest of the group's tables at the source, if known.
         :raises ToolError: if the rows received do not match ``expected``.
         """
-        if expected is not None and digest.in_hex(self._sent) != expected:
+        if expected is not None and digest.to_hex(self._received_digest) != expected:
             raise ToolError(f"{group.name} has not arrived as it was sent: try again")
         self.coverage.end_group(group.name)
-        kept = digest.in_hex(self._kept)
+        kept = digest.to_hex(self._written_digest)
         files = tuple(self._files)
         self._groups.append(
-            GroupPart(group.name, group.kind, index, version, kept, self._rows, files)
+            GroupPart(
+                group.name, group.kind, index, version, kept, self._row_count, files
+            )
         )
         self.begin()
 
@@ -105,9 +109,9 @@ class Writer:
         self._archive.write(path, f"{PICTURES}/{path.name}", zipfile.ZIP_STORED)
         self._pictures.append(path.name)
 
-    def _left_of(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
+    def _redact(self, table: str, row: list[Any], kind: Kind) -> list[Any] | None:
         """Return the row with its secrets removed, or None to omit the whole row."""
-        if table in NEVER_KEPT:
+        if table in EXCLUDED_TABLES:
             return None
         if self._credentials or table not in ("accounts", "tokens"):
             return row
@@ -138,7 +142,7 @@ assert [each.name for each in TABLES["accounts"].columns[:2]] == [
 
 
 @contextmanager
-def written(path: Path) -> Iterator[zipfile.ZipFile]:
+def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
     """Create an archive that appears at ``path`` only once complete and synced.
 
     :raises ToolError: if ``path`` already exists or cannot be written.
@@ -161,7 +165,7 @@ def written(path: Path) -> Iterator[zipfile.ZipFile]:
         part.unlink(missing_ok=True)
 
 
-class Backup:
+class BackupReader:
     """Reads a backup archive and verifies what it reads.
 
     :ivar contents: the backup's table of contents.
@@ -189,7 +193,7 @@ class Backup:
                 row_hash = digest.hasher(table)
                 total += sum(row_hash(tuple(row)) for row in rows)
                 yield table, rows
-        if digest.in_hex(total) != group.digest:
+        if digest.to_hex(total) != group.digest:
             raise self._damaged(group.name)
 
     def picture(self, name: str) -> bytes:
@@ -205,27 +209,27 @@ class Backup:
             raise self._damaged(name)
         return data
 
-    def _read(self, name: str, what: Any) -> Any:
+    def _read(self, name: str, struct_type: Any) -> Any:
         try:
-            return msgspec.json.decode(self._archive.read(name), type=what)
+            return msgspec.json.decode(self._archive.read(name), type=struct_type)
         except UNREADABLE:
             raise self._damaged(name) from None
 
-    def _damaged(self, what: str) -> ToolError:
-        if what == CONTENTS:
+    def _damaged(self, name: str) -> ToolError:
+        if name == CONTENTS:
             return ToolError(f"{self._path} is no backup of cartnet's, or damaged")
-        return ToolError(f"{self._path} is damaged: {what} is not as it was written")
+        return ToolError(f"{self._path} is damaged: {name} is not as it was written")
 
 
 @contextmanager
-def opened(path: Path) -> Iterator[Backup]:
+def open_backup(path: Path) -> Iterator[BackupReader]:
     """Open a backup for reading.
 
     :raises ToolError: if the file is unreadable, damaged or not a backup.
     """
     try:
         with zipfile.ZipFile(path) as archive:
-            yield Backup(path, archive)
+            yield BackupReader(path, archive)
     except zipfile.BadZipFile as error:
         raise ToolError(f"{path} is no backup, or damaged: {error}") from None
     except OSError as error:

@@ -17,44 +17,44 @@ from twisted.internet.defer import Deferred, DeferredList
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.ops.backups.format import Rows
 from cartnet.ops.errors import ToolError
-from cartnet.ops.replica_files import present
-from cartnet.replication.client.discovery import Finding
-from cartnet.replication.cluster.membership_view import Book
+from cartnet.ops.replica_files import find_replica_files
+from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.machine import machine_for
-from cartnet.replication.replica.backup_source import Copy, Taken
+from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
 from cartnet.tools.backup import file_reader
-from cartnet.tools.backup.archive import Writer, written
-from cartnet.verification.offline.report import count
+from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.verification.report import count
 from cartnet.web.files.pictures import NAME
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
     from typing import Any
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Row, Table
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
-LOOK_SECONDS: Final = 0.1
+POLL_SECONDS: Final = 0.1
 """How often to poll a leader until its copy is ready."""
 
-TRYING_SECONDS_MAX: Final = 60.0
+RETRY_SECONDS_MAX: Final = 60.0
 """How long to retry a group that makes no progress."""
 
-ROWS_AT_ONCE: Final = 5_000
+BATCH_ROWS: Final = 5_000
 
-_COPY = msgspec.json.Decoder(Copy)
+_COPY = msgspec.json.Decoder(CopyStatus)
 
 
 class _Part(msgspec.Struct):
@@ -84,14 +84,14 @@ def run(
     topology = configuration.topology
     if configuration.engine is None:
         _require_configured(shards_with_files(configuration.data), configuration)
-    with written(path) as archive:
-        writer = Writer(archive, credentials=credentials)
+    with create_archive(path) as archive:
+        writer = BackupWriter(archive, credentials=credentials)
         if files:
             made_at = _copy_files(configuration, writer, progress)
         elif configuration.engine is not None:
             made_at = _copy_database(configuration.engine, configuration, writer)
         else:
-            made_at = command_reactor.run(
+            made_at = command_reactor.run_reactor(
                 lambda reactor: _copy_cluster(
                     reactor, configuration, writer, progress, warn
                 )
@@ -126,7 +126,7 @@ def _pictures(folder: Path) -> list[Path]:
     return sorted(path for path in folder.iterdir() if NAME.fullmatch(path.name))
 
 
-def in_order(topology: Topology) -> tuple[Group, ...]:
+def groups_in_copy_order(topology: Topology) -> tuple[Group, ...]:
     """Return the groups in the order in which they must be copied."""
     return (*topology.shards, topology.inventory, topology.balancers)
 
@@ -137,99 +137,108 @@ def in_order(topology: Topology) -> tuple[Group, ...]:
 async def _copy_cluster(
     reactor: Any,
     configuration: Configuration,
-    writer: Writer,
+    writer: BackupWriter,
     progress: Progress,
     warn: Progress,
 ) -> int:
-    book = Book(configuration.topology)
-    seams = command_reactor.seams_among(configuration, reactor, book)
-    clients = group_clients(configuration, seams, "backup", book=book)
-    finding = Finding(book, clients, seams.clock)
-    finding.start()
+    membership = MembershipView(configuration.topology)
+    environment = command_reactor.client_environment(configuration, reactor, membership)
+    clients = group_clients(configuration, environment, "backup", book=membership)
+    discovery = Discovery(membership, clients, environment.clock)
+    discovery.start()
     try:
-        if not await _anybody_answers(clients.values()):
+        if not await _is_any_replica_up(clients.values()):
             raise ToolError(
                 f"no replica of {configuration.source} answers: is the cluster running,"
                 " with this secret? --data DIR backs up the files of a stopped one"
             )
-        for group in in_order(configuration.topology):
-            await _copy_group(seams, clients[group.name], group, writer, progress, warn)
-        known = (book.seats(group.name) for group in configuration.topology.groups)
+        for group in groups_in_copy_order(configuration.topology):
+            await _copy_group(
+                environment, clients[group.name], group, writer, progress, warn
+            )
+        known = (
+            membership.latest_report(group.name)
+            for group in configuration.topology.groups
+        )
         writer.epoch = max((seats.epoch for seats in known if seats), default=0)
     finally:
-        finding.stop()
+        discovery.stop()
         for client in clients.values():
             client.stop()
-    return int(seams.wall())
+    return int(environment.wall())
 
 
-async def _anybody_answers(clients: Iterable[GroupClient]) -> bool:
-    asked = [
+async def _is_any_replica_up(clients: Iterable[GroupClient]) -> bool:
+    requests = [
         Deferred.fromCoroutine(client.call_member(name, "heartbeat"))
         for client in clients
         for name in client.group.names
     ]
-    first = await DeferredList(asked, fireOnOneCallback=True, consumeErrors=True)
+    first = await DeferredList(requests, fireOnOneCallback=True, consumeErrors=True)
     return isinstance(first, tuple)  # DeferredList gives a list if all failed.
 
 
 async def _copy_group(
-    seams: Seams,
+    environment: Environment,
     client: GroupClient,
     group: Group,
-    writer: Writer,
+    writer: BackupWriter,
     progress: Progress,
     warn: Progress,
 ) -> None:
     """Copy a group's tables from its leader, and start again if the leader changes."""
-    copy = seams.token_bytes(32).hex()
-    until = seams.clock.seconds() + TRYING_SECONDS_MAX
+    copy = environment.token_bytes(32).hex()
+    deadline = environment.clock.seconds() + RETRY_SECONDS_MAX
     warned = False
     while True:
         progress(f"copying {group.name}")
         try:
-            taken = await _take(seams, client, copy)
+            taken = await _wait_for_copy(environment, client, copy)
             writer.begin()
             for part in range(taken.parts):
                 progress(f"copying {group.name}, {part + 1} of {taken.parts}")
-                asked = {"copy": copy, "part": part}
-                answer = await client.call("read_copy", asked, resend=True)
-                writer.write(_PART.decode(answer).rows, group.kind)
-                until = seams.clock.seconds() + TRYING_SECONDS_MAX
-        except Refused as refused:
-            if refused.code == "bad_request":
+                args = {"copy": copy, "part": part}
+                response = await client.call("read_copy", args, resend=True)
+                writer.write(_PART.decode(response).rows, group.kind)
+                deadline = environment.clock.seconds() + RETRY_SECONDS_MAX
+        except ApiError as error:
+            if error.code == "bad_request":
                 raise ToolError(
                     f"{group.name} is of an older release, which makes no backups"
                 ) from None
-            if seams.clock.seconds() > until:
+            if environment.clock.seconds() > deadline:
                 raise ToolError(
-                    f"{group.name} cannot be copied: {refused.message}"
+                    f"{group.name} cannot be copied: {error.message}"
                 ) from None
             if not warned:
                 warned = True
                 warn(
-                    f"waiting for {group.name}, {TRYING_SECONDS_MAX:.0f} s at most:"
-                    f" {refused.message}"
+                    f"waiting for {group.name}, {RETRY_SECONDS_MAX:.0f} s at most:"
+                    f" {error.message}"
                 )
-            await deferLater(seams.clock, LOOK_SECONDS)
+            await deferLater(environment.clock, POLL_SECONDS)
             continue
         writer.end(group, taken.index, taken.version, taken.digest)
         return
 
 
-async def _take(seams: Seams, client: GroupClient, copy: str) -> Taken:
+async def _wait_for_copy(
+    environment: Environment, client: GroupClient, copy: str
+) -> CopyInfo:
     while True:
-        answer = await client.call("take_copy", {"copy": copy}, resend=True)
-        taken = _COPY.decode(answer).taken
+        response = await client.call("take_copy", {"copy": copy}, resend=True)
+        taken = _COPY.decode(response).taken
         if taken is not None:
             return taken
-        await deferLater(seams.clock, LOOK_SECONDS)
+        await deferLater(environment.clock, POLL_SECONDS)
 
 
 # --- From PostgreSQL or from replica files -------------------------------------------
 
 
-def _copy_database(target: str, configuration: Configuration, writer: Writer) -> int:
+def _copy_database(
+    target: str, configuration: Configuration, writer: BackupWriter
+) -> int:
     """Read all groups in one transaction, which gives a consistent snapshot."""
     # Imported late: the driver is installed only where PostgreSQL is used.
     from cartnet.tools.backup.copy import shop_in
@@ -237,20 +246,20 @@ def _copy_database(target: str, configuration: Configuration, writer: Writer) ->
     topology = configuration.topology
     with shop_in(target, topology) as database:
         _require_configured(database.shards(), configuration)
-        for group in in_order(topology):
+        for group in groups_in_copy_order(topology):
             _write(database.group(group.name), group, writer)
         return database.now()
 
 
 def _copy_files(
-    configuration: Configuration, writer: Writer, progress: Progress
+    configuration: Configuration, writer: BackupWriter, progress: Progress
 ) -> int:
     """Read each group from a majority of its files.
 
     Return the time of the last command in any of them, which dates the backup.
     """
-    found, times = present(configuration), set()
-    for group in in_order(configuration.topology):
+    found, times = find_replica_files(configuration), set()
+    for group in groups_in_copy_order(configuration.topology):
         with TemporaryDirectory(prefix="cartnet-backup-") as folder:
             path, index = file_reader.read(
                 configuration, group, found, Path(folder), progress
@@ -262,10 +271,10 @@ def _copy_files(
     return max(times)
 
 
-def _write(tables: Any, group: Group, writer: Writer) -> None:
+def _write(tables: Any, group: Group, writer: BackupWriter) -> None:
     for table in tables_of(group):
-        for some in _some_at_once(tables, table):
-            writer.write([(table.name, some)], group.kind)
+        for batch in _batches(tables, table):
+            writer.write([(table.name, batch)], group.kind)
     writer.end(group, tables.index, versions.NEWEST)
 
 
@@ -278,13 +287,13 @@ def tables_of(group: Group) -> Iterator[Table]:
             yield layout.lines
 
 
-def _some_at_once(tables: Any, table: Table) -> Iterator[list[list[Any]]]:
-    some: list[list[Any]] = []
+def _batches(tables: Any, table: Table) -> Iterator[list[list[Any]]]:
+    batch: list[list[Any]] = []
     with closing(tables.read(table)) as rows:
         row: Row
         for row in rows:
-            some.append(list(row))
-            if len(some) == ROWS_AT_ONCE:
-                yield some
-                some = []
-    yield some
+            batch.append(list(row))
+            if len(batch) == BATCH_ROWS:
+                yield batch
+                batch = []
+    yield batch

@@ -6,9 +6,9 @@ from typing import TYPE_CHECKING
 
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
-from cartnet.verification.offline.report import Chapter, count
-from cartnet.verification.offline.shop import Settled
-from cartnet.verification.offline.shop import check_stock as check_books
+from cartnet.verification.report import ReportSection, count
+from cartnet.verification.shop_checks import ReplayedGroup
+from cartnet.verification.shop_checks import check_stock as check_books
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -24,18 +24,18 @@ def check_groups(copies: Mapping[str, GroupCopy], topology: Topology) -> None:
             raise ToolError(f"{copy.group.name} has never served: it holds no shop")
     directory = copies[topology.balancers.name].cursor
     directory.execute("SELECT DISTINCT shard FROM homes ORDER BY shard")
-    lacking = [shard for (shard,) in directory.fetchall() if shard not in copies]
-    if lacking:
+    missing = [shard for (shard,) in directory.fetchall() if shard not in copies]
+    if missing:
         raise ToolError(
-            f"users live on {', '.join(lacking)}, which the configuration does not name"
+            f"users live on {', '.join(missing)}, which the configuration does not name"
         )
 
 
 def check_stock(stock: GroupCopy) -> None:
-    books = Chapter()
-    check_books(Settled(stock.group.name, stock.cursor, stock.index, True), books)
-    if books.wrong:
-        raise ToolError("\n".join(["stock is not conserved (S7):", *books.wrong]))
+    books = ReportSection()
+    check_books(ReplayedGroup(stock.group.name, stock.cursor, stock.index, True), books)
+    if books.problems:
+        raise ToolError("\n".join(["stock is not conserved (S7):", *books.problems]))
 
 
 def summary(copies: Mapping[str, GroupCopy], topology: Topology) -> str:

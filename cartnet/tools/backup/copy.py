@@ -13,19 +13,19 @@ from pathlib import Path
 from tempfile import TemporaryDirectory, gettempdir
 from typing import TYPE_CHECKING, Final, Protocol
 
-from cartnet.base.limits import AHEAD_SECONDS_MIN
+from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.ops.errors import ToolError
-from cartnet.ops.replica_files import present
+from cartnet.ops.replica_files import find_replica_files
 from cartnet.postgres import bulk
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import digest
-from cartnet.replication.storage.lock import Held, kept_still
-from cartnet.shop.machines.state import OrderCounts
+from cartnet.replication.storage.lock import LockHeldError, shared_lock
+from cartnet.shop.machines.state import InventoryCountersRow
 from cartnet.tools.backup import file_reader, file_writer
 from cartnet.tools.backup.consistency import check_groups, check_stock, summary
 from cartnet.tools.backup.group_copy import GroupCopy
-from cartnet.tools.backup.pending_orders import count_on, settle
-from cartnet.verification.offline.report import count
+from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
+from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Generator, Iterable, Iterator
@@ -33,9 +33,9 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.objects.layout import Row, Table
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
-ROWS_BETWEEN_TELLING: Final = 50_000
+PROGRESS_INTERVAL_ROWS: Final = 50_000
 
 _GOES_ON: Final = (
     "\nThe shop goes on where it was: what is done there from now on is not copied."
@@ -54,7 +54,7 @@ def into_database(configuration: Configuration, target: str, progress: Progress)
     topology = _of_replicas(configuration)
     with _database(target, writes=True) as database:
         _refuse_shop(database, topology)
-    found = present(configuration)
+    found = find_replica_files(configuration)
     with (
         file_writer.writing_to(gettempdir()),
         TemporaryDirectory(prefix="cartnet-copy-") as folder,
@@ -71,7 +71,7 @@ def into_database(configuration: Configuration, target: str, progress: Progress)
         check_groups(copies, topology)
         progress("settling orders")
         shards = [copies[shard.name] for shard in topology.shards]
-        settle(shards, copies[topology.inventory.name], configuration.shop.terms)
+        settle_orders(shards, copies[topology.inventory.name], configuration.shop.terms)
         check_stock(copies[topology.inventory.name])
         send(copies, topology, target, progress)
         return summary(copies, topology) + (_GOES_ON if _runs(found.values()) else "")
@@ -89,10 +89,12 @@ def send(
             _note_clock(copy, now)
             tables = database.group(name)
             _transfer(copy, copy, tables, progress)
-            tables.go_on_behind(copy.index)
-        counts = copies[topology.inventory.name].objects.get(OrderCounts, 1)
+            tables.resume_indexes_after(copy.index)
+        counts = copies[topology.inventory.name].objects.get(InventoryCountersRow, 1)
         if counts is not None:
-            database.group(topology.inventory.name).number_behind(counts.numbers)
+            database.group(topology.inventory.name).resume_order_numbers_after(
+                counts.numbers
+            )
 
 
 def into_files(
@@ -111,29 +113,31 @@ def into_files(
         pass
     with (
         file_writer.writing_to(configuration.data),
-        file_writer.places(configuration),
+        file_writer.reserve_replica_files(configuration),
         TemporaryDirectory(prefix="copying-", dir=configuration.data) as folder,
     ):
         made = {group: Path(folder) / f"{group.name}.made" for group in topology.groups}
         with ExitStack() as stack:
             copies: dict[str, GroupCopy] = {}
             with shop_in(source, topology) as database:
-                now, goes_on = database.now(), database.in_use()
+                now, goes_on = database.now(), database.is_in_use()
                 for group, path in made.items():
-                    making = file_writer.making(path, topology.cluster, group)
+                    making = file_writer.create_group_file(
+                        path, topology.cluster, group
+                    )
                     copy = copies[group.name] = stack.enter_context(making)
                     tables = database.group(group.name)
                     copy.index = tables.index
                     total = _transfer(copy, tables, copy, progress)
-                    digest.replace(copy.objects, digest.in_hex(total))
+                    digest.replace(copy.objects, digest.to_hex(total))
                     groups.advance(copy.objects, now)
             check_groups(copies, topology)
             shards = [copies[shard.name] for shard in topology.shards]
-            count_on(shards, copies[topology.inventory.name])
+            rebuild_counters(shards, copies[topology.inventory.name])
             check_stock(copies[topology.inventory.name])
             done = summary(copies, topology) + (_GOES_ON if goes_on else "")
         epoch = file_writer.new_epoch(configuration.data, 0, now, token_bytes)
-        file_writer.put_in_place(
+        file_writer.install_files(
             made, Path(folder), configuration, epoch, token_bytes, progress
         )
         return done
@@ -143,7 +147,7 @@ def into_files(
 
 
 @contextmanager
-def shop_in(source: str, topology: Topology) -> Iterator[bulk.Database]:
+def shop_in(source: str, topology: Topology) -> Iterator[bulk.BulkDatabase]:
     """Open a shop's database for reading, in one transaction.
 
     :raises ToolError: if the database holds no shop.
@@ -163,11 +167,11 @@ def _of_replicas(configuration: Configuration) -> Topology:
 
 
 @contextmanager
-def _database(target: str, *, writes: bool) -> Iterator[bulk.Database]:
+def _database(target: str, *, writes: bool) -> Iterator[bulk.BulkDatabase]:
     try:
-        with bulk.opened(target, writes=writes) as database:
+        with bulk.open_database(target, writes=writes) as database:
             yield database
-    except bulk.Unusable as error:
+    except bulk.DatabaseUnusable as error:
         raise ToolError(str(error)) from None
 
 
@@ -175,14 +179,14 @@ def _runs(files: Iterable[Path]) -> bool:
     """Return whether a running replica has locked any of the files."""
     for path in files:
         try:
-            with kept_still(path.with_name(f"{path.name}.lock")):
+            with shared_lock(path.with_name(f"{path.name}.lock")):
                 pass
-        except Held:
+        except LockHeldError:
             return True
     return False
 
 
-def _refuse_shop(database: bulk.Database, topology: Topology) -> None:
+def _refuse_shop(database: bulk.BulkDatabase, topology: Topology) -> None:
     schemas = database.groups()
     there = [each.name for each in topology.groups if each.name in schemas]
     if there:
@@ -192,7 +196,7 @@ def _refuse_shop(database: bulk.Database, topology: Topology) -> None:
         )
 
 
-def _require_shop(database: bulk.Database, topology: Topology) -> None:
+def _require_shop(database: bulk.BulkDatabase, topology: Topology) -> None:
     schemas = database.groups()
     missing = [each.name for each in topology.groups if each.name not in schemas]
     if missing:
@@ -205,7 +209,7 @@ def _require_shop(database: bulk.Database, topology: Topology) -> None:
 # --- Transferring rows ---------------------------------------------------------------
 
 
-class Rows(Protocol):
+class TableStore(Protocol):
     """Reads and writes one group's tables, in SQLite or in PostgreSQL."""
 
     def read(self, table: Table) -> Generator[Row]: ...
@@ -214,39 +218,41 @@ class Rows(Protocol):
 
 
 @dataclass
-class Tally:
+class RowChecksum:
     """The number of rows seen and the sum of their hashes."""
 
     rows: int = 0
     total: int = 0
 
     def counting(
-        self, table: Table, rows: Iterable[Row], tell: Callable[[int], None]
+        self, table: Table, rows: Iterable[Row], report: Callable[[int], None]
     ) -> Iterator[Row]:
         for row in rows:
             self.rows += 1
             self.total += table.hash(row)
-            if self.rows % ROWS_BETWEEN_TELLING == 0:
-                tell(self.rows)
+            if self.rows % PROGRESS_INTERVAL_ROWS == 0:
+                report(self.rows)
             yield row
 
 
-def _transfer(copy: GroupCopy, source: Rows, target: Rows, progress: Progress) -> int:
+def _transfer(
+    copy: GroupCopy, source: TableStore, target: TableStore, progress: Progress
+) -> int:
     """Copy a group's tables, verify them, and return the sum of the row hashes."""
     total = 0
     for table in copy.tables:
         name = f"{copy.group.name}: {table.name}"
         progress(name)
-        sent, arrived = Tally(), Tally()
+        sent, arrived = RowChecksum(), RowChecksum()
 
-        def tell(rows: int, name: str = name) -> None:
+        def report(rows: int, name: str = name) -> None:
             progress(f"{name}, {rows:,} rows")
 
         # Close the generators explicitly, before their connections are closed.
         with closing(source.read(table)) as rows:
-            target.write(table, sent.counting(table, rows, tell))
+            target.write(table, sent.counting(table, rows, report))
         with closing(target.read(table)) as rows:
-            for _ in arrived.counting(table, rows, tell):
+            for _ in arrived.counting(table, rows, report):
                 pass
         if arrived != sent:
             raise ToolError(
@@ -262,7 +268,7 @@ def _note_clock(copy: GroupCopy, now: int) -> None:
 
     Log time then keeps advancing with that clock.
     """
-    _, by = groups.ahead(copy.objects, now)
-    if by > AHEAD_SECONDS_MIN:
-        groups.note_ahead(copy.objects, by)
+    _, by = groups.clock_skew(copy.objects, now)
+    if by > CLOCK_SKEW_SECONDS_MIN:
+        groups.record_clock_skew(copy.objects, by)
         copy.objects.flush()

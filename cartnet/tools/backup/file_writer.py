@@ -22,7 +22,7 @@ from cartnet.replication.storage import (
     owner,
     schema,
 )
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
 from cartnet.tools.backup.group_copy import GroupCopy
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
 FIRST_TERM: Final = 1
 """The term of the new log. It has no leader, so the first leader's term is higher."""
@@ -46,13 +46,13 @@ def writing_to(folder: Path | str) -> Iterator[None]:
 
     :param folder: the folder to name in the message.
     """
-    dbapi = importlib.import_module(library()[0])
+    dbapi = importlib.import_module(choose_library()[0])
     try:
         yield
     except (OSError, dbapi.OperationalError) as error:
-        why = getattr(error, "strerror", None) or error
+        reason = getattr(error, "strerror", None) or error
         raise ToolError(
-            f"cannot write to {folder}: {why}; nothing was changed"
+            f"cannot write to {folder}: {reason}; nothing was changed"
         ) from None
 
 
@@ -69,12 +69,12 @@ def new_epoch(
     :param known: the greatest epoch recorded in the source of the files.
     :param now: the current time in Unix seconds.
     """
-    former = max(known, join_marker.greatest(data))
+    former = max(known, join_marker.highest_epoch(data))
     return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
 
 
 @contextmanager
-def places(configuration: Configuration) -> Iterator[None]:
+def reserve_replica_files(configuration: Configuration) -> Iterator[None]:
     """Lock the paths of all replica files for the duration of the block.
 
     :raises ToolError: if a file already exists, or another process holds its lock.
@@ -84,21 +84,21 @@ def places(configuration: Configuration) -> Iterator[None]:
         for name in topology.names:
             path = configuration.data / f"{name}.db"
             for part in PARTS:
-                if (there := path.with_name(path.name + part)).exists():
+                if (existing := path.with_name(path.name + part)).exists():
                     raise ToolError(
-                        f"{there} is there already, and nothing is overwritten: tell"
+                        f"{existing} is there already, and nothing is overwritten: tell"
                         " another folder with --data"
                     )
-            mine = Owner.of(topology.cluster, topology.group_of(name), name)
+            file_owner = Owner.of(topology.cluster, topology.group_of(name), name)
             try:
-                stack.callback(claims.claim(path, mine).release)
+                stack.callback(claims.claim(path, file_owner).release)
             except StartError as error:
                 raise ToolError(str(error)) from None
         yield
 
 
 @contextmanager
-def making(
+def create_group_file(
     path: Path, cluster: str, group: Group, version: int = versions.NEWEST
 ) -> Iterator[GroupCopy]:
     """Create the file of a group's first replica, for the block to fill with rows.
@@ -107,7 +107,7 @@ def making(
 
     :param version: the format version of the rows that will be inserted.
     """
-    dbapi = importlib.import_module(library()[0])
+    dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
         first = Owner.of(cluster, group, group.name_at(0))
@@ -118,20 +118,20 @@ def making(
         layout.create(cursor, machine_for(group.kind).kinds)
         digest.open_tables(cursor)
         copy = GroupCopy(group, cursor, 0)
-        apply.upgrade(copy.objects, version)
+        apply.migrate(copy.objects, version)
         copy.objects.flush()
-        copy.objects.forget()
+        copy.objects.clear_cache()
         yield copy
         copy.objects.flush()
         digest.save(cursor, copy.objects)
         journal.replace(cursor, copy.index, FIRST_TERM)
-        state = journal.State(HardState(FIRST_TERM), copy.index, copy.index)
+        state = journal.JournalState(HardState(FIRST_TERM), copy.index, copy.index)
         journal.save(cursor, state)
-        schema.keep(cursor)
+        schema.save_definitions(cursor)
         cursor.execute("COMMIT")
 
 
-def _multiply(
+def _copy_for_replicas(
     path: Path,
     group: Group,
     folder: Path,
@@ -139,9 +139,9 @@ def _multiply(
     token_bytes: Callable[[int], bytes],
 ) -> None:
     """Copy a group's file into ``folder`` once per replica, each with its own id."""
-    dbapi = importlib.import_module(library()[0])
-    founders = {name: token_bytes(FILE_ID_BYTES).hex() for name in group.names}
-    for name, file_id in founders.items():
+    dbapi = importlib.import_module(choose_library()[0])
+    file_ids = {name: token_bytes(FILE_ID_BYTES).hex() for name in group.names}
+    for name, file_id in file_ids.items():
         copy = folder / f"{name}.db"
         shutil.copyfile(path, copy)
         copy.chmod(0o600)
@@ -150,13 +150,13 @@ def _multiply(
             cursor.execute("BEGIN")
             owner.save(cursor, "replica", name)
             owner.save(cursor, "file_id", file_id)
-            owner.save_founders(cursor, founders)
+            owner.save_founders(cursor, file_ids)
             owner.save_epoch(cursor, epoch)
             cursor.execute("COMMIT")  # This syncs the whole file.
 
 
-def put_in_place(
-    made: Mapping[Group, Path],
+def install_files(
+    group_files: Mapping[Group, Path],
     folder: Path,
     configuration: Configuration,
     epoch: int,
@@ -167,9 +167,9 @@ def put_in_place(
 
     If any file cannot be moved, those that were already moved are deleted.
     """
-    for group, path in made.items():
+    for group, path in group_files.items():
         progress(f"copying {group.name} for its replicas")
-        _multiply(path, group, folder, epoch, token_bytes)
+        _copy_for_replicas(path, group, folder, epoch, token_bytes)
         path.unlink()
     files = [configuration.data / f"{name}.db" for name in configuration.topology.names]
     with ExitStack() as undo:
@@ -178,6 +178,6 @@ def put_in_place(
             undo.callback(file.unlink)
         for file in files:
             # A former cluster's join marker does not apply to the new file.
-            join_marker.mark_of(file).unlink(missing_ok=True)
+            join_marker.marker_path(file).unlink(missing_ok=True)
         sync_folder(configuration.data)
         undo.pop_all()

@@ -9,17 +9,17 @@ import msgspec
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines.commands import Stamped
+from cartnet.shop.machines.commands import TimestampedCommand
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable, Iterator
 
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.objects.layout import Row, Table
-    from cartnet.replication.objects.machine import Answer
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.shop.machines.commands import Command
 
-ROWS_AT_ONCE: Final = 512
+BATCH_ROWS: Final = 512
 
 
 class GroupCopy:
@@ -44,10 +44,10 @@ class GroupCopy:
             if layout.lines is not None:
                 yield layout.lines
 
-    def apply(self, command: Command) -> Answer:
+    def apply(self, command: Command) -> CommandResult:
         """Apply a command as the next log entry, without advancing log time."""
         self.index += 1
-        payload = msgspec.json.encode(Stamped(0, command))
+        payload = msgspec.json.encode(TimestampedCommand(0, command))
         return self._machine.apply(self.objects, self.index, payload)
 
     def count(self, table: str, condition: str = "TRUE") -> int:
@@ -65,7 +65,7 @@ class GroupCopy:
         # Bypass the indexes: a damaged one may disagree with the table.
         query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 # our own table's name
         found = self.cursor.connection.execute(query)
-        while rows := found.fetchmany(ROWS_AT_ONCE):
+        while rows := found.fetchmany(BATCH_ROWS):
             yield from rows
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:

@@ -33,7 +33,7 @@ def is_running(configuration: Configuration) -> bool:
     groups = configuration.topology.groups
     addresses = [member.address for group in groups for member in group.members]
     with ThreadPoolExecutor(CONNECTIONS_MAX) as pool:
-        listens = dict(zip(addresses, pool.map(_listens, addresses), strict=True))
+        listens = dict(zip(addresses, pool.map(_is_listening, addresses), strict=True))
     return all(
         sum(listens[member.address] for member in group.members)
         >= majority(len(group.members))
@@ -51,7 +51,7 @@ def refuse_if_running(configuration: Configuration) -> None:
         )
 
 
-def _listens(address: str) -> bool:
+def _is_listening(address: str) -> bool:
     try:
         socket.create_connection(split(address), CONNECT_SECONDS).close()
     except OSError:

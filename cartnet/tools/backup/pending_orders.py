@@ -17,20 +17,25 @@ from msgspec.structs import replace
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.checkout import messages
-from cartnet.shop.machines.commands import CancelOrder, Decision, FinishReturn, Lapsed
-from cartnet.shop.machines.inventory_commands import PlaceEvents, TakeBack
-from cartnet.shop.machines.results import ReturnBegun
+from cartnet.shop.machines.commands import (
+    AlreadyFinished,
+    CancelOrder,
+    Decision,
+    FinishRestock,
+)
+from cartnet.shop.machines.inventory_commands import AssignOffsets, Restock
+from cartnet.shop.machines.results import RestockBegun
 from cartnet.shop.machines.state import (
-    FinishedOrders,
-    Hold,
-    LastOrder,
-    OrderCounts,
-    Places,
-    Receiver,
-    RefusedTake,
-    Return,
-    Taking,
-    UndeliveredMail,
+    AllocationRow,
+    FeedOffsetsRow,
+    HoldRow,
+    InventoryCountersRow,
+    RejectedAllocationRow,
+    RestockRow,
+    ShardCountersRow,
+    ShardProgressRow,
+    SubscriberRow,
+    UndeliveredMailRow,
 )
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
@@ -42,7 +47,7 @@ if TYPE_CHECKING:
     from cartnet.tools.backup.group_copy import GroupCopy
 
 
-def settle(
+def settle_orders(
     shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms
 ) -> list[str]:
     """Make the shards and the inventory agree on all orders and on the order feed.
@@ -50,54 +55,56 @@ def settle(
     :param terms: the shop's terms of sale, for orders that are not yet decided.
     :return: the ids of the orders that only the inventory knew to be cancelled.
     """
-    ids = {id_of(shard): shard for shard in shards}
+    ids = {shard_id_of(shard): shard for shard in shards}
     for shard_id, shard in ids.items():
-        _undo_later(inventory, shard_id, shard.index)
+        _undo_later_allocations(inventory, shard_id, shard.index)
     cancelled = []
     for shard_id, shard in ids.items():
-        _check_out(shard, shard_id, inventory, terms)
-        cancelled += _take_back(shard, shard_id, inventory)
+        _finish_checkouts(shard, shard_id, inventory, terms)
+        cancelled += _finish_restocks(shard, shard_id, inventory)
     # Stored refusals only serve retries, and no checkout is left to retry.
-    for refused in inventory.objects.select(RefusedTake, "TRUE"):
+    for refused in inventory.objects.select(RejectedAllocationRow, "TRUE"):
         inventory.objects.remove(refused)
     events = {each: order_events.count(shard.objects) for each, shard in ids.items()}
-    _forget_later_events(inventory, events)
+    _truncate_feed(inventory, events)
     for shard_id, last in events.items():
-        inventory.apply(PlaceEvents(shard_id, last))
+        inventory.apply(AssignOffsets(shard_id, last))
     for copy in (inventory, *ids.values()):
         copy.objects.flush()
     return cancelled
 
 
-def _undo_later(inventory: GroupCopy, shard_id: str, index: int) -> None:
+def _undo_later_allocations(inventory: GroupCopy, shard_id: str, index: int) -> None:
     """Undo the allocations for a shard's orders after the log index ``index``."""
     later = "group_id = ? AND order_index > ?"
-    for taking in inventory.objects.select(Taking, later, shard_id, index):
-        undo(inventory, taking)
+    for allocation in inventory.objects.select(AllocationRow, later, shard_id, index):
+        undo_allocation(inventory, allocation)
 
 
-def undo(inventory: GroupCopy, taking: Taking) -> None:
+def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
     """Restock an allocation, if that is not yet done, and delete its records."""
-    order = taking.group_id, taking.order_index
-    inventory.apply(TakeBack(*order))
-    returned = inventory.objects.get(Return, order)
+    order = allocation.group_id, allocation.order_index
+    inventory.apply(Restock(*order))
+    returned = inventory.objects.get(RestockRow, order)
     assert returned is not None, "it has been taken back"
     inventory.objects.remove(returned)
-    inventory.objects.remove(taking)
+    inventory.objects.remove(allocation)
 
 
-def _check_out(
+def _finish_checkouts(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy, terms: Terms
 ) -> None:
     for begun in orders.pending(shard.objects):
-        decision = inventory.apply(messages.taking(shard_id, begun, 0, terms))
+        decision = inventory.apply(messages.allocate_command(shard_id, begun, 0, terms))
         if not isinstance(decision, Decision):
             # Another order has its number, so this one can never be allocated.
-            decision = Lapsed()
-        shard.apply(messages.finishing(begun, decision, terms))
+            decision = AlreadyFinished()
+        shard.apply(messages.finish_command(begun, decision, terms))
 
 
-def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[str]:
+def _finish_restocks(
+    shard: GroupCopy, shard_id: str, inventory: GroupCopy
+) -> list[str]:
     """Restock cancelled orders, and cancel those that were already restocked.
 
     Return the ids of the newly cancelled orders.
@@ -106,27 +113,27 @@ def _take_back(shard: GroupCopy, shard_id: str, inventory: GroupCopy) -> list[st
     returned = inventory.column(
         "SELECT order_index FROM returns WHERE group_id = ?", shard_id
     )
-    emptied = [f"{shard_id}-{index}" for index in sorted(returned - cancelled)]
-    for order in emptied:
+    restocked = [f"{shard_id}-{index}" for index in sorted(returned - cancelled)]
+    for order in restocked:
         shard.apply(CancelOrder(None, None, order, by=OPERATOR))
-    for hold in shard.objects.select(Hold, "ends_at = 0"):
-        begun = ReturnBegun(f"{shard_id}-{hold.log_index}", hold.log_index)
-        inventory.apply(messages.returning(begun))
-        shard.apply(FinishReturn(begun.order))
-    return emptied
+    for hold in shard.objects.select(HoldRow, "ends_at = 0"):
+        begun = RestockBegun(f"{shard_id}-{hold.log_index}", hold.log_index)
+        inventory.apply(messages.restock_command(begun))
+        shard.apply(FinishRestock(begun.order))
+    return restocked
 
 
-def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> None:
+def _truncate_feed(inventory: GroupCopy, events: Mapping[str, int]) -> None:
     """Truncate the order feed before the first event that no shard's copy has.
 
     :param events: the number of each shard's last event, by the shard's group id.
     """
     objects = inventory.objects
-    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     ends = [counts.places]
     for shard_id, last in events.items():
         for each in objects.select(
-            Places,
+            FeedOffsetsRow,
             "group_id = ? AND event > ? ORDER BY place LIMIT 1",
             shard_id,
             last,
@@ -136,18 +143,18 @@ def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> Non
     if end == counts.places:
         return
     objects.put(replace(counts, places=end))
-    for each in objects.select(Places, "place > ?", end):
+    for each in objects.select(FeedOffsetsRow, "place > ?", end):
         objects.remove(each)
         surplus = each.place - end
         if surplus < each.count:
             left = (end, each.group_id, each.event - surplus, each.count - surplus)
-            objects.put(Places(*left))
-    for receiver in objects.select(Receiver, "place > ?", end):
-        objects.put(replace(receiver, place=end))
-    for mail in objects.select(UndeliveredMail, "place > ?", end):
+            objects.put(FeedOffsetsRow(*left))
+    for subscriber in objects.select(SubscriberRow, "place > ?", end):
+        objects.put(replace(subscriber, place=end))
+    for mail in objects.select(UndeliveredMailRow, "place > ?", end):
         objects.remove(mail)
     for shard_id in events:
-        known = objects.get(FinishedOrders, shard_id)
+        known = objects.get(ShardProgressRow, shard_id)
         (placed,) = inventory.column(
             "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
         )
@@ -155,7 +162,7 @@ def _forget_later_events(inventory: GroupCopy, events: Mapping[str, int]) -> Non
             objects.put(replace(known, events=placed))
 
 
-def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
+def rebuild_counters(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
     """Set the order and event counters from the rows that exist.
 
     Replicas store these counters in their tables, but PostgreSQL does not.
@@ -164,25 +171,25 @@ def count_on(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
     for shard in shards:
         (order,) = shard.column("SELECT COALESCE(MAX(log_index), 0) FROM orders")
         (event,) = shard.column("SELECT COALESCE(MAX(number), 0) FROM order_events")
-        last = shard.objects.get(LastOrder, 1) or LastOrder()
+        last = shard.objects.get(ShardCountersRow, 1) or ShardCountersRow()
         order, event = max(order, last.log_index), max(event, last.events)
         shard.objects.put(replace(last, log_index=order, events=event))
         shard.objects.flush()
-        shard_id = id_of(shard)
-        known = objects.get(FinishedOrders, shard_id) or FinishedOrders(shard_id, 0)
+        shard_id = shard_id_of(shard)
+        known = objects.get(ShardProgressRow, shard_id) or ShardProgressRow(shard_id, 0)
         (placed,) = inventory.column(
             "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
         )
         if placed > known.events:
             objects.put(replace(known, events=placed))
     (number,) = inventory.column("SELECT COALESCE(MAX(number), 0) FROM takings")
-    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     if number > counts.numbers:
         objects.put(replace(counts, numbers=number))
     objects.flush()
 
 
-def id_of(shard: GroupCopy) -> str:
+def shard_id_of(shard: GroupCopy) -> str:
     known = group_id(shard.objects)
     assert known is not None, "it has formed"
     return known

@@ -14,26 +14,26 @@ from msgspec.structs import replace
 from cartnet.base.limits import (
     ENTRIES_LOST_MAX,
     ORDER_NUMBERS_SKIPPED_MIN,
-    ORDERS_A_DAY_MAX,
+    ORDERS_PER_DAY_MAX,
 )
 from cartnet.replication.objects import group as groups
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.accounts.usernames import home_name
+from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.machines.commands import AssignShard
 from cartnet.shop.machines.state import (
-    Account,
-    Group,
-    Item,
-    Order,
-    OrderCounts,
-    Receiver,
-    Return,
-    Taking,
-    TakingLine,
+    AccountRow,
+    AllocationLineRow,
+    AllocationRow,
+    GroupRow,
+    InventoryCountersRow,
+    ItemRow,
+    OrderRow,
+    RestockRow,
+    SubscriberRow,
 )
-from cartnet.tools.backup.pending_orders import id_of, undo
+from cartnet.tools.backup.pending_orders import shard_id_of, undo_allocation
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -48,27 +48,29 @@ def rename_feed(inventory: GroupCopy, name: str) -> None:
     groups.rename(inventory.objects, name)
 
 
-def skip_places(inventory: GroupCopy) -> None:
+def skip_feed_offsets(inventory: GroupCopy) -> None:
     """Skip the feed offsets that lost log entries may have used.
 
     A recovery does not rename the feed, so its readers' cursors stay valid. A reader
     who has seen lost offsets must not miss the next new event.
     """
     objects = inventory.objects
-    counts = objects.get(OrderCounts, 1) or OrderCounts()
-    behind = counts.places + ENTRIES_LOST_MAX
-    objects.put(replace(counts, places=behind))
-    for receiver in objects.select(Receiver, "place = ?", counts.places):
-        objects.put(replace(receiver, place=behind))
+    counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
+    next_offset = counts.places + ENTRIES_LOST_MAX
+    objects.put(replace(counts, places=next_offset))
+    for subscriber in objects.select(SubscriberRow, "place = ?", counts.places):
+        objects.put(replace(subscriber, place=next_offset))
 
 
-def _group(inventory: GroupCopy) -> Group:
-    group = inventory.objects.get(Group, 1)
+def _group(inventory: GroupCopy) -> GroupRow:
+    group = inventory.objects.get(GroupRow, 1)
     assert group is not None, "it is there from the start"
     return group
 
 
-def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> None:
+def skip_order_numbers(
+    inventory: GroupCopy, now: int, since: int | None = None
+) -> None:
     """Skip the order numbers that lost orders may have used.
 
     :param now: the current time in Unix seconds.
@@ -77,71 +79,73 @@ def skip_numbers(inventory: GroupCopy, now: int, since: int | None = None) -> No
     """
     objects = inventory.objects
     seconds = max(0, now - (since or _group(inventory).log_time or now))
-    counts = objects.get(OrderCounts, 1) or OrderCounts()
+    counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     gap = max(ORDER_NUMBERS_SKIPPED_MIN, counts.numbers)
-    gap += seconds * ORDERS_A_DAY_MAX // DAY_SECONDS
+    gap += seconds * ORDERS_PER_DAY_MAX // DAY_SECONDS
     objects.put(replace(counts, numbers=counts.numbers + gap))
 
 
-def renew_items(inventory: GroupCopy) -> None:
+def bump_item_revisions(inventory: GroupCopy) -> None:
     """Give every item a new revision, so that caches and watchers reload them all."""
     objects = inventory.objects
-    for item in objects.select(Item, "TRUE"):
+    for item in objects.select(ItemRow, "TRUE"):
         objects.put(replace(item, revision=inventory.index))
     objects.flush()
 
 
-def mend_homes(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
+def reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
     """Add a directory entry for every account that lacks one."""
     for shard in shards:
-        for account in shard.objects.select(Account, "TRUE"):
+        for account in shard.objects.select(AccountRow, "TRUE"):
             if not is_guest(account.username):
-                name = home_name(account.username)
+                name = directory_key(account.username)
                 if directory.locate(homes.objects, name) is None:
                     homes.apply(AssignShard(name, shard.group.name))
 
 
-def mend_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
+def reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
     """Make the stock allocations match the shards' orders exactly.
 
     Return one line of text for each order that was reconciled.
     """
-    said: list[str] = []
-    untaken: list[tuple[str, Order]] = []
+    lines: list[str] = []
+    unallocated: list[tuple[str, OrderRow]] = []
     for shard in shards:
-        shard_id = id_of(shard)
+        shard_id = shard_id_of(shard)
         # Later allocations belong to orders placed during the backup, not lost ones.
-        taken = inventory.column(
+        allocated = inventory.column(
             "SELECT order_index FROM takings WHERE group_id = ? AND order_index <= ?",
             shard_id,
             shard.index,
         )
-        for index in sorted(taken - shard.column("SELECT log_index FROM orders")):
-            taking = inventory.objects.get(Taking, (shard_id, index))
-            assert taking is not None, "it has just been found"
-            undo(inventory, taking)
-            said.append(f"{_named(taking)} is lost: its items are back in stock")
+        for index in sorted(allocated - shard.column("SELECT log_index FROM orders")):
+            allocation = inventory.objects.get(AllocationRow, (shard_id, index))
+            assert allocation is not None, "it has just been found"
+            undo_allocation(inventory, allocation)
+            lines.append(
+                f"{_describe(allocation)} is lost: its items are back in stock"
+            )
         placed = "SELECT log_index FROM orders WHERE placed_at IS NOT NULL"
-        for index in sorted(shard.column(placed) - taken):
-            order = shard.objects.get(Order, index)
+        for index in sorted(shard.column(placed) - allocated):
+            order = shard.objects.get(OrderRow, index)
             assert order is not None, "it has just been found"
-            untaken.append((shard_id, order))
-    return said + [_take(inventory, *each) for each in untaken]
+            unallocated.append((shard_id, order))
+    return lines + [_reallocate(inventory, *each) for each in unallocated]
 
 
-def _take(inventory: GroupCopy, shard_id: str, order: Order) -> str:
+def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
     """Allocate an order's stock again, at the prices for which it was sold.
 
     Any shortfall is recorded as stock added by the operator, to conserve stock (S7).
     """
     objects = inventory.objects
-    taking = _taking(shard_id, order)
-    objects.add(taking)
+    allocation = _allocation_for(shard_id, order)
+    objects.add(allocation)
     cancelled = order.status == "cancelled"
     short = ""
-    for line in taking.lines:
-        known = objects.get(Item, line.item)
-        item = known or Item(
+    for line in allocation.lines:
+        known = objects.get(ItemRow, line.item)
+        item = known or ItemRow(
             line.item,
             line.name,
             line.price,
@@ -152,36 +156,40 @@ def _take(inventory: GroupCopy, shard_id: str, order: Order) -> str:
             operator_changes=0,
         )
         wanted = 0 if cancelled else line.quantity
-        lacking = max(0, wanted - item.stock)
+        shortfall = max(0, wanted - item.stock)
         sold = replace(
             item,
-            stock=item.stock + lacking - wanted,
-            operator_changes=item.operator_changes + lacking,
+            stock=item.stock + shortfall - wanted,
+            operator_changes=item.operator_changes + shortfall,
             revision=inventory.index,
         )
         catalogue.write(objects, known, sold)
-        if lacking:
-            short += f"; {lacking} x {line.item} too few"
+        if shortfall:
+            short += f"; {shortfall} x {line.item} too few"
     if cancelled:
-        objects.add(Return(shard_id, order.log_index, taking.taken_at))
-        return f"{_named(taking)} is cancelled: its items stay in stock"
-    return f"{_named(taking)} stands: its items are taken from stock again{short}"
+        objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
+        return f"{_describe(allocation)} is cancelled: its items stay in stock"
+    return (
+        f"{_describe(allocation)} stands: its items are taken from stock again{short}"
+    )
 
 
-def _taking(shard_id: str, order: Order) -> Taking:
+def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
     assert order.placed_at is not None, "it is placed"
     assert order.total is not None
     lines = tuple(
-        TakingLine(at, line.item, line.name or "", line.quantity, line.price or 0)
-        for at, line in enumerate(order.lines)
+        AllocationLineRow(
+            position, line.item, line.name or "", line.quantity, line.price or 0
+        )
+        for position, line in enumerate(order.lines)
     )
     terms = order.number, order.shipping, order.tax
-    return Taking(
+    return AllocationRow(
         shard_id, order.log_index, order.total, order.placed_at, *terms, lines
     )
 
 
-def _named(taking: Taking) -> str:
-    number = "" if taking.number is None else f"number {taking.number}: "
-    lines = ", ".join(f"{line.quantity} x {line.item}" for line in taking.lines)
-    return f"order {taking.group_id}-{taking.order_index} ({number}{lines})"
+def _describe(allocation: AllocationRow) -> str:
+    number = "" if allocation.number is None else f"number {allocation.number}: "
+    lines = ", ".join(f"{line.quantity} x {line.item}" for line in allocation.lines)
+    return f"order {allocation.group_id}-{allocation.order_index} ({number}{lines})"

@@ -11,34 +11,38 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.base.quoting import one_line
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import one_line
 from cartnet.ops.admin.format import columns
 from cartnet.ops.errors import ToolError
-from cartnet.replication.client.discovery import Finding
-from cartnet.replication.cluster.membership_view import Book
-from cartnet.replication.cluster.topology import place_of
+from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.topology import slot_of
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 from cartnet.replication.storage import digest, join_marker, journal, owner
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
-from cartnet.replication.storage.recovery import take_over
+from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
 from cartnet.tools.backup.group_copy import GroupCopy
-from cartnet.tools.backup.reconcile import renew_items, skip_numbers, skip_places
-from cartnet.tools.backup.recover_files import Left, held
+from cartnet.tools.backup.reconcile import (
+    bump_item_revisions,
+    skip_feed_offsets,
+    skip_order_numbers,
+)
+from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
 from cartnet.verification.offline.files import PARTS, copy_database
-from cartnet.verification.offline.report import FINDING_CHARACTERS_MAX
+from cartnet.verification.report import FINDING_CHARACTERS_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator, Sequence
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
 
 def stopped_group(configuration: Configuration, name: str) -> Group:
@@ -53,7 +57,7 @@ def stopped_group(configuration: Configuration, name: str) -> Group:
         raise ToolError(
             f"no group is called {one_line(name)}; there are {', '.join(groups)}"
         )
-    if leader := command_reactor.run(
+    if leader := command_reactor.run_reactor(
         lambda reactor: _leader(reactor, configuration, name)
     ):
         raise ToolError(
@@ -64,17 +68,19 @@ def stopped_group(configuration: Configuration, name: str) -> Group:
 
 
 async def _leader(reactor: Any, configuration: Configuration, group: str) -> str | None:
-    book = Book(configuration.topology)
-    seams = command_reactor.seams_among(configuration, reactor, book)
-    client = group_clients(configuration, seams, "recover", book=book)[group]
+    membership = MembershipView(configuration.topology)
+    environment = command_reactor.client_environment(configuration, reactor, membership)
+    client = group_clients(configuration, environment, "recover", book=membership)[
+        group
+    ]
     try:
-        await Finding(book, {group: client}, seams.clock).once()
-        for name in book.everyone.group(group).names:
+        await Discovery(membership, {group: client}, environment.clock).query_all()
+        for name in membership.combined.group(group).names:
             try:
-                said = await client.call_member(name, "status")
-            except Refused:
+                response = await client.call_member(name, "status")
+            except ApiError:
                 continue
-            status = msgspec.json.decode(said, type=Status)
+            status = msgspec.json.decode(response, type=Status)
             if status.role == "leader" and status.stopped is None:
                 return name
         return None
@@ -85,8 +91,8 @@ async def _leader(reactor: Any, configuration: Configuration, group: str) -> str
 def run(
     configuration: Configuration,
     group: Group,
-    wanted: str | None,
-    agrees: Callable[[], bool],
+    source: str | None,
+    confirm: Callable[[], bool],
     progress: Progress,
     now_ms: int,
 ) -> Iterator[str]:
@@ -98,25 +104,30 @@ def run(
     :raises ToolError: if the recovery fails or is declined. The group is unchanged.
     """
     try:
-        with held(configuration, group, progress) as files:
-            yield from _table(files)
-            former = [one for one in _former(files) if one.path.name != wanted]
+        with lock_surviving_files(configuration, group, progress) as files:
+            yield from _format_files(files)
+            former = [
+                candidate
+                for candidate in _files_of_earlier_bootstrap(files)
+                if candidate.path.name != source
+            ]
             for file in former:
                 yield (
                     f"{file.path.name} is left out unless --from names it: it knows"
                     " none of the group's present files, as after a restore."
                 )
             present = [file for file in files if file not in former]
-            chosen = _choose(present, wanted)
-            yield from _losses(group, present, chosen)
-            if not agrees():
+            chosen = _choose(present, source)
+            yield from _describe_losses(group, present, chosen)
+            if not confirm():
                 raise ToolError("nothing was changed")
             if kept := _recover(group, present, chosen, now_ms):
-                yield f"{chosen.place} as it was is kept in {kept}"
-    except (OSError, importlib.import_module(library()[0]).Error) as error:
+                yield f"{chosen.live_path} as it was is kept in {kept}"
+    except (OSError, importlib.import_module(choose_library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
-        f"recovered: start {chosen.replica} with {chosen.place}, then the others that"
+        f"recovered: start {chosen.replica} with {chosen.live_path}, then the others "
+        "that"
         " are left; take those that are gone for good out with cartnet ctl"
         " remove-replica"
     )
@@ -127,60 +138,79 @@ def run(
     )
 
 
-def _table(files: Sequence[Left]) -> Iterator[str]:
+def _format_files(files: Sequence[SurvivingFile]) -> Iterator[str]:
     rows = [["file", "state", "epoch", "term", "last", "applied", "voters"]]
     for file in files:
-        known = [*map(str, (*file.age, file.applied)), " ".join(file.voters)]
-        state = "unfit" if file.unfit else "sound"
+        known = [*map(str, (*file.recency, file.applied)), " ".join(file.voters)]
+        state = "unfit" if file.problem else "sound"
         rows.append([file.path.name, state, *(known if file.roster else ())])
     yield from columns(rows)
     for file in files:
-        if file.unfit:
-            yield f"{file.path.name}: {one_line(file.unfit, FINDING_CHARACTERS_MAX)}"
+        if file.problem:
+            yield f"{file.path.name}: {one_line(file.problem, FINDING_CHARACTERS_MAX)}"
 
 
-def _former(files: Sequence[Left]) -> list[Left]:
+def _files_of_earlier_bootstrap(files: Sequence[SurvivingFile]) -> list[SurvivingFile]:
     """Return the quarantined files that date from an earlier bootstrap.
 
     Their terms cannot be compared with those of the current files.
     """
-    known = {id_ for one in files if one.path == one.place for id_ in one.founders}
-    return [one for one in files if known and one.founders and not known & one.founders]
+    known = {
+        id_
+        for candidate in files
+        if candidate.path == candidate.live_path
+        for id_ in candidate.founders
+    }
+    return [
+        candidate
+        for candidate in files
+        if known and candidate.founders and not known & candidate.founders
+    ]
 
 
-def _choose(files: Sequence[Left], wanted: str | None) -> Left:
-    named = [one for one in files if wanted in (None, one.replica, one.path.name)]
+def _choose(files: Sequence[SurvivingFile], source: str | None) -> SurvivingFile:
+    named = [
+        candidate
+        for candidate in files
+        if source in (None, candidate.replica, candidate.path.name)
+    ]
     if not named:
-        raise ToolError(f"--from {wanted}: expected one of these files, or its replica")
-    fit = [file for file in named if not file.unfit]
-    if not fit:
+        raise ToolError(f"--from {source}: expected one of these files, or its replica")
+    usable = [file for file in named if not file.problem]
+    if not usable:
         advice = (
             "restore a backup, or see `Repairing a stopped group` in docs/operations.md"
-            if all(file.unfit for file in files)
+            if all(file.problem for file in files)
             else "name a sound file, or leave --from out"
         )
         raise ToolError(
-            f"the group cannot go on from {wanted or 'any of these'}: {advice}"
+            f"the group cannot go on from {source or 'any of these'}: {advice}"
         )
-    return max(fit, key=lambda file: (file.age, file.path == file.place))
+    return max(usable, key=lambda file: (file.recency, file.path == file.live_path))
 
 
-def _losses(group: Group, files: Sequence[Left], chosen: Left) -> Iterator[str]:
+def _describe_losses(
+    group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile
+) -> Iterator[str]:
     yield (
         f"{group.name} would go on from {chosen.path.name}, with {chosen.replica} as"
         f" its only voter. All of that log counts then, up to entry {chosen.last}."
     )
     for file in files:
-        if file.age > chosen.age:
+        if file.recency > chosen.recency:
             yield (
                 f"{file.path.name} is newer, up to entry {file.last}: what only it"
                 " holds is lost."
             )
-    fit = [file for file in files if not file.unfit and file.epoch == chosen.epoch]
-    there = {file.replica for file in fit if file.path == file.place}
-    if absent := [one for one in chosen.voters if one not in {*there, chosen.replica}]:
+    usable = [file for file in files if not file.problem and file.epoch == chosen.epoch]
+    available = {file.replica for file in usable if file.path == file.live_path}
+    if absent := [
+        candidate
+        for candidate in chosen.voters
+        if candidate not in {*available, chosen.replica}
+    ]:
         yield f"What only {', '.join(absent)} held is lost, even if acknowledged."
-    if len(there & {*chosen.voters}) >= majority(len(chosen.voters)):
+    if len(available & {*chosen.voters}) >= majority(len(chosen.voters)):
         yield "A majority's files are sound: start them instead, and nothing is lost."
     yield (
         "Other members set their files aside once they meet a recovered one. Until then"
@@ -188,7 +218,7 @@ def _losses(group: Group, files: Sequence[Left], chosen: Left) -> Iterator[str]:
     )
 
 
-def _keep(path: Path, undo: ExitStack) -> Path:
+def _save_copy(path: Path, undo: ExitStack) -> Path:
     """Copy a database to an unused name in its folder. ``undo`` deletes the copy."""
     names = (path.with_name(f"{path.name}.before-recovery-{n}") for n in count(1))
     kept = next(name for name in names if not name.exists())
@@ -203,7 +233,7 @@ def _remove(database: Path) -> None:
 
 
 def _members(
-    group: Group, files: Sequence[Left], chosen: Left
+    group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile
 ) -> tuple[dict[str, str], int]:
     """Return the recovered group's members, and the number of names ever assigned.
 
@@ -217,21 +247,21 @@ def _members(
     members = {
         name: address
         for name, address in known.items()
-        if name in own.members or place_of(name) >= own.places
+        if name in own.members or slot_of(name) >= own.places
     }
-    return members, max(group.places, *(each.places for each in rosters))
+    return members, max(group.slot_count, *(each.places for each in rosters))
 
 
 def _recover(
-    group: Group, files: Sequence[Left], chosen: Left, now_ms: int
+    group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile, now_ms: int
 ) -> Path | None:
     """Install the recovered file, and return the path of the old file's copy.
 
     Every step that needs disk space is done before the old file is replaced.
     """
-    place = chosen.place
+    place = chosen.live_path
     with ExitStack() as undo:
-        kept = _keep(place, undo) if place.exists() else None
+        kept = _save_copy(place, undo) if place.exists() else None
         sync_folder(place.parent)
         if chosen.path == place:
             epoch = _take_over(place, group, files, chosen, now_ms)
@@ -247,23 +277,31 @@ def _recover(
                     with suppress(FileNotFoundError):
                         Path(f"{draft}{part}").rename(f"{place}{part}")
             sync_folder(place.parent)
-    with suppress(join_marker.NotMarked):  # The replica also writes it at startup.
+    with suppress(
+        join_marker.MarkerWriteError
+    ):  # The replica also writes it at startup.
         join_marker.write(place, epoch)
     return kept
 
 
 def _take_over(
-    path: Path, group: Group, files: Sequence[Left], chosen: Left, now_ms: int
+    path: Path,
+    group: Group,
+    files: Sequence[SurvivingFile],
+    chosen: SurvivingFile,
+    now_ms: int,
 ) -> int:
     """Recover the database at ``path`` in one transaction; return its new epoch."""
     # This host's clock may be behind the one that an earlier recovery used.
-    former = max(max(file.epoch, join_marker.read(file.place) or 0) for file in files)
-    dbapi = importlib.import_module(library()[0])
+    former = max(
+        max(file.epoch, join_marker.read(file.live_path) or 0) for file in files
+    )
+    dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
         cursor.execute("PRAGMA synchronous = FULL")
         cursor.execute("BEGIN IMMEDIATE")
-        take_over(
+        force_single_voter(
             cursor,
             machine_for(group.kind),
             max(now_ms, former + 1),
@@ -272,9 +310,9 @@ def _take_over(
         )
         if group.kind == "inventory":
             inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
-            skip_places(inventory)
-            skip_numbers(inventory, now_ms // 1000)
-            renew_items(inventory)
+            skip_feed_offsets(inventory)
+            skip_order_numbers(inventory, now_ms // 1000)
+            bump_item_revisions(inventory)
             digest.save(cursor, inventory.objects)
         epoch = owner.epoch(owner.read(cursor))
         cursor.execute("COMMIT")

@@ -8,28 +8,31 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
-from cartnet.base.quoting import one_line
+from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.storage import owner
-from cartnet.replication.storage.lock import FileLock, Held
+from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import StartError
-from cartnet.replication.storage.recovery import latest_roster, take_over
+from cartnet.replication.storage.recovery import (
+    force_single_voter,
+    latest_configuration,
+)
 from cartnet.verification.offline import digests, logs
-from cartnet.verification.offline.files import copy_database, opened
-from cartnet.verification.offline.report import Report
+from cartnet.verification.offline.files import copy_database, open_copies
+from cartnet.verification.report import CheckReport
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
-    from cartnet.replication.raft.messages import Roster
-    from cartnet.verification.offline.report import Progress
+    from cartnet.replication.raft.messages import ClusterConfiguration
+    from cartnet.verification.report import Progress
 
 
 @dataclass
-class Left:
+class SurvivingFile:
     """A surviving replica file. Its numbers are valid only if ``roster`` is set.
 
     :ivar problem: why the group cannot be recovered from this file, or "" if it can.
@@ -40,8 +43,8 @@ class Left:
 
     replica: str
     path: Path
-    unfit: str = ""
-    roster: Roster | None = None
+    problem: str = ""
+    roster: ClusterConfiguration | None = None
     epoch: int = 0
     term: int = 0
     last: int = 0
@@ -49,12 +52,12 @@ class Left:
     founders: frozenset[str] = frozenset()
 
     @property
-    def place(self) -> Path:
+    def live_path(self) -> Path:
         """The path that the replica opens. It differs from ``path`` if quarantined."""
         return self.path.with_name(f"{self.replica}.db")
 
     @property
-    def age(self) -> tuple[int, int, int]:
+    def recency(self) -> tuple[int, int, int]:
         """A sort key that is greater for a more up-to-date log."""
         return self.epoch, self.term, self.last
 
@@ -64,9 +67,9 @@ class Left:
 
 
 @contextmanager
-def held(
+def lock_surviving_files(
     configuration: Configuration, group: Group, progress: Progress
-) -> Iterator[list[Left]]:
+) -> Iterator[list[SurvivingFile]]:
     """Lock and inspect a group's files, including quarantined ones.
 
     No replica of the group can start until the block ends.
@@ -75,53 +78,58 @@ def held(
     """
     data = configuration.data
     with ExitStack() as stack:
-        files: list[Left] = []
+        files: list[SurvivingFile] = []
         for name in group.names:
-            aside = sorted(data.glob(f"{name}.db.set-aside-*[0-9]"))
-            if paths := [*data.glob(f"{name}.db"), *aside]:
-                stack.callback(_locked(data / f"{name}.db").release)
-                files += [Left(name, path) for path in paths]
+            quarantined = sorted(data.glob(f"{name}.db.set-aside-*[0-9]"))
+            if paths := [*data.glob(f"{name}.db"), *quarantined]:
+                stack.callback(_acquire_lock(data / f"{name}.db").release)
+                files += [SurvivingFile(name, path) for path in paths]
         if not files:
             raise ToolError(
                 f"no replica of {group.name} has a file in {data}: be the user that the"
                 " cluster runs as, or tell another folder with --data"
             )
         for file in files:
-            _look(file, configuration, progress)
+            _inspect(file, configuration, progress)
         progress("")
         yield files
 
 
-def _locked(path: Path) -> FileLock:
+def _acquire_lock(path: Path) -> FileLock:
     lock = FileLock(path.with_name(f"{path.name}.lock"))
     try:
         lock.acquire("cartnet recover")
-    except Held as holder:
+    except LockHeldError as holder:
         raise ToolError(
             f"{path} is in use ({one_line(str(holder))}): stop that one first"
         ) from None
     return lock
 
 
-def _look(left: Left, configuration: Configuration, progress: Progress) -> None:
+def _inspect(
+    surviving: SurvivingFile, configuration: Configuration, progress: Progress
+) -> None:
     """Check a copy of the file, and try a recovery on that copy."""
-    report = Report()
+    report = CheckReport()
     chapter = report["files"]
     with TemporaryDirectory(prefix="cartnet-recover-") as folder:
-        copy = Path(folder) / left.place.name
-        copy_database(left.path, copy)
-        with opened(configuration, {left.replica: copy}, chapter) as (files, empty):
+        copy = Path(folder) / surviving.live_path.name
+        copy_database(surviving.path, copy)
+        with open_copies(configuration, {surviving.replica: copy}, chapter) as (
+            files,
+            empty,
+        ):
             for file in files:
-                left.epoch, left.applied = file.epoch, file.applied_index
-                left.last, left.term = file.last
-                left.founders = frozenset(owner.founders(file.meta).values())
+                surviving.epoch, surviving.applied = file.epoch, file.applied_index
+                surviving.last, surviving.term = file.last
+                surviving.founders = frozenset(owner.founders(file.meta).values())
                 logs.check(files, report)
                 digests.check(files, chapter, progress)
                 with chapter.reading("its log"), file.transaction():
-                    left.roster = latest_roster(file.cursor)
+                    surviving.roster = latest_configuration(file.cursor)
                     try:
-                        take_over(file.cursor, machine_for(file.group.kind), 0)
+                        force_single_voter(file.cursor, machine_for(file.group.kind), 0)
                     except StartError as error:
-                        chapter.wrong.append(str(error))
-    wrong = [line for each in report.chapters.values() for line in each.wrong]
-    left.unfit = "it is empty" if empty else next(iter(wrong), "")
+                        chapter.problems.append(str(error))
+    wrong = [line for each in report.sections.values() for line in each.problems]
+    surviving.problem = "it is empty" if empty else next(iter(wrong), "")

@@ -19,13 +19,13 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.folders import sync_folder
-from cartnet.replication.storage.recovery import behind_gap
+from cartnet.replication.storage.recovery import index_after_gap
 from cartnet.shop.accounts import deletion
-from cartnet.shop.machines.state import Account
+from cartnet.shop.machines.state import AccountRow
 from cartnet.tools.backup import file_writer, reconcile
-from cartnet.tools.backup.archive import opened
+from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.consistency import check_groups, check_stock, summary
-from cartnet.tools.backup.pending_orders import count_on, settle
+from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -34,9 +34,9 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.format import GroupPart
     from cartnet.replication.cluster.topology import Group
-    from cartnet.tools.backup.archive import Backup
+    from cartnet.tools.backup.archive import BackupReader
     from cartnet.tools.backup.group_copy import GroupCopy
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
 NO_SESSIONS: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the
@@ -76,24 +76,24 @@ def restore(
     :raises ToolError: if a shop already exists, the backup has different groups, or a
         write fails. No restored data is left behind.
     """
-    with opened(path) as backup:
+    with open_backup(path) as backup:
         _check_names(backup, configuration)
         into = _into_files if configuration.engine is None else _into_database
         lines = into(backup, configuration, progress, token_bytes, now)
-        said = "\n".join(lines) + NO_SESSIONS
+        report = "\n".join(lines) + NO_SESSIONS
         if not backup.contents.credentials:
-            said += NO_CREDENTIALS
+            report += NO_CREDENTIALS
         else:
-            said += ACCESS
+            report += ACCESS
             if configuration.operator_password is None:
-                said += CREDENTIALS
+                report += CREDENTIALS
         if now < backup.contents.made_at - CLOCK_TOLERANCE_SECONDS:
-            said += CLOCK_BEHIND
-        return said
+            report += CLOCK_BEHIND
+        return report
 
 
 def _into_files(
-    backup: Backup,
+    backup: BackupReader,
     configuration: Configuration,
     progress: Progress,
     token_bytes: Callable[[int], bytes],
@@ -103,23 +103,23 @@ def _into_files(
     data = configuration.data
     with (
         file_writer.writing_to(data),
-        file_writer.places(configuration),
+        file_writer.reserve_replica_files(configuration),
         _pictures(backup, configuration.picture_folder),
         TemporaryDirectory(prefix="restoring-", dir=data) as temporary,
     ):
         folder = Path(temporary)
         restored = _restored(backup, configuration, folder, progress, token_bytes, now)
-        with restored as (made, copies, mended):
+        with restored as (group_files, copies, notes):
             done = summary(copies, configuration.topology)
         epoch = file_writer.new_epoch(data, backup.contents.epoch, now, token_bytes)
-        file_writer.put_in_place(
-            made, folder, configuration, epoch, token_bytes, progress
+        file_writer.install_files(
+            group_files, folder, configuration, epoch, token_bytes, progress
         )
-    return [done, *mended]
+    return [done, *notes]
 
 
 def _into_database(
-    backup: Backup,
+    backup: BackupReader,
     configuration: Configuration,
     progress: Progress,
     token_bytes: Callable[[int], bytes],
@@ -140,15 +140,15 @@ def _into_database(
         TemporaryDirectory(prefix="cartnet-restore-") as temporary,
         _restored(
             backup, configuration, Path(temporary), progress, token_bytes, now
-        ) as (_, copies, mended),
+        ) as (_, copies, notes),
     ):
         done = summary(copies, configuration.topology)
         send(copies, configuration.topology, configuration.engine, progress)
-    return [done, *mended]
+    return [done, *notes]
 
 
 @contextmanager
-def _pictures(backup: Backup, folder: Path) -> Iterator[None]:
+def _pictures(backup: BackupReader, folder: Path) -> Iterator[None]:
     """Write the pictures that a folder lacks, and remove them if the block fails."""
     with ExitStack() as undo:
         with file_writer.writing_to(folder):
@@ -170,20 +170,21 @@ def _pictures(backup: Backup, folder: Path) -> Iterator[None]:
         undo.pop_all()
 
 
-def _check_names(backup: Backup, configuration: Configuration) -> None:
-    there = {each.name: each.kind for each in backup.contents.groups}
-    wanted = {each.name: each.kind for each in configuration.topology.groups}
-    if there != wanted:
+def _check_names(backup: BackupReader, configuration: Configuration) -> None:
+    in_backup = {each.name: each.kind for each in backup.contents.groups}
+    configured = {each.name: each.kind for each in configuration.topology.groups}
+    if in_backup != configured:
         raise ToolError(
-            f"the backup has the groups {', '.join(sorted(there))}, and"
-            f" {configuration.source} has {', '.join(sorted(wanted))}: they have to be"
+            f"the backup has the groups {', '.join(sorted(in_backup))}, and"
+            f" {configuration.source} has {', '.join(sorted(configured))}: they have "
+            "to be"
             " the same, with any number of replicas"
         )
 
 
 @contextmanager
 def _restored(
-    backup: Backup,
+    backup: BackupReader,
     configuration: Configuration,
     folder: Path,
     progress: Progress,
@@ -196,14 +197,16 @@ def _restored(
     """
     topology = configuration.topology
     parts = {each.name: each for each in backup.contents.groups}
-    made = {group: folder / f"{group.name}.made" for group in topology.groups}
+    group_files = {group: folder / f"{group.name}.made" for group in topology.groups}
     with ExitStack() as stack:
         copies: dict[str, GroupCopy] = {}
-        for group, path in made.items():
+        for group, path in group_files.items():
             progress(f"restoring {group.name}")
             part = parts[group.name]
             copy = copies[group.name] = stack.enter_context(
-                file_writer.making(path, topology.cluster, group, part.version)
+                file_writer.create_group_file(
+                    path, topology.cluster, group, part.version
+                )
             )
             _fill(copy, backup, part)
             groups.advance(copy.objects, now)
@@ -211,28 +214,28 @@ def _restored(
         progress("settling orders")
         shards = [copies[shard.name] for shard in topology.shards]
         inventory = copies[topology.inventory.name]
-        reconcile.mend_homes(shards, copies[topology.balancers.name])
-        mended = reconcile.mend_orders(shards, inventory)
-        count_on(shards, inventory)
-        reconcile.skip_numbers(inventory, now, backup.contents.made_at)
-        mended += [
+        reconcile.reconcile_directory(shards, copies[topology.balancers.name])
+        notes = reconcile.reconcile_orders(shards, inventory)
+        rebuild_counters(shards, inventory)
+        reconcile.skip_order_numbers(inventory, now, backup.contents.made_at)
+        notes += [
             f"order {order} is cancelled again: see whether it was paid back already"
-            for order in settle(shards, inventory, configuration.shop.terms)
+            for order in settle_orders(shards, inventory, configuration.shop.terms)
         ]
         for shard in shards:
-            for guest in shard.objects.select(Account, "username LIKE '~%'"):
-                deletion.left(shard.objects, guest.username)
+            for guest in shard.objects.select(AccountRow, "username LIKE '~%'"):
+                deletion.on_session_ended(shard.objects, guest.username)
         for copy in copies.values():
-            copy.index = behind_gap(copy.index, now)
+            copy.index = index_after_gap(copy.index, now)
         reconcile.rename_feed(inventory, token_bytes(8).hex())
-        reconcile.renew_items(inventory)
+        reconcile.bump_item_revisions(inventory)
         for copy in copies.values():
             copy.objects.flush()
         check_stock(inventory)
-        yield made, copies, mended
+        yield group_files, copies, notes
 
 
-def _fill(copy: GroupCopy, backup: Backup, part: GroupPart) -> None:
+def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:
     cursor: Cursor = copy.cursor
     known = {table.name for table in copy.tables}
     for name in known:
@@ -243,4 +246,4 @@ def _fill(copy: GroupCopy, backup: Backup, part: GroupPart) -> None:
             cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (likewise)
     copy.index = part.index
     digest.replace(copy.objects, part.digest)
-    apply.upgrade(copy.objects, versions.NEWEST)
+    apply.migrate(copy.objects, versions.NEWEST)

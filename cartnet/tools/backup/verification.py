@@ -9,16 +9,16 @@ from typing import TYPE_CHECKING
 
 from cartnet.config.configuration import Configuration
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.tools.backup.archive import opened
+from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.coverage import Coverage
 from cartnet.tools.backup.restore import restore
-from cartnet.verification.offline.report import count
+from cartnet.verification.report import count
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.ops.backups.format import Contents
-    from cartnet.verification.offline.report import Progress
+    from cartnet.verification.report import Progress
 
 
 def verify(
@@ -35,7 +35,7 @@ def verify(
     :param now: the current time in Unix seconds.
     :raises ToolError: if the backup is damaged or incomplete.
     """
-    with opened(path) as backup:
+    with open_backup(path) as backup:
         contents, coverage = backup.contents, Coverage()
         for group in contents.groups:
             progress(f"reading {group.name}")

@@ -9,17 +9,17 @@ from typing import TYPE_CHECKING, Any, Final, Literal, Protocol, TypeAlias
 import msgspec
 from twisted.internet.task import deferLater
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
-from cartnet.verification.live.observations import Fault, Seen
+from cartnet.verification.live.observations import InjectedFault, Observations
 from cartnet.verification.offline.files import CannotCheck
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
     from random import Random
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
 
@@ -29,13 +29,13 @@ MEMBERS_MIN: Final = 3
 CALM_SECONDS: Final = (1.0, 3.0)
 FAULT_SECONDS: Final = (0.5, 4.0)
 
-UNDOING_SECONDS_MAX: Final = 30.0
-UNDOING_PAUSE_SECONDS: Final = 0.5
-ANSWER_SECONDS_MAX: Final = 1.0
+UNDO_SECONDS_MAX: Final = 30.0
+UNDO_PAUSE_SECONDS: Final = 0.5
+RESPONSE_SECONDS_MAX: Final = 1.0
 POLL_SECONDS: Final = 0.1
 
 
-class Door(Protocol):
+class SupervisorClient(Protocol):
     """A client that can call the process of any replica in a group."""
 
     async def call_member(
@@ -44,7 +44,7 @@ class Door(Protocol):
 
 
 @dataclass(frozen=True)
-class Kind:
+class FaultKind:
     """A kind of fault, given as the admin commands that start and end it."""
 
     begin: str
@@ -52,18 +52,18 @@ class Kind:
 
 
 KINDS: Final = (
-    Kind("kill", "start"),
-    Kind("pause", "resume"),
-    Kind("isolate", "heal"),
-    Kind("transfer", None),
+    FaultKind("kill", "start"),
+    FaultKind("pause", "resume"),
+    FaultKind("isolate", "heal"),
+    FaultKind("transfer", None),
 )
-RESTART: Final = Kind("restart", None)
+RESTART: Final = FaultKind("restart", None)
 """Replaces a kill when the replica is alone in its process, so nothing could start it
 again.
 """
 
 
-Undone: TypeAlias = Literal["done", "needless", "failed"]
+UndoResult: TypeAlias = Literal["done", "needless", "failed"]
 """The result of undoing a fault. ``needless`` means that the fault was not active."""
 
 
@@ -73,11 +73,11 @@ class Chaos:
     def __init__(
         self,
         configuration: Configuration,
-        seams: Seams,
+        environment: Environment,
         random: Random,
-        doors: Mapping[str, Door],
+        clients: Mapping[str, SupervisorClient],
         leader: Callable[[str], str | None],
-        seen: Seen,
+        observations: Observations,
     ) -> None:
         """:param clients: a client with supervisor rights for each group.
         :param leader: returns the last known leader of a group.
@@ -89,13 +89,13 @@ class Chaos:
                 " has to say so, with [admin] chaos = yes and [admin] listen"
             )
         self._configuration = configuration
-        self._seams = seams
+        self._environment = environment
         self._random = random
-        self._doors = doors
+        self._clients = clients
         self._leader = leader
-        self._seen = seen
+        self._observations = observations
         self._stopping = False
-        self._deck: list[Kind] = []
+        self._deck: list[FaultKind] = []
         self._groups = [
             group
             for group in configuration.topology.groups
@@ -106,15 +106,15 @@ class Chaos:
                 f"--chaos needs a group of {MEMBERS_MIN} replicas at least"
             )
 
-    async def try_out(self) -> None:
+    async def check_admin_line(self) -> None:
         """Check that the admin line is reachable and accepts fault commands.
 
         :raises CannotCheck: it is unreachable, or faults are switched off.
         """
         try:
             await self._command("heal")
-        except (ToolError, Refused) as error:
-            if isinstance(error, Refused) and error.code == "forbidden":
+        except (ToolError, ApiError) as error:
+            if isinstance(error, ApiError) and error.code == "forbidden":
                 raise CannotCheck(
                     "--chaos: the running cluster was started with faults switched off;"
                     " to switch them on put chaos = yes into [admin] of its"
@@ -126,14 +126,14 @@ class Chaos:
         """Undo the current fault and inject no more."""
         self._stopping = True
 
-    async def rage(self) -> None:
+    async def run(self) -> None:
         """Inject faults until :meth:`stop` is called and the last fault is undone."""
         while not self._stopping:
             await self._pause(self._random.uniform(*CALM_SECONDS))
             if not self._stopping:
-                await self._strike()
+                await self._inject_random_fault()
 
-    async def _strike(self) -> None:
+    async def _inject_random_fault(self) -> None:
         group = self._random.choice(self._groups)
         leader = self._leader(group.name)
         victim = self._random.choice(group.names)
@@ -142,21 +142,21 @@ class Chaos:
         if not self._deck:
             self._deck = self._random.sample(KINDS, len(KINDS))
         kind = self._deck.pop()
-        if kind.begin == "kill" and not await self._is_hosted(victim):
+        if kind.begin == "kill" and not await self._shares_process(victim):
             kind = RESTART
         if kind.begin == "transfer":
             victim = self._random.choice([n for n in group.names if n != leader])
-        await self._do(kind, group, victim)
+        await self._inject(kind, group, victim)
 
-    async def _do(self, kind: Kind, group: Group, victim: str) -> None:
+    async def _inject(self, kind: FaultKind, group: Group, victim: str) -> None:
         words = [kind.begin, victim]
         if kind.begin == "transfer":
             words.insert(1, group.name)
-        now = self._seams.clock.seconds()
-        fault = Fault(kind.begin, victim, now, now)
+        now = self._environment.clock.seconds()
+        fault = InjectedFault(kind.begin, victim, now, now)
         try:
             await self._command(*words)
-        except Refused as refused:
+        except ApiError as refused:
             if refused.code not in OUTCOME_UNKNOWN:
                 return  # The replica is already the leader, or is not running.
             is_certain = False
@@ -164,60 +164,60 @@ class Chaos:
             is_certain = False  # The command may or may not have been executed.
         else:
             is_certain = True
-            self._struck(fault)
+            self._record(fault)
         try:
             if kind.end is not None:
                 await self._pause(self._random.uniform(*FAULT_SECONDS))
         finally:
             if kind.end is not None:
-                undone = await self._undo(kind.end, victim)
-                if undone == "failed":
-                    self._seen.left.append(
+                undo_result = await self._undo(kind.end, victim)
+                if undo_result == "failed":
+                    self._observations.leftovers.append(
                         f"{victim} could not be told to {kind.end}; do it yourself:"
                         f" cartnet ctl {kind.end} {victim}"
                     )
-                if undone == "done" and not is_certain:
-                    self._struck(fault)
-            fault.until = self._seams.clock.seconds()
+                if undo_result == "done" and not is_certain:
+                    self._record(fault)
+            fault.until = self._environment.clock.seconds()
 
-    def _struck(self, fault: Fault) -> None:
+    def _record(self, fault: InjectedFault) -> None:
         """Record a fault that is known to have happened."""
-        self._seen.faults.append(fault)
-        self._seen.findings.faults[fault.kind] += 1
+        self._observations.faults.append(fault)
+        self._observations.findings.faults[fault.kind] += 1
 
-    async def _undo(self, command: str, victim: str) -> Undone:
+    async def _undo(self, command: str, victim: str) -> UndoResult:
         """Retry the command that ends a fault until it succeeds or time runs out."""
-        clock = self._seams.clock
-        end = clock.seconds() + UNDOING_SECONDS_MAX
+        clock = self._environment.clock
+        end = clock.seconds() + UNDO_SECONDS_MAX
         while clock.seconds() < end:
             try:
                 await self._command(command, victim)
-            except Refused as refused:
+            except ApiError as refused:
                 if refused.code == "conflict":
                     return "needless"  # The fault never started, or has already ended.
             except ToolError:
                 pass
             else:
                 return "done"
-            await deferLater(clock, UNDOING_PAUSE_SECONDS)
+            await deferLater(clock, UNDO_PAUSE_SECONDS)
         return "failed"
 
-    async def _is_hosted(self, name: str) -> bool:
+    async def _shares_process(self, name: str) -> bool:
         """Return whether a replica shares its process with other replicas."""
-        asked = {"command": "status", "replica": name}
+        args = {"command": "status", "replica": name}
         topology = self._configuration.topology
         for other in topology.names:
-            door = self._doors[topology.group_of(other).name]
+            client = self._clients[topology.group_of(other).name]
             if other != name:
-                with suppress(Refused):
-                    await door.call_member(
-                        other, "supervise", asked, timeout=ANSWER_SECONDS_MAX
+                with suppress(ApiError):
+                    await client.call_member(
+                        other, "supervise", args, timeout=RESPONSE_SECONDS_MAX
                     )
                     return True
         return False
 
     async def _pause(self, seconds: float) -> None:
-        clock = self._seams.clock
+        clock = self._environment.clock
         end = clock.seconds() + seconds
         while not self._stopping and clock.seconds() < end:
             await deferLater(clock, POLL_SECONDS)
@@ -229,16 +229,16 @@ class Chaos:
         :raises ToolError: there was no response.
         """
         run: Callable[..., Any] = ctl.run
-        reply, done = await self._seams.in_thread(
+        reply, done = await self._environment.in_thread(
             run, self._configuration, ["json", *words], None
         )
         if not done:
-            raise _refused(reply)
+            raise _parse_error(reply)
 
 
-def _refused(reply: str) -> Exception:
+def _parse_error(reply: str) -> Exception:
     try:
         error: Any = msgspec.json.decode(reply)["error"]
-        return Refused(error["code"], error["message"])
+        return ApiError(error["code"], error["message"])
     except (msgspec.MsgspecError, KeyError, TypeError):
         return ToolError(reply.strip())

@@ -21,11 +21,11 @@ class Violation:
     """
 
     check: str
-    what: str
+    details: str
     operations: list[Operation] = field(default_factory=list)
 
     def __str__(self) -> str:
-        return f"{self.check}: {self.what}"
+        return f"{self.check}: {self.details}"
 
 
 @dataclass
@@ -37,39 +37,39 @@ class Findings(Tally):
     """
 
     violations: list[Violation] = field(default_factory=list)
-    broken: int = 0
+    violation_count: int = 0
 
     @override
-    def require(self, check: str, holds: object, *about: object) -> None:
+    def require(self, check: str, holds: object, *details: object) -> None:
         """Count a check, and record a violation unless ``holds`` is true."""
         self.checks[check] += 1
         if holds:
             return
-        self.broken += 1
+        self.violation_count += 1
         if len(self.violations) < LIVE_VIOLATIONS_MAX:
-            operations = [each for each in about if isinstance(each, Operation)]
-            what = "".join(map(told, about))
-            self.violations.append(Violation(check, what, operations))
+            operations = [each for each in details if isinstance(each, Operation)]
+            message = "".join(map(describe, details))
+            self.violations.append(Violation(check, message, operations))
 
-    def made(self, *names: str) -> int:
+    def check_count(self, *prefixes: str) -> int:
         """Return how many checks ran whose name starts with one of ``prefixes``."""
-        return sum(n for name, n in self.checks.items() if name.startswith(names))
+        return sum(n for name, n in self.checks.items() if name.startswith(prefixes))
 
 
-def told(about: object) -> str:
+def describe(detail: object) -> str:
     """Format one part of a violation's message."""
-    if not isinstance(about, Operation) or about.refused is None:
-        return str(about)
-    if about.ending != "unknown":
-        return str(about)
+    if not isinstance(detail, Operation) or detail.error is None:
+        return str(detail)
+    if detail.outcome != "unknown":
+        return str(detail)
     # Omit the error's message: it may claim that nothing was done, which is only true
     # of the last attempt.
-    sendings = "once" if about.sendings == 1 else f"{about.sendings} times"
-    last = f"sent {sendings}, in the end {about.refused.code}"
-    return f"{replace(about, refused=None)} {last}"
+    attempts = "once" if detail.attempts == 1 else f"{detail.attempts} times"
+    last = f"sent {attempts}, in the end {detail.error.code}"
+    return f"{replace(detail, error=None)} {last}"
 
 
-def shown(answer: Any) -> str:
+def describe_order(order: Any) -> str:
     """Format an order for a message."""
-    lines = ", ".join(f"{e['item']} {e['quantity']}" for e in answer["lines"])
-    return f"order {answer['id']} ({lines})"
+    lines = ", ".join(f"{e['item']} {e['quantity']}" for e in order["lines"])
+    return f"order {order['id']} ({lines})"

@@ -9,66 +9,66 @@ import msgspec
 if TYPE_CHECKING:
     from typing import TextIO
 
-    from cartnet.verification.live.observations import Seen
+    from cartnet.verification.live.observations import Observations
     from cartnet.verification.workload.history import Operation
 
 
-def write(seen: Seen, file: TextIO) -> None:
+def write(observations: Observations, file: TextIO) -> None:
     """Write all operations in order of invocation."""
-    for each in seen.operations:
-        file.write(msgspec.json.encode(record(seen, each)).decode() + "\n")
+    for each in observations.operations:
+        file.write(msgspec.json.encode(record(observations, each)).decode() + "\n")
 
 
-def record(seen: Seen, operation: Operation) -> dict[str, Any]:
+def record(observations: Observations, operation: Operation) -> dict[str, Any]:
     """Convert an operation to its JSON object.
 
     ``invoked`` and ``returned`` are logical times. ``called`` and ``ended`` are seconds
     since the workload started.
     """
-    refused = operation.refused
-    told: dict[str, Any] = {
-        "by": seen.short(operation.by),
+    error = operation.error
+    fields: dict[str, Any] = {
+        "by": observations.short_name(operation.by),
         "user": operation.user,
         "call": operation.call,
-        "args": arguments(seen, operation),
+        "args": arguments(observations, operation),
         "key": operation.key,
         "invoked": operation.invoked,
         "returned": operation.returned,
-        "called": _seconds(seen, operation.called),
-        "ended": _seconds(seen, operation.ended),
-        "ending": operation.ending,
-        "sendings": operation.sendings,
+        "called": _seconds(observations, operation.called),
+        "ended": _seconds(observations, operation.ended),
+        "ending": operation.outcome,
+        "sendings": operation.attempts,
     }
     for flag in ("again", "stale", "direct"):
         if getattr(operation, flag):
-            told[flag] = True
-    if operation.ending == "ok":
-        told["answer"] = _answer(operation.answer)
-    elif refused is not None:
-        told["refused"] = {
-            "code": refused.code,
-            "message": refused.message,
-            "details": refused.details,
+            fields[flag] = True
+    if operation.outcome == "ok":
+        fields["answer"] = _redact_session(operation.response)
+    elif error is not None:
+        fields["refused"] = {
+            "code": error.code,
+            "message": error.message,
+            "details": error.details,
         }
-    return told
+    return fields
 
 
-def arguments(seen: Seen, operation: Operation) -> dict[str, Any]:
+def arguments(observations: Observations, operation: Operation) -> dict[str, Any]:
     """Return an operation's arguments, with the secret part of any password removed."""
     args = dict(operation.args)
     if "password" in args:
-        own = operation.user != "operator"
-        args["password"] = args["password"].removesuffix(seen.share.secret)
-        if not own:
+        is_customer = operation.user != "operator"
+        args["password"] = args["password"].removesuffix(observations.scope.secret)
+        if not is_customer:
             args["password"] = "..."
     return args
 
 
-def _answer(answer: Any) -> Any:
-    if "session" not in answer:
-        return answer
-    return {**answer, "session": answer["session"].partition(".")[0] + "...."}
+def _redact_session(response: Any) -> Any:
+    if "session" not in response:
+        return response
+    return {**response, "session": response["session"].partition(".")[0] + "...."}
 
 
-def _seconds(seen: Seen, at: float | None) -> float | None:
-    return None if at is None else round(at - seen.began, 6)
+def _seconds(observations: Observations, at: float | None) -> float | None:
+    return None if at is None else round(at - observations.began, 6)

@@ -10,14 +10,14 @@ from cartnet.verification.live.findings import Findings
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.verification.live.options import Options
-    from cartnet.verification.workload.history import History, Operation
-    from cartnet.verification.workload.scope import Share
-    from cartnet.verification.workload.watcher import Watcher
+    from cartnet.verification.live.options import LiveOptions
+    from cartnet.verification.workload.history import Operation, OperationHistory
+    from cartnet.verification.workload.scope import Scope
+    from cartnet.verification.workload.watcher import InventoryWatcher
 
 
 @dataclass
-class Office:
+class LeaderPeriod:
     """A period during which a replica reported that it was the leader."""
 
     group: str
@@ -28,7 +28,7 @@ class Office:
 
 
 @dataclass
-class Fault:
+class InjectedFault:
     """A fault that was injected into a replica, with its start and end time."""
 
     kind: str
@@ -38,7 +38,7 @@ class Fault:
 
 
 @dataclass
-class Seen:
+class Observations:
     """The observations of one run. Times are seconds on this process's monotonic clock.
 
     :ivar groups: the names of the cluster's groups.
@@ -60,50 +60,50 @@ class Seen:
     :ivar interrupted: whether a signal ended the run early.
     """
 
-    options: Options
+    options: LiveOptions
     cluster: str
     groups: tuple[str, ...]
-    share: Share
-    history: History
+    scope: Scope
+    history: OperationHistory
     findings: Findings = field(default_factory=Findings)
     started: str = ""
     began: float = 0.0
     stopped: float = 0.0
-    watchers: list[Watcher] = field(default_factory=list)
-    offices: list[Office] = field(default_factory=list)
+    watchers: list[InventoryWatcher] = field(default_factory=list)
+    leader_periods: list[LeaderPeriod] = field(default_factory=list)
     leaders: dict[tuple[str, int], set[str]] = field(default_factory=dict)
     heartbeats: int = 0
     digests: dict[tuple[str, int], dict[str, str]] = field(default_factory=dict)
-    faults: list[Fault] = field(default_factory=list)
+    faults: list[InjectedFault] = field(default_factory=list)
     orders: dict[str, list[Any]] = field(default_factory=dict)
     stock: Mapping[str, int] | None = None
     awaited: dict[str, float | None] = field(default_factory=dict)
     missing: dict[str, str] = field(default_factory=dict)
     failures: list[str] = field(default_factory=list)
     unused: tuple[str, ...] = ()
-    left: list[str] = field(default_factory=list)
+    leftovers: list[str] = field(default_factory=list)
     interrupted: bool = False
 
     @property
     def operations(self) -> list[Operation]:
         return self.history.operations
 
-    def short(self, name: str) -> str:
+    def short_name(self, name: str) -> str:
         """Strip the run's prefix from a name."""
-        return name.removeprefix(self.share.prefix)
+        return name.removeprefix(self.scope.prefix)
 
     def shard(self, user: str) -> str | None:
         """Return a user's shard, or None if no response has named it."""
-        return next((home for home in self.homes(user)), None)
+        return next((home for home in self.reported_shards(user)), None)
 
-    def homes(self, user: str) -> list[str]:
+    def reported_shards(self, user: str) -> list[str]:
         """Return every shard that a response has named for a user, in order."""
         found: dict[str, None] = {}
         for each in self.operations:
-            if each.user != user or each.ending != "ok":
+            if each.user != user or each.outcome != "ok":
                 continue
             if each.call == "login":
-                found[each.answer["session"].partition(".")[0]] = None
+                found[each.response["session"].partition(".")[0]] = None
             elif each.call == "create_account":
-                found[each.answer["shard"]] = None
+                found[each.response["shard"]] = None
         return list(found)

@@ -8,8 +8,8 @@ import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import LoopingCall
 
-from cartnet.base.errors import Refused
-from cartnet.verification.live.observations import Office, Seen
+from cartnet.base.errors import ApiError
+from cartnet.verification.live.observations import LeaderPeriod, Observations
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -19,22 +19,25 @@ if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
 
 POLL_SECONDS: Final = 0.25
-ANSWER_SECONDS_MAX: Final = 1.0
+RESPONSE_SECONDS_MAX: Final = 1.0
 
 SILENCE_SECONDS_MAX: Final = 1.5
 """If a leader does not respond for longer than this, its period is split in two."""
 
 
-class Observer:
+class ReplicaObserver:
     """Polls every replica's heartbeat and records which one leads each group."""
 
     def __init__(
-        self, clients: Mapping[str, GroupClient], clock: IReactorTime, seen: Seen
+        self,
+        clients: Mapping[str, GroupClient],
+        clock: IReactorTime,
+        observations: Observations,
     ) -> None:
         self._clients = clients
         self._clock = clock
-        self._seen = seen
-        self._asked: set[str] = set()
+        self._observations = observations
+        self._in_flight: set[str] = set()
         self._polling = LoopingCall(self._poll)
         self._polling.clock = clock
 
@@ -47,59 +50,65 @@ class Observer:
 
     def leader(self, group: str) -> str | None:
         """Return the last known leader of a group."""
-        led = [each for each in self._seen.offices if each.group == group]
-        return led[-1].leader if led else None
+        periods = [
+            each for each in self._observations.leader_periods if each.group == group
+        ]
+        return periods[-1].leader if periods else None
 
     def _poll(self) -> None:
         for client in self._clients.values():
             for name in client.group.names:
-                if name not in self._asked:
-                    self._asked.add(name)
-                    Deferred.fromCoroutine(self._ask(client, name))
+                if name not in self._in_flight:
+                    self._in_flight.add(name)
+                    Deferred.fromCoroutine(self._fetch_heartbeat(client, name))
 
-    async def _ask(self, client: GroupClient, name: str) -> None:
+    async def _fetch_heartbeat(self, client: GroupClient, name: str) -> None:
         try:
             raw = await client.call_member(
-                name, "heartbeat", timeout=ANSWER_SECONDS_MAX
+                name, "heartbeat", timeout=RESPONSE_SECONDS_MAX
             )
-        except Refused:
+        except ApiError:
             return  # The replica is dead, paused or unreachable.
         finally:
-            self._asked.discard(name)
+            self._in_flight.discard(name)
         beat: Any = msgspec.json.decode(raw)
-        self.heard(client.group.name, name, beat["role"], beat["term"])
+        self.on_heartbeat(client.group.name, name, beat["role"], beat["term"])
 
-    def heard(self, group: str, name: str, role: str, term: int) -> None:
+    def on_heartbeat(self, group: str, name: str, role: str, term: int) -> None:
         """Record one heartbeat response."""
-        self._seen.heartbeats += 1
+        self._observations.heartbeats += 1
         if role != "leader":
             return
         now = self._clock.seconds()
-        self._seen.leaders.setdefault((group, term), set()).add(name)
-        led = [each for each in self._seen.offices if each.group == group]
-        known = bool(led) and (led[-1].leader, led[-1].term) == (name, term)
-        if known and now - led[-1].until <= SILENCE_SECONDS_MAX:
-            led[-1].until = now
-        elif not led or term >= led[-1].term:
-            self._seen.offices.append(Office(group, name, term, now, now))
+        self._observations.leaders.setdefault((group, term), set()).add(name)
+        periods = [
+            each for each in self._observations.leader_periods if each.group == group
+        ]
+        known = bool(periods) and (periods[-1].leader, periods[-1].term) == (name, term)
+        if known and now - periods[-1].until <= SILENCE_SECONDS_MAX:
+            periods[-1].until = now
+        elif not periods or term >= periods[-1].term:
+            self._observations.leader_periods.append(
+                LeaderPeriod(group, name, term, now, now)
+            )
 
-    async def compare(self) -> None:
+    async def collect_digests(self) -> None:
         """Record the latest table digest of every replica."""
         await gatherResults(
             [
-                Deferred.fromCoroutine(self._digest(client, name))
+                Deferred.fromCoroutine(self._fetch_digest(client, name))
                 for client in self._clients.values()
                 for name in client.group.names
             ],
             consumeErrors=True,
         )
 
-    async def _digest(self, client: GroupClient, name: str) -> None:
+    async def _fetch_digest(self, client: GroupClient, name: str) -> None:
         try:
-            raw = await client.call_member(name, "status", timeout=ANSWER_SECONDS_MAX)
-        except Refused:
+            raw = await client.call_member(name, "status", timeout=RESPONSE_SECONDS_MAX)
+        except ApiError:
             return
         status: Any = msgspec.json.decode(raw)
         if status.get("digest") is not None:
             at = client.group.name, status["digest_index"]
-            self._seen.digests.setdefault(at, {})[name] = status["digest"]
+            self._observations.digests.setdefault(at, {})[name] = status["digest"]

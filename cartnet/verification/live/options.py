@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from cartnet.base.limits import LIVE_SECONDS_MAX, LIVE_USERS_MAX
-from cartnet.ops.option_types import whole
+from cartnet.ops.option_types import integer_between
 
 DESCRIPTION: Final = """\
 
@@ -31,7 +31,7 @@ SEED_MAX: Final = 9_999_999_999
 
 
 @dataclass(frozen=True)
-class Options:
+class LiveOptions:
     """The settings of a live check.
 
     :ivar seconds: how long the workload runs.
@@ -45,13 +45,13 @@ class Options:
     chaos: bool = False
 
 
-def add_options(tool: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser) -> None:
     """Add ``--live`` and the options that require it."""
-    tool.add_argument(
+    parser.add_argument(
         "--live", action="store_true", help="check the running cluster, with customers"
     )
-    live = tool.add_argument_group("with --live")
-    for name, kind, metavar, what in (
+    live = parser.add_argument_group("with --live")
+    for name, kind, metavar, help_text in (
         (
             "--seconds",
             _seconds,
@@ -60,11 +60,16 @@ def add_options(tool: argparse.ArgumentParser) -> None:
         ),
         (
             "--users",
-            whole(1, LIVE_USERS_MAX),
+            integer_between(1, LIVE_USERS_MAX),
             "N",
             f"how many accounts, 1 to {LIVE_USERS_MAX} [default: 3]",
         ),
-        ("--seed", whole(0, SEED_MAX), "N", "draws what they do [default: 1]"),
+        (
+            "--seed",
+            integer_between(0, SEED_MAX),
+            "N",
+            "draws what they do [default: 1]",
+        ),
         ("--report", Path, "FILE.html", "the verdict with a timeline"),
         ("--history", Path, "FILE.jsonl", "every operation, one a line"),
         (
@@ -74,7 +79,7 @@ def add_options(tool: argparse.ArgumentParser) -> None:
             "the operator's password [default: as configured, or as in DIR]",
         ),
     ):
-        live.add_argument(name, type=kind, metavar=metavar, help=what)
+        live.add_argument(name, type=kind, metavar=metavar, help=help_text)
     live.add_argument(
         "--chaos",
         action="store_true",
@@ -82,9 +87,9 @@ def add_options(tool: argparse.ArgumentParser) -> None:
     )
 
 
-def options(parsed: argparse.Namespace) -> Options:
-    default = Options()
-    return Options(
+def options(parsed: argparse.Namespace) -> LiveOptions:
+    default = LiveOptions()
+    return LiveOptions(
         default.seconds if parsed.seconds is None else parsed.seconds,
         default.users if parsed.users is None else parsed.users,
         default.seed if parsed.seed is None else parsed.seed,
@@ -92,7 +97,7 @@ def options(parsed: argparse.Namespace) -> Options:
     )
 
 
-def misuse(parsed: argparse.Namespace) -> str | None:
+def usage_error(parsed: argparse.Namespace) -> str | None:
     """Return an error message if the options conflict, or None."""
     if not parsed.live:
         for name in (

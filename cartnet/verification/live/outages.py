@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.verification.live.observations import Seen
+    from cartnet.verification.live.observations import Observations
     from cartnet.verification.workload.history import Operation
 
-PERHAPS_OF_ITEMS: Final = frozenset({"add_to_cart", "set_quantity"})
+MAY_NEED_INVENTORY: Final = frozenset({"add_to_cart", "set_quantity"})
 """For these calls, a balancer consults the inventory if it does not know the item."""
 
 
@@ -53,76 +53,82 @@ class Outages:
     :ivar unknown_shard_calls: the number of unanswered calls whose shard is unknown.
     """
 
-    def __init__(self, seen: Seen) -> None:
-        answers: dict[str, list[float]] = defaultdict(list)
+    def __init__(self, observations: Observations) -> None:
+        response_times: dict[str, list[float]] = defaultdict(list)
         waits: dict[str, list[Wait]] = defaultdict(list)
-        homes: dict[str, str | None] = {}
-        self.unplaced = 0
-        for each in seen.operations:
+        shards: dict[str, str | None] = {}
+        self.unknown_shard_calls = 0
+        for each in observations.operations:
             # Skip stale reads: any replica can serve them, even without a majority.
-            if each.stale or (each.ended is not None and each.ended <= seen.began):
+            if each.stale or (
+                each.ended is not None and each.ended <= observations.began
+            ):
                 continue
-            if each.user not in homes:
-                homes[each.user] = seen.shard(each.user)
-            home = homes[each.user]
-            needs = _groups(each, home)
-            answered = each.ended is not None and each.ending in ("ok", "refused")
+            if each.user not in shards:
+                shards[each.user] = observations.shard(each.user)
+            shard = shards[each.user]
+            needs = _needed_groups(each, shard)
+            answered = each.ended is not None and each.outcome in ("ok", "refused")
             if each.ended is not None and answered:
                 for group in needs:
-                    answers[group].append(each.ended)
-            if home is None and each.user not in ("", "operator"):
-                self.unplaced += not answered
+                    response_times[group].append(each.ended)
+            if shard is None and each.user not in ("", "operator"):
+                self.unknown_shard_calls += not answered
                 continue  # Any shard could be the cause of this wait.
             ended = inf if each.ended is None else each.ended
-            may_need = needs | {"it"} if each.call in PERHAPS_OF_ITEMS else needs
+            may_need = needs | {"it"} if each.call in MAY_NEED_INVENTORY else needs
             wait = Wait(each.called, ended, needs, may_need)
             for group in needs:
                 waits[group].append(wait)
         end = max(
-            (t for e in seen.operations for t in (e.called, e.ended or 0)), default=0
+            (t for e in observations.operations for t in (e.called, e.ended or 0)),
+            default=0,
         )
-        self.asked = frozenset(waits)
-        silences = {g: _silences(waits[g], answers[g], end) for g in waits}
-        none = (0.0, seen.began)
+        self.called_groups = frozenset(waits)
+        silences = {g: _silences(waits[g], response_times[g], end) for g in waits}
+        none = (0.0, observations.began)
         self.longest = {
             group: max(
-                (_own(group, s, silences) for s in silences[group]), default=none
+                (_attributed_part(group, s, silences) for s in silences[group]),
+                default=none,
             )
-            for group in seen.groups
-            if group in waits and answers[group]
+            for group in observations.groups
+            if group in waits and response_times[group]
         }
 
 
-def _groups(operation: Operation, home: str | None) -> frozenset[str]:
+def _needed_groups(operation: Operation, shard: str | None) -> frozenset[str]:
     groups = set()
     if operation.call in ("get_inventory", "checkout") or operation.user == "operator":
         groups.add("it")
-    if home is not None:
-        groups.add(home)
+    if shard is not None:
+        groups.add(shard)
     if not operation.direct:
         groups.add("lb")
     return frozenset(groups)
 
 
-def _silences(waits: list[Wait], answers: list[float], end: float) -> list[Silence]:
+def _silences(
+    waits: list[Wait], response_times: list[float], end: float
+) -> list[Silence]:
     """Return all periods of silence of one group, in order."""
     found = []
-    coming = sorted(waits, key=lambda wait: wait.called, reverse=True)
+    upcoming = sorted(waits, key=lambda wait: wait.called, reverse=True)
     waiting: list[Wait] = []
     before = 0.0
-    for answer in (*sorted(answers), end):
-        while coming and coming[-1].called < answer:
-            waiting.append(coming.pop())
+    for response_time in (*sorted(response_times), end):
+        while upcoming and upcoming[-1].called < response_time:
+            waiting.append(upcoming.pop())
         waiting = [each for each in waiting if each.ended > before]
         if waiting:
             since = max(before, min(each.called for each in waiting))
-            until = min(answer, max(each.ended for each in waiting))
+            until = min(response_time, max(each.ended for each in waiting))
             found.append(Silence(since, until, tuple(waiting)))
-        before = answer
+        before = response_time
     return found
 
 
-def _own(
+def _attributed_part(
     group: str, silence: Silence, silences: Mapping[str, list[Silence]]
 ) -> tuple[float, float]:
     """Return the duration and start of the part of a silence that the group caused.
@@ -134,22 +140,27 @@ def _own(
     that is silent for longer.
     """
     since = silence.since
-    most = (silence.since + silence.until) / 2
+    midpoint = (silence.since + silence.until) / 2
     for other in frozenset().union(*(each.may_need for each in silence.waits)):
-        theirs = silences.get(other, [])
-        place = bisect_right(theirs, silence.since, key=lambda each: each.since)
-        if other == group or place == 0:
+        other_silences = silences.get(other, [])
+        position = bisect_right(
+            other_silences, silence.since, key=lambda each: each.since
+        )
+        if other == group or position == 0:
             continue
-        rival = theirs[place - 1]
-        alone, rival_alone = _first(silence, other), _first(rival, group)
+        rival = other_silences[position - 1]
+        alone, rival_alone = (
+            _first_exclusive_wait(silence, other),
+            _first_exclusive_wait(rival, group),
+        )
         rank = silence.since, alone, -silence.until
         before = (rival.since, rival_alone, -rival.until) < rank
-        if before and rival.until > most:
+        if before and rival.until > midpoint:
             since = max(since, min(alone, rival.until, silence.until))
     return silence.until - since, since
 
 
-def _first(silence: Silence, other: str) -> float:
+def _first_exclusive_wait(silence: Silence, other: str) -> float:
     """Return when the first operation began that did not also wait for ``other``."""
     alone = (each.called for each in silence.waits if other not in each.may_need)
     return max(silence.since, min(alone, default=inf))

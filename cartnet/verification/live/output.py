@@ -16,7 +16,7 @@ DEVICES: Final = (Path("/dev"), Path("/dev/fd"), Path("/proc/self/fd"))
 
 
 @contextmanager
-def beside(path: Path | None) -> Iterator[Output | None]:
+def prepare_output(path: Path | None) -> Iterator[AtomicOutput | None]:
     """Prepare to write ``path``. If nothing is written, the existing file is kept.
 
     :raises CannotCheck: the path is not writable. This is found before the run starts.
@@ -25,16 +25,16 @@ def beside(path: Path | None) -> Iterator[Output | None]:
         yield None
         return
     try:
-        output = Output(path)
+        output = AtomicOutput(path)
     except OSError as error:
-        raise _cannot(path, error) from None
+        raise _write_error(path, error) from None
     try:
         yield output
     finally:
-        output.drop()
+        output.discard()
 
 
-class Output:
+class AtomicOutput:
     """A hidden temporary file that is renamed to its target once it is complete."""
 
     def __init__(self, path: Path) -> None:
@@ -44,18 +44,18 @@ class Output:
         inplace = path.parent in DEVICES or (path.exists() and not path.is_file())
         self._target = path if inplace else path.resolve()
         self._part = self._target
-        there = not inplace and self._target.exists()
-        if there:
+        exists = not inplace and self._target.exists()
+        if exists:
             with self._target.open("a"):
                 pass  # Do not replace a file that the user may not write to.
         if not inplace:
             self._part = self._target.with_name(f".{self._target.name}.part")
         self._file = self._part.open("w", encoding="utf-8")
-        if there:
+        if exists:
             shutil.copymode(self._target, self._part)
 
     @contextmanager
-    def written(self) -> Iterator[TextIO]:
+    def open(self) -> Iterator[TextIO]:
         """Yield the open file, and move it into place when the block ends.
 
         :raises CannotCheck: writing failed.
@@ -66,9 +66,9 @@ class Output:
             if self._part != self._target:
                 os.replace(self._part, self._target)
         except OSError as error:
-            raise _cannot(self._path, error) from None
+            raise _write_error(self._path, error) from None
 
-    def drop(self) -> None:
+    def discard(self) -> None:
         """Close the file, and delete it if it was not moved into place."""
         with suppress(OSError):
             self._file.close()
@@ -76,5 +76,5 @@ class Output:
             self._part.unlink(missing_ok=True)
 
 
-def _cannot(path: Path, error: OSError) -> CannotCheck:
+def _write_error(path: Path, error: OSError) -> CannotCheck:
     return CannotCheck(f"cannot write {path}: {error.strerror}")

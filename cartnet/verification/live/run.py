@@ -11,41 +11,41 @@ from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.internet.task import deferLater
 
-from cartnet.base.errors import Refused
-from cartnet.replication.cluster.membership_view import Book
-from cartnet.server.command_reactor import ENDINGS, seams_among
+from cartnet.base.errors import ApiError
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.server.command_reactor import STOP_SIGNALS, client_environment
 from cartnet.verification.live.chaos import Chaos
-from cartnet.verification.live.client_context import Place
-from cartnet.verification.live.final_checks import Ending
-from cartnet.verification.live.observations import Seen
-from cartnet.verification.live.observer import Observer
+from cartnet.verification.live.final_checks import FinalPhase
+from cartnet.verification.live.hosts import LocalHosts
+from cartnet.verification.live.observations import Observations
+from cartnet.verification.live.observer import ReplicaObserver
 from cartnet.verification.offline.files import CannotCheck
-from cartnet.verification.offline.report import count
-from cartnet.verification.workload.history import History
-from cartnet.verification.workload.load_profile import Demand
+from cartnet.verification.report import count
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.operator import NAME
-from cartnet.verification.workload.scope import Share
-from cartnet.verification.workload.workload import Crowd
+from cartnet.verification.workload.scope import Scope
+from cartnet.verification.workload.workload import Workload
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.config.configuration import Configuration
-    from cartnet.verification.live.options import Options
+    from cartnet.verification.live.options import LiveOptions
 
 THINK_SECONDS: Final = 0.2
 STOCK: Final = 200
-LOGINS: Final = 0.2
+LOGIN_FRACTION: Final = 0.2
 """The fraction of planned logins that are made. Password hashing is expensive."""
 
-OPENING_SECONDS_MAX: Final = 10.0
+LOGIN_SECONDS_MAX: Final = 10.0
 """The time allowed for the operator's first login."""
 
-REFUSING_SECONDS_MAX: Final = 1.0
+CONNECTION_REFUSED_SECONDS_MAX: Final = 1.0
 """How long all balancers may refuse connections, in case they are just starting."""
 
-PUTTING_SECONDS_MAX: Final = 30.0
-TELLING_SECONDS: Final = 0.25
+PUT_ITEM_SECONDS_MAX: Final = 30.0
+PROGRESS_SECONDS: Final = 0.25
 
 
 class LiveRun:
@@ -59,7 +59,7 @@ class LiveRun:
         reactor: Any,
         configuration: Configuration,
         operator_password: str,
-        options: Options,
+        options: LiveOptions,
         progress: Callable[[str], object],
     ) -> None:
         """:raises CannotCheck: the configuration does not allow these options."""
@@ -68,166 +68,187 @@ class LiveRun:
         self._password = operator_password
         self._options = options
         self._progress = progress
-        book = Book(configuration.topology)
-        self._seams = seams_among(configuration, reactor, book)
-        self._clock = self._seams.clock
-        token = self._seams.token_bytes
-        share = Share.corner(f"check-{token(4).hex()}-", f" {token(12).hex()}")
+        membership_view = MembershipView(configuration.topology)
+        self._environment = client_environment(configuration, reactor, membership_view)
+        self._clock = self._environment.clock
+        token = self._environment.token_bytes
+        scope = Scope.in_shared_shop(f"check-{token(4).hex()}-", f" {token(12).hex()}")
         topology = configuration.topology
-        self._place = Place(configuration, self._seams, options.seed, book)
-        demand = Demand(
-            options.users, THINK_SECONDS, STOCK, operator_password, LOGINS, share
+        self._hosts = LocalHosts(
+            configuration, self._environment, options.seed, membership_view
+        )
+        profile = LoadProfile(
+            options.users,
+            THINK_SECONDS,
+            STOCK,
+            operator_password,
+            LOGIN_FRACTION,
+            scope,
         )
         groups = tuple(group.name for group in topology.groups)
-        history = History(clock=self._clock.seconds)
-        self.seen = Seen(options, topology.cluster, groups, share, history)
-        crowd = Crowd(self._place, demand, self.seen.findings, history)
-        self._crowd = crowd
-        self.seen.watchers = crowd.watchers
-        self._observer = Observer(
-            self._place.clients("observer"), self._clock, self.seen
+        history = OperationHistory(clock=self._clock.seconds)
+        self.observations = Observations(
+            options, topology.cluster, groups, scope, history
         )
-        self._ending = Ending(crowd, self._clock, self.seen)
+        workload = Workload(self._hosts, profile, self.observations.findings, history)
+        self._workload = workload
+        self.observations.watchers = workload.watchers
+        self._observer = ReplicaObserver(
+            self._hosts.clients("observer"), self._clock, self.observations
+        )
+        self._final_phase = FinalPhase(workload, self._clock, self.observations)
         self._chaos: Chaos | None = None
         if options.chaos:
-            random = self._place.random("chaos")
+            random = self._hosts.random("chaos")
             self._chaos = Chaos(
                 configuration,
-                self._seams,
+                self._environment,
                 random,
-                self._place.clients("chaos", "supervisor"),
+                self._hosts.clients("chaos", "supervisor"),
                 self._observer.leader,
-                self.seen,
+                self.observations,
             )
         self._ended: Deferred[None] = Deferred()
 
-    async def run(self) -> Seen:
+    async def run(self) -> Observations:
         """Set up, run the workload, wait for the cluster to settle, and clean up.
 
         :raises ToolError: the cluster is unreachable, or the operator cannot log in.
         """
         # An interrupted run still cleans up and reports what it has observed.
-        self._reactor.addSystemEventTrigger("before", "shutdown", self._interrupted)
-        self._place.start()
+        self._reactor.addSystemEventTrigger("before", "shutdown", self._on_interrupt)
+        self._hosts.start()
         try:
-            await self._open()
-            await self._shop()
+            await self._set_up()
+            await self._run_workload()
             self._progress("waiting for the last answers")
-            await self._ending.settle()
-            await self._observer.compare()
+            await self._final_phase.settle()
+            await self._observer.collect_digests()
         finally:
             await self._close()
-        return self.seen
+        return self.observations
 
-    def _interrupted(self) -> Deferred[None] | None:
+    def _on_interrupt(self) -> Deferred[None] | None:
         if self._ended.called:
             return None
         # The final phase is time-limited. Ignore further signals, which would only
         # cause reactor errors.
-        for each in ENDINGS:
+        for each in STOP_SIGNALS:
             signal(each, SIG_IGN)
-        self.seen.interrupted = True
+        self.observations.interrupted = True
         return self._ended
 
     async def _close(self) -> None:
         self._observer.stop()
         try:
             self._progress("removing what was put in")
-            await self._ending.clean_up()
+            await self._final_phase.clean_up()
         finally:
-            self._place.stop()
+            self._hosts.stop()
             self._progress("")
             self._ended.callback(None)
 
     # --- Set-up ----------------------------------------------------------------------
 
-    async def _open(self) -> None:
+    async def _set_up(self) -> None:
         """Log in as the operator and create the run's items."""
         self._progress("looking for the cluster")
-        await self._find()
-        operator = self._crowd.operator
+        await self._check_reachable()
+        operator = self._workload.operator
         credentials = {"username": NAME, "password": self._password}
         try:
-            raw = await self._place.clients("operator")["lb"].call(
+            raw = await self._hosts.clients("operator")["lb"].call(
                 "login",
                 credentials,
                 resend=True,
-                deadline=self._clock.seconds() + OPENING_SECONDS_MAX,
+                deadline=self._clock.seconds() + LOGIN_SECONDS_MAX,
             )
-        except Refused as refused:
-            raise self._shut(refused) from None
+        except ApiError as error:
+            raise self._login_error(error) from None
         operator.session = msgspec.json.decode(raw)["session"]
         if self._chaos is not None:
-            await self._chaos.try_out()
-        for item in self.seen.share.items:
-            putting = Deferred.fromCoroutine(operator.put(item, STOCK, insist=True))
+            await self._chaos.check_admin_line()
+        for item in self.observations.scope.items:
+            deferred = Deferred.fromCoroutine(
+                operator.put(item, STOCK, keep_retrying=True)
+            )
             try:
-                put = await putting.addTimeout(PUTTING_SECONDS_MAX, self._clock)
+                put = await deferred.addTimeout(PUT_ITEM_SECONDS_MAX, self._clock)
             except DeferredTimeoutError:
                 raise CannotCheck(
-                    f"the inventory takes no item within {PUTTING_SECONDS_MAX:g} s"
+                    f"the inventory takes no item within {PUT_ITEM_SECONDS_MAX:g} s"
                 ) from None
-            if put.ending != "ok":
-                raise CannotCheck(f"the inventory takes no item: {put.refused}")
+            if put.outcome != "ok":
+                raise CannotCheck(f"the inventory takes no item: {put.error}")
 
-    async def _find(self) -> None:
+    async def _check_reachable(self) -> None:
         """Fail quickly if no cluster is running, instead of waiting for a timeout."""
         addresses = self._balancers
-        end = self._clock.seconds() + REFUSING_SECONDS_MAX
-        while await self._place.is_refused(addresses):
+        end = self._clock.seconds() + CONNECTION_REFUSED_SECONDS_MAX
+        while await self._hosts.all_refuse_connections(addresses):
             if self._clock.seconds() >= end:
                 raise CannotCheck(
                     f"connection refused at {', '.join(addresses)}, where the balancers"
                     " should be: is the cluster running, and is this its configuration?"
                 )
-            await deferLater(self._clock, TELLING_SECONDS)
+            await deferLater(self._clock, PROGRESS_SECONDS)
 
     @property
     def _balancers(self) -> list[str]:
         members = self._configuration.topology.balancers.members
         return [member.address for member in members]
 
-    def _shut(self, refused: Refused) -> CannotCheck:
-        if refused.code == "unauthenticated":
+    def _login_error(self, error: ApiError) -> CannotCheck:
+        if error.code == "unauthenticated":
             return CannotCheck(
-                f"the operator's password is refused: {refused.message}"
+                f"the operator's password is refused: {error.message}"
                 " --password-file tells another"
             )
         return CannotCheck(
             f"cannot log in as the operator at {', '.join(self._balancers)}:"
-            f" {refused.message};"
+            f" {error.message};"
             " is the cluster running, and is this its configuration?"
         )
 
     # --- Workload --------------------------------------------------------------------
 
-    async def _shop(self) -> None:
+    async def _run_workload(self) -> None:
         self._observer.start()
-        seen = self.seen
-        seen.began = self._clock.seconds()
-        started = datetime.fromtimestamp(self._seams.wall(), UTC)
-        seen.started = started.strftime("%Y-%m-%d %H:%M:%S UTC")
-        self._crowd.begin()
-        raging = None
+        observations = self.observations
+        observations.began = self._clock.seconds()
+        started = datetime.fromtimestamp(self._environment.wall(), UTC)
+        observations.started = started.strftime("%Y-%m-%d %H:%M:%S UTC")
+        self._workload.start()
+        chaos_finished = None
         if self._chaos is not None:
-            raging = Deferred.fromCoroutine(self._chaos.rage())
+            chaos_finished = Deferred.fromCoroutine(self._chaos.run())
         try:
-            end = seen.began + self._options.seconds
-            while (left := end - self._clock.seconds()) > 0 and not seen.interrupted:
-                self._tell(self._options.seconds - left)
-                await deferLater(self._clock, min(left, TELLING_SECONDS))
+            end = observations.began + self._options.seconds
+            while (
+                left := end - self._clock.seconds()
+            ) > 0 and not observations.interrupted:
+                self._show_progress(self._options.seconds - left)
+                await deferLater(self._clock, min(left, PROGRESS_SECONDS))
         finally:
-            seen.stopped = self._clock.seconds()
-            if self._chaos is not None and raging is not None:
+            observations.stopped = self._clock.seconds()
+            if self._chaos is not None and chaos_finished is not None:
                 self._progress("ending the last fault")
                 self._chaos.stop()
-                await raging
+                await chaos_finished
 
-    def _tell(self, seconds: float) -> None:
-        seen = self.seen
-        faults = f", {count(len(seen.faults), 'fault')}" if self._options.chaos else ""
-        wrong = f", {seen.findings.broken} WRONG" if seen.findings.broken else ""
+    def _show_progress(self, seconds: float) -> None:
+        observations = self.observations
+        faults = (
+            f", {count(len(observations.faults), 'fault')}"
+            if self._options.chaos
+            else ""
+        )
+        wrong = (
+            f", {observations.findings.violation_count} WRONG"
+            if observations.findings.violation_count
+            else ""
+        )
         self._progress(
             f"{seconds:.0f} of {self._options.seconds:g} s,"
-            f" {count(len(seen.operations), 'operation')}{faults}{wrong}"
+            f" {count(len(observations.operations), 'operation')}{faults}{wrong}"
         )

@@ -14,7 +14,7 @@ from cartnet.verification.live.history_file import arguments
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
-    from cartnet.verification.live.observations import Seen
+    from cartnet.verification.live.observations import Observations
     from cartnet.verification.workload.history import Operation
 
 LANE: Final = 26
@@ -22,12 +22,12 @@ LANE: Final = 26
 
 AXIS: Final = 22
 WIDTH_MIN, WIDTH_MAX = 1_100, 24_000
-PIXELS_A_SECOND: Final = 40
+PIXELS_PER_SECOND: Final = 40
 TICK_PIXELS_MIN: Final = 60
 TICKS: Final = (1, 2, 5, 10, 30, 60, 300, 600)
 BAR_PIXELS_MIN: Final = 2.5
 
-SAID: Final = {
+OUTCOME_LABELS: Final = {
     "ok": "done",
     "refused": "refused by the shop",
     "nothing": "certainly not done",
@@ -35,41 +35,45 @@ SAID: Final = {
 }
 
 
-class Timeline:
+class SvgTimeline:
     """The timeline of one run's operations, leaders and faults.
 
     :ivar left_out: the number of operations that are not drawn.
     """
 
-    def __init__(self, seen: Seen, suspects: Iterable[Operation]) -> None:
+    def __init__(
+        self, observations: Observations, suspects: Iterable[Operation]
+    ) -> None:
         """:param suspects: the operations involved in violations, which are
         highlighted.
         """
-        self._seen = seen
+        self._observations = observations
         self._suspects = {id(each) for each in suspects}
-        times = [each.called for each in seen.operations]
-        times += [each.ended for each in seen.operations if each.ended is not None]
-        times += [office.until for office in seen.offices]
-        self._first = min([seen.began, *times])
-        self._last = max([seen.stopped, seen.began + 1, *times])
+        times = [each.called for each in observations.operations]
+        times += [
+            each.ended for each in observations.operations if each.ended is not None
+        ]
+        times += [period.until for period in observations.leader_periods]
+        self._first = min([observations.began, *times])
+        self._last = max([observations.stopped, observations.began + 1, *times])
         span = self._last - self._first
-        self._width = min(max(WIDTH_MIN, PIXELS_A_SECOND * span), WIDTH_MAX)
+        self._width = min(max(WIDTH_MIN, PIXELS_PER_SECOND * span), WIDTH_MAX)
         self._scale = self._width / span
-        self._bars = _chosen(seen.operations, self._suspects)
-        self.left_out = len(seen.operations) - len(self._bars)
+        self._bars = _select_operations(observations.operations, self._suspects)
+        self.left_out = len(observations.operations) - len(self._bars)
 
     # --- Lanes -----------------------------------------------------------------------
 
     @property
     def _customers(self) -> list[str]:
-        return list(dict.fromkeys(each.by for each in self._seen.operations))
+        return list(dict.fromkeys(each.by for each in self._observations.operations))
 
     def labels(self) -> list[str]:
         """Return the lane labels, from top to bottom."""
-        seen = self._seen
-        faults = ["faults"] if seen.options.chaos else []
-        leaders = [f"{group} led by" for group in seen.groups]
-        return [*faults, *leaders, *map(seen.short, self._customers)]
+        observations = self._observations
+        faults = ["faults"] if observations.options.chaos else []
+        leaders = [f"{group} led by" for group in observations.groups]
+        return [*faults, *leaders, *map(observations.short_name, self._customers)]
 
     def svg(self) -> str:
         """Return the SVG markup, without the lane labels."""
@@ -85,9 +89,9 @@ class Timeline:
                 '<rect class="hatch" width="2" height="5"/></pattern></defs>',
                 *self._stripes(lanes),
                 *self._axis(height),
-                *self._changes(height),
+                *self._leader_changes(height),
                 *self._faults(),
-                *self._offices(),
+                *self._leader_periods(),
                 *self._operations(),
                 "</svg>",
             ]
@@ -107,7 +111,7 @@ class Timeline:
             )
 
     def _axis(self, height: int) -> Iterator[str]:
-        began, last = self._seen.began, self._last
+        began, last = self._observations.began, self._last
         every = next(
             (t for t in TICKS if t * self._scale >= TICK_PIXELS_MIN), TICKS[-1]
         )
@@ -116,29 +120,29 @@ class Timeline:
             ends = f'y1="14" y2="{height}"'
             yield f'<line class="grid" x1="{x:.1f}" x2="{x:.1f}" {ends}/>'
             yield f'<text class="tick" x="{x + 3:.1f}" y="11">{second} s</text>'
-        x = self._x(self._seen.stopped)
+        x = self._x(self._observations.stopped)
         yield (
             f'<line class="stop" x1="{x:.1f}" x2="{x:.1f}" y1="0" y2="{height}">'
             "<title>customers were told to stop</title></line>"
         )
 
-    def _changes(self, height: int) -> Iterator[str]:
+    def _leader_changes(self, height: int) -> Iterator[str]:
         """Yield a vertical line for each change of leader."""
-        led: dict[str, tuple[str, int]] = {}
-        for office in self._seen.offices:
-            now = office.leader, office.term
-            if led.setdefault(office.group, now) != now:
-                x = self._x(office.since)
+        leaders: dict[str, tuple[str, int]] = {}
+        for period in self._observations.leader_periods:
+            now = period.leader, period.term
+            if leaders.setdefault(period.group, now) != now:
+                x = self._x(period.since)
                 yield (
                     f'<line class="change" x1="{x:.1f}" x2="{x:.1f}" y1="{AXIS}"'
-                    f' y2="{height}"><title>{escape(office.leader)} leads'
-                    f" {escape(office.group)} from here on (term {office.term})"
+                    f' y2="{height}"><title>{escape(period.leader)} leads'
+                    f" {escape(period.group)} from here on (term {period.term})"
                     "</title></line>"
                 )
-            led[office.group] = now
+            leaders[period.group] = now
 
     def _faults(self) -> Iterator[str]:
-        for fault in self._seen.faults:
+        for fault in self._observations.faults:
             yield self._block(
                 "fault",
                 0,
@@ -148,20 +152,24 @@ class Timeline:
                 f"{fault.kind} {fault.replica}, {fault.until - fault.since:.1f} s",
             )
 
-    def _offices(self) -> Iterator[str]:
-        first = 1 if self._seen.options.chaos else 0
-        for lane, group in enumerate(self._seen.groups, first):
-            offices = [each for each in self._seen.offices if each.group == group]
-            terms = list(dict.fromkeys(each.term for each in offices))
-            for office in offices:
+    def _leader_periods(self) -> Iterator[str]:
+        first = 1 if self._observations.options.chaos else 0
+        for lane, group in enumerate(self._observations.groups, first):
+            periods = [
+                each
+                for each in self._observations.leader_periods
+                if each.group == group
+            ]
+            terms = list(dict.fromkeys(each.term for each in periods))
+            for period in periods:
                 yield self._block(
-                    f"office{terms.index(office.term) % 2}",
+                    f"office{terms.index(period.term) % 2}",
                     lane,
-                    office.since,
-                    office.until,
-                    f"{office.leader} · {office.term}",
-                    f"{office.leader} leads {group} in term {office.term},"
-                    f" {office.until - office.since:.1f} s",
+                    period.since,
+                    period.until,
+                    f"{period.leader} · {period.term}",
+                    f"{period.leader} leads {group} in term {period.term},"
+                    f" {period.until - period.since:.1f} s",
                 )
 
     def _block(
@@ -188,41 +196,41 @@ class Timeline:
         lanes = {name: first + n for n, name in enumerate(self._customers)}
         # Draw the longest first, so that shorter operations lie on top.
         for number, operation in sorted(
-            self._bars, key=lambda bar: -self._took(bar[1])
+            self._bars, key=lambda bar: -self._duration(bar[1])
         ):
             yield self._bar(number, operation, lanes[operation.by])
 
-    def _took(self, operation: Operation) -> float:
+    def _duration(self, operation: Operation) -> float:
         until = self._last if operation.ended is None else operation.ended
         return until - operation.called
 
     def _bar(self, number: int, operation: Operation, lane: int) -> str:
         x = self._x(operation.called)
-        width = max(BAR_PIXELS_MIN, self._took(operation) * self._scale)
+        width = max(BAR_PIXELS_MIN, self._duration(operation) * self._scale)
         top = self._top(lane)
         suspect = id(operation) in self._suspects
-        title = escape(told(self._seen, operation))
-        place = f'x="{x:.1f}" width="{width:.1f}"'
+        title = escape(tooltip(self._observations, operation))
+        position = f'x="{x:.1f}" width="{width:.1f}"'
         mark = ""
         if suspect:
             mark = halo(x - 3, width + 6, top)
         return (
-            f'<g id="op{number}" class="{operation.ending}{" bad" if suspect else ""}">'
-            f"<title>{title}</title>{mark}{shape(operation.ending, place, top)}</g>"
+            f'<g id="op{number}" class="{operation.outcome}{" bad" if suspect else ""}">'
+            f"<title>{title}</title>{mark}{shape(operation.outcome, position, top)}</g>"
         )
 
 
-def shape(ending: str, place: str, top: int) -> str:
+def shape(outcome: str, position: str, top: int) -> str:
     """Return a bar whose shape shows the operation's outcome."""
-    match ending:
+    match outcome:
         case "ok":
-            return f'<rect {place} y="{top + 7}" height="12"/>'
+            return f'<rect {position} y="{top + 7}" height="12"/>'
         case "refused":
-            return f'<rect {place} y="{top + 14}" height="5"/>'
+            return f'<rect {position} y="{top + 14}" height="5"/>'
         case "nothing":
-            return f'<rect {place} y="{top + 8}" height="10"/>'
+            return f'<rect {position} y="{top + 8}" height="10"/>'
         case _:
-            return f'<rect {place} y="{top + 7}" height="12" fill="url(#hatch)"/>'
+            return f'<rect {position} y="{top + 7}" height="12" fill="url(#hatch)"/>'
 
 
 def halo(x: float, width: float, top: int) -> str:
@@ -233,20 +241,20 @@ def halo(x: float, width: float, top: int) -> str:
     )
 
 
-def told(seen: Seen, operation: Operation) -> str:
+def tooltip(observations: Observations, operation: Operation) -> str:
     """Describe an operation in one line."""
-    args = " ".join(str(each) for each in arguments(seen, operation).values())
-    parts = [f"{operation.call} {args}".strip().replace(seen.share.prefix, "")]
-    code = f" ({operation.refused.code})" if operation.refused is not None else ""
-    if operation.ending == "ok":
+    args = " ".join(str(each) for each in arguments(observations, operation).values())
+    parts = [f"{operation.call} {args}".strip().replace(observations.scope.prefix, "")]
+    code = f" ({operation.error.code})" if operation.error is not None else ""
+    if operation.outcome == "ok":
         code = ""
-    parts.append(SAID[operation.ending] + code)
-    at = operation.called - seen.began
+    parts.append(OUTCOME_LABELS[operation.outcome] + code)
+    at = operation.called - observations.began
     if operation.ended is not None:
         parts.append(f"{1000 * (operation.ended - operation.called):.0f} ms")
     parts.append(f"at {at:.3f} s")
-    if operation.sendings > 1:
-        parts.append(f"sent {operation.sendings} times")
+    if operation.attempts > 1:
+        parts.append(f"sent {operation.attempts} times")
     if operation.stale:
         parts.append("may be stale")
     if operation.direct:
@@ -254,20 +262,20 @@ def told(seen: Seen, operation: Operation) -> str:
     return " · ".join(parts)
 
 
-def _chosen(
+def _select_operations(
     operations: list[Operation], suspects: set[int]
 ) -> list[tuple[int, Operation]]:
     """Select and number the operations to draw, preferring failed and slow ones."""
 
-    def telling(each: tuple[int, Operation]) -> tuple[bool, bool, float]:
+    def priority(each: tuple[int, Operation]) -> tuple[bool, bool, float]:
         operation = each[1]
-        took = float("inf")
+        duration = float("inf")
         if operation.ended is not None:
-            took = operation.ended - operation.called
-        odd = operation.ending in ("nothing", "unknown")
-        return id(operation) not in suspects, not odd, -took
+            duration = operation.ended - operation.called
+        odd = operation.outcome in ("nothing", "unknown")
+        return id(operation) not in suspects, not odd, -duration
 
     numbered = list(enumerate(operations, 1))
     if len(numbered) <= LIVE_BARS_MAX:
         return numbered
-    return sorted(sorted(numbered, key=telling)[:LIVE_BARS_MAX])
+    return sorted(sorted(numbered, key=priority)[:LIVE_BARS_MAX])

@@ -5,56 +5,59 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from cartnet.ops.replica_files import nothing_in
+from cartnet.ops.replica_files import no_files_error
 from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
-from cartnet.verification.offline import digests, orders, shop
+from cartnet.verification import order_checks, shop_checks
+from cartnet.verification.offline import digests
 from cartnet.verification.offline import logs as check_logs
 from cartnet.verification.offline.files import (
     ReplicaFile,
+    admitted_files,
     copies,
-    counted,
-    current,
-    opened,
+    current_files,
+    open_copies,
     voters,
 )
-from cartnet.verification.offline.report import Chapter, Progress, Report, count
-from cartnet.verification.offline.shop import Settled
+from cartnet.verification.report import CheckReport, Progress, ReportSection, count
+from cartnet.verification.shop_checks import ReplayedGroup
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group, Topology
 
 
-def run(configuration: Configuration, progress: Progress) -> Report:
+def run(configuration: Configuration, progress: Progress) -> CheckReport:
     """Check the files in the data directory and return the report.
 
     :param progress: called with a short description of each step.
     :raises ToolError: there are no files, or a running process has one locked.
     """
-    report = Report()
+    report = CheckReport()
     names = configuration.topology.names
     with (
         copies(configuration, progress) as paths,
-        opened(configuration, paths, report["files"]) as (files, empty),
+        open_copies(configuration, paths, report["files"]) as (files, empty),
     ):
         if len(empty) == len(paths):
-            raise nothing_in(configuration.data)
+            raise no_files_error(configuration.data)
         missing = [name for name in names if name not in paths or name in empty]
         report.heading = (
             f"{count(len(paths) - len(empty), 'file')} of {len(names)} in"
             f" {configuration.data}"
             + (f"; missing: {', '.join(missing)}" if missing else "")
         )
-        report["files"].looked_at = count(len(files), "file")
+        report["files"].summary = count(len(files), "file")
         for group in configuration.topology.groups:
-            gone = {*empty, *_gone(configuration.topology, group, paths)}
+            gone = {*empty, *_lost_members(configuration.topology, group, paths)}
             _check_majority(group, files, gone, report["S1"])
         _check(configuration, files, report, progress)
     return report
 
 
-def _gone(topology: Topology, group: Group, here: Collection[str]) -> Iterator[str]:
+def _lost_members(
+    topology: Topology, group: Group, present: Collection[str]
+) -> Iterator[str]:
     """Yield the members whose file is lost rather than on another host.
 
     A missing file counts as lost if the files of its host's other groups are all
@@ -63,30 +66,32 @@ def _gone(topology: Topology, group: Group, here: Collection[str]) -> Iterator[s
     others = [one for each in topology.groups if each != group for one in each.members]
     for member in group.members:
         host, _ = split(member.address)
-        beside = {one.name for one in others if split(one.address)[0] == host}
-        if member.name not in here and beside and beside.issubset(here):
+        neighbours = {one.name for one in others if split(one.address)[0] == host}
+        if member.name not in present and neighbours and neighbours.issubset(present):
             yield member.name
 
 
 def _check_majority(
-    group: Group, files: list[ReplicaFile], gone: set[str], chapter: Chapter
+    group: Group, files: list[ReplicaFile], gone: set[str], section: ReportSection
 ) -> None:
     """Report a lost majority as an error, and a merely absent majority as a note."""
-    members = current([one for one in files if one.group == group], Chapter())
+    members = current_files(
+        [one for one in files if one.group == group], ReportSection()
+    )
     is_new = members and not any(file.last[0] for file in members)
     if is_new and (gone.isdisjoint(group.names) or not _has_served(group, files)):
         return  # The group is new and has not acknowledged any write.
     names = voters(members) if members else group.names
-    counting = {file.replica for file in counted(members)}
-    new = {file.replica for file in members} - counting
+    admitted = {file.replica for file in admitted_files(members)}
+    new = {file.replica for file in members} - admitted
     lost = [name for name in names if name in gone | new]
     if len(names) - len(lost) < majority(len(names)):
-        chapter.wrong.append(
+        section.problems.append(
             f"{group.name} has lost its majority: the files of {', '.join(lost)} are"
             " gone or new; see `Repairing a stopped group` in docs/operations.md"
         )
-    elif len(counting) < majority(len(names)):
-        chapter.notes.append(
+    elif len(admitted) < majority(len(names)):
+        section.notes.append(
             f"{group.name}: no majority of its files is here; unless the others are"
             " elsewhere, it cannot serve and may have lost writes"
         )
@@ -101,7 +106,7 @@ def _has_served(group: Group, files: list[ReplicaFile]) -> bool:
     }[group.kind]
     for file in files:
         if file.group.kind == kind:
-            with Chapter().reading("its tables"):  # Damage is reported under S4.
+            with ReportSection().reading("its tables"):  # Damage is reported under S4.
                 file.cursor.execute(f"{query} LIMIT 1", parameters)
                 if file.cursor.fetchall():
                     return True
@@ -111,13 +116,15 @@ def _has_served(group: Group, files: list[ReplicaFile]) -> bool:
 def _check(
     configuration: Configuration,
     files: list[ReplicaFile],
-    report: Report,
+    report: CheckReport,
     progress: Progress,
 ) -> None:
     entries = compared = 0
-    settled: dict[str, Settled] = {}
+    group_tables: dict[str, ReplayedGroup] = {}
     for group in configuration.topology.groups:
-        members = current([one for one in files if one.group == group], report["files"])
+        members = current_files(
+            [one for one in files if one.group == group], report["files"]
+        )
         if not members:
             continue
         report["files"].notes += [
@@ -128,56 +135,59 @@ def _check(
         progress(f"reading the logs of {group.name}")
         entries += check_logs.check(members, report)
         compared += digests.check(members, report["S4"], progress)
-        state, index = digests.settled(members, report["S4"])
+        state, index = digests.latest_state(members, report["S4"])
         end = max((file.last[1], file.last[0]) for file in members)[1]
-        enough = len(counted(members)) >= majority(len(voters(members)))
-        settled[group.name] = Settled(
+        enough = len(admitted_files(members)) >= majority(len(voters(members)))
+        group_tables[group.name] = ReplayedGroup(
             group.name, state.cursor, index, enough and index >= end
         )
     if files:
         logs = f"{count(len(files), 'log')}"
-        report["S1"].looked_at = f"commit indexes of {logs}"
-        report["S2"].looked_at = f"terms and votes of {count(len(files), 'file')}"
-        report["S3"].looked_at = f"{count(entries, 'entry', 'entries')} of {logs}"
-        report["S4"].looked_at = (
+        report["S1"].summary = f"commit indexes of {logs}"
+        report["S2"].summary = f"terms and votes of {count(len(files), 'file')}"
+        report["S3"].summary = f"{count(entries, 'entry', 'entries')} of {logs}"
+        report["S4"].summary = (
             f"tables of {count(len(files), 'file')}, digests at"
             f" {count(compared, 'common index', 'common indexes')}"
         )
     progress("comparing the groups")
-    _check_shop(configuration, settled, report)
+    _check_shop(configuration, group_tables, report)
 
 
 def _check_shop(
-    configuration: Configuration, settled: dict[str, Settled], report: Report
+    configuration: Configuration,
+    group_tables: dict[str, ReplayedGroup],
+    report: CheckReport,
 ) -> None:
     topology = configuration.topology
-    shards = [settled[each.name] for each in topology.shards if each.name in settled]
-    inventory = settled.get(topology.inventory.name)
-    directory = settled.get(topology.balancers.name)
+    shards = [
+        group_tables[each.name] for each in topology.shards if each.name in group_tables
+    ]
+    inventory = group_tables.get(topology.inventory.name)
+    directory = group_tables.get(topology.balancers.name)
     if shards:
-        keys = shop.check_once(shards, report["S6"])
-        report["S6"].looked_at = f"{count(keys, 'key')} remembered"
+        keys = shop_checks.check_idempotency(shards, report["S6"])
+        report["S6"].summary = f"{count(keys, 'key')} remembered"
         with report["S9"].reading("usernames"):
-            users, homes = shop.check_homes(shards, directory, report["S9"])
-            report["S9"].looked_at = (
-                f"{count(users, 'username')} on {_names(shards)}"
-                + (f", {count(homes, 'home')}" if directory else "")
+            users, homes = shop_checks.check_usernames(shards, directory, report["S9"])
+            report["S9"].summary = f"{count(users, 'username')} on {_names(shards)}" + (
+                f", {count(homes, 'home')}" if directory else ""
             )
     if inventory is not None:
         with report["S7"].reading("the inventory"):
-            items, takings = shop.check_stock(inventory, report["S7"])
+            items, allocations = shop_checks.check_stock(inventory, report["S7"])
             report[
                 "S7"
-            ].looked_at = f"{count(items, 'item')}, {count(takings, 'taking')}"
+            ].summary = f"{count(items, 'item')}, {count(allocations, 'taking')}"
     if shards:
-        placed, pending = shop.check_checkouts(
+        placed, pending = shop_checks.check_checkouts(
             shards,
             inventory,
             report["S8"],
             all_shards=len(shards) == len(topology.shards),
         )
-        orders.check(shards, inventory, report["S8"])
-        report["S8"].looked_at = (
+        order_checks.check(shards, inventory, report["S8"])
+        report["S8"].summary = (
             f"{count(placed, 'order')} placed and {pending} pending on"
             f" {_names(shards)}" + ("" if inventory else "; no inventory to compare")
         )
@@ -188,5 +198,5 @@ def _check_shop(
             )
 
 
-def _names(groups: Iterable[Settled]) -> str:
+def _names(groups: Iterable[ReplayedGroup]) -> str:
     return ", ".join(group.name for group in groups)

@@ -17,23 +17,25 @@ from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, journal
-from cartnet.replication.storage.apply import apply, upgrade
+from cartnet.replication.storage.apply import apply, migrate
 from cartnet.verification.offline.files import ReplicaFile, voters
-from cartnet.verification.offline.report import Chapter, Progress
+from cartnet.verification.report import Progress, ReportSection
 
 Digests = dict[int, dict[str, list[str]]]
 """The replicas that have each digest, by index and digest."""
 
 
-def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) -> int:
+def check(
+    files: Sequence[ReplicaFile], section: ReportSection, progress: Progress
+) -> int:
     """Check a group's tables, and return the number of indexes that were compared."""
     digests: Digests = defaultdict(lambda: defaultdict(list))
     for file in files:
         progress(f"recounting {file.replica}")
-        known = len(chapter.wrong)
-        with chapter.reading(f"{file.replica}: its tables"):
-            _check_file(file, chapter, digests)
-        file.sound = len(chapter.wrong) == known
+        known = len(section.problems)
+        with section.reading(f"{file.replica}: its tables"):
+            _check_file(file, section, digests)
+        file.is_intact = len(section.problems) == known
     newest = max(files, key=lambda file: file.applied_index)
     highest = newest.applied_index
     # Other logs may hold uncommitted entries that were later overwritten. A log with
@@ -41,9 +43,9 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
     term = newest.term_at(highest)
     sources = [file for file in files if file.term_at(highest) == term]
     for file in files:
-        if file.sound and file.applied_index < highest:
+        if file.is_intact and file.applied_index < highest:
             progress(f"applying {file.replica}'s log")
-            _bring_to(file, sources, highest, chapter, digests)
+            _digest_at(file, sources, highest, section, digests)
     compared = 0
     for index, found in sorted(digests.items()):
         compared += sum(map(len, found.values())) > 1
@@ -52,12 +54,12 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
             sides = " but ".join(
                 f"{', '.join(found[value])}"
                 f" {'has' if len(found[value]) == 1 else 'have'} {shown}"
-                for value, shown in zip(values, digest.told_apart(*values), strict=True)
+                for value, shown in zip(values, digest.abbreviate(*values), strict=True)
             )
             group = files[0].group
             most = max(map(len, found.values()))
             undecided = most < majority(len(voters(files)))
-            chapter.wrong.append(
+            section.problems.append(
                 f"{group.name}: at index {index} {sides}"
                 + (
                     "; no majority of the group says which is right"
@@ -68,29 +70,29 @@ def check(files: Sequence[ReplicaFile], chapter: Chapter, progress: Progress) ->
     return compared
 
 
-def _check_file(file: ReplicaFile, chapter: Chapter, digests: Digests) -> None:
+def _check_file(file: ReplicaFile, section: ReportSection, digests: Digests) -> None:
     cursor = file.cursor
     cursor.execute("SELECT 1 FROM sqlite_master WHERE name = 'digest'")
     if cursor.fetchone() is None:
-        chapter.notes.append(
+        section.notes.append(
             f"{file.replica}: it keeps no digests yet; a start of this release begins"
         )
-        digests[file.applied_index][digest.recount(cursor)].append(file.replica)
+        digests[file.applied_index][digest.recompute(cursor)].append(file.replica)
         return
     recorded: tuple[tuple[int, str], ...] = ()
     with file.transaction():
-        compared = digest.compare(cursor)
+        compared = digest.scrub(cursor)
         try:
-            recorded = digest.recorded(cursor)
+            recorded = digest.read_recorded(cursor)
         except journal.Damaged as error:
-            chapter.wrong.append(f"{file.replica}: {error}")
+            section.problems.append(f"{file.replica}: {error}")
     if compared.difference is not None:
-        chapter.wrong.append(f"{file.replica}: {compared.difference}")
-    if compared.counted:
-        digests[compared.applied_index][compared.counted].append(file.replica)
+        section.problems.append(f"{file.replica}: {compared.difference}")
+    if compared.computed:
+        digests[compared.applied_index][compared.computed].append(file.replica)
     for index, value in recorded:
         if index > compared.applied_index:
-            chapter.wrong.append(
+            section.problems.append(
                 f"{file.replica}: a digest is recorded at index {index}, but the"
                 f" tables are those of {compared.applied_index}"
             )
@@ -98,11 +100,11 @@ def _check_file(file: ReplicaFile, chapter: Chapter, digests: Digests) -> None:
             digests[index][value].append(file.replica)
 
 
-def _bring_to(
+def _digest_at(
     file: ReplicaFile,
     sources: Sequence[ReplicaFile],
     index: int,
-    chapter: Chapter,
+    section: ReportSection,
     digests: Digests,
 ) -> None:
     """Record the digest that a lagging file has at ``index``, then roll it back.
@@ -113,15 +115,15 @@ def _bring_to(
         with file.transaction():
             done = replay(file, sources, index)
             if done:
-                digests[index][digest.recount(file.cursor)].append(file.replica)
+                digests[index][digest.recompute(file.cursor)].append(file.replica)
     except Exception as error:
-        chapter.wrong.append(
+        section.problems.append(
             f"{file.replica}: its log cannot be applied to its tables:"
             f" {type(error).__name__}: {error}"
         )
     else:
         if not done:
-            chapter.notes.append(
+            section.notes.append(
                 f"{file.replica}: its tables are those of index {file.applied_index};"
                 f" what leads from there to {index} is compacted away"
             )
@@ -156,33 +158,40 @@ def replay(file: ReplicaFile, sources: Sequence[ReplicaFile], index: int) -> boo
     return True
 
 
-def settled(files: Sequence[ReplicaFile], chapter: Chapter) -> tuple[ReplicaFile, int]:
+def latest_state(
+    files: Sequence[ReplicaFile], section: ReportSection
+) -> tuple[ReplicaFile, int]:
     """Apply the group's most up-to-date log to one copy; return the copy and its index.
 
     That log has every committed entry, and those that the next leader would commit. The
     copy is also migrated to the newest format version.
     """
     best_log = max(files, key=lambda file: (file.last[1], file.last[0]))
-    state = max(files, key=lambda file: (file.sound, file.applied_index))
-    index = _brought_to_end(state, best_log, chapter)
-    with chapter.reading(f"{state.replica}: its tables"), state.transaction(kept=True):
+    state = max(files, key=lambda file: (file.is_intact, file.applied_index))
+    index = _apply_remaining(state, best_log, section)
+    with (
+        section.reading(f"{state.replica}: its tables"),
+        state.transaction(commit=True),
+    ):
         create(state.cursor, machine_for(state.group.kind).kinds)
         tables = Tables(state.cursor)
-        upgrade(tables, versions.NEWEST)
+        migrate(tables, versions.NEWEST)
         tables.flush()
     return state, index
 
 
-def _brought_to_end(state: ReplicaFile, best_log: ReplicaFile, chapter: Chapter) -> int:
+def _apply_remaining(
+    state: ReplicaFile, best_log: ReplicaFile, section: ReportSection
+) -> int:
     """Apply the rest of ``best_log`` to a copy, and return the index it reached."""
     end = best_log.last[0]
     if end <= state.applied_index:
         return state.applied_index
     try:
-        with state.transaction(kept=True):
+        with state.transaction(commit=True):
             done = replay(state, [best_log], end)
     except Exception as error:
-        chapter.wrong.append(
+        section.problems.append(
             f"{state.replica}: what its log holds behind index {state.applied_index}"
             f" cannot be applied: {type(error).__name__}: {error}"
         )

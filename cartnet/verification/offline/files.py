@@ -14,19 +14,19 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Any
 
-from cartnet.base.quoting import one_line
+from cartnet.base.escapes import one_line
 from cartnet.ops.errors import CANNOT_CHECK, ToolError
-from cartnet.ops.replica_files import present
+from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.storage import journal, owner, schema
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.journal import Damaged
-from cartnet.replication.storage.lock import Held, kept_still
+from cartnet.replication.storage.lock import LockHeldError, shared_lock
 from cartnet.replication.storage.owner import Owner, StartError
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.offline.report import Chapter
+    from cartnet.verification.report import ReportSection
 
 PARTS = ("", "-wal", "-journal")
 """The suffixes of a database's files. SQLite recreates the ``-shm`` file itself."""
@@ -50,10 +50,10 @@ class ReplicaFile:
     group: Group
     cursor: Any
     meta: dict[str, str]
-    state: journal.State
+    state: journal.JournalState
     base: tuple[int, int]
     last: tuple[int, int]
-    sound: bool = True
+    is_intact: bool = True
 
     @property
     def applied_index(self) -> int:
@@ -66,10 +66,10 @@ class ReplicaFile:
     @property
     def voters(self) -> tuple[str, ...]:
         """The group's voters, as of the last entry that this file has applied."""
-        roster = owner.roster(self.meta)
-        if roster is None:
+        members = owner.configuration(self.meta)
+        if members is None:
             return tuple(owner.founders(self.meta)) or self.group.names
-        return roster.voters
+        return members.voters
 
     def term_at(self, index: int) -> int | None:
         """Return the term of a log entry, or None if the log does not have it."""
@@ -78,14 +78,14 @@ class ReplicaFile:
         return journal.unchecked_term(self.cursor, index)
 
     @contextmanager
-    def transaction(self, *, kept: bool = False) -> Iterator[None]:
+    def transaction(self, *, commit: bool = False) -> Iterator[None]:
         """Run a transaction that is rolled back, unless ``commit`` is set and it
         succeeds.
         """
         self.cursor.execute("BEGIN")
         try:
             yield
-            self.cursor.execute("COMMIT" if kept else "ROLLBACK")
+            self.cursor.execute("COMMIT" if commit else "ROLLBACK")
         finally:
             # Some errors roll the transaction back by themselves.
             if self.cursor.connection.in_transaction:
@@ -100,22 +100,22 @@ def copies(
 
     :raises ToolError: there are no files, or a running process has one locked.
     """
-    found = present(configuration)
+    found = find_replica_files(configuration)
     with TemporaryDirectory(prefix="cartnet-check-") as folder:
         # Lock all files before copying any, so that the copies are consistent.
         with ExitStack() as stack:
             for path in found.values():
-                _hold(stack, path)
+                _lock(stack, path)
             for name, path in found.items():
                 progress(f"copying {name}")
                 copy_database(path, Path(folder) / path.name)
         yield {name: Path(folder) / path.name for name, path in found.items()}
 
 
-def _hold(stack: ExitStack, path: Path) -> None:
+def _lock(stack: ExitStack, path: Path) -> None:
     try:
-        stack.enter_context(kept_still(path.with_name(f"{path.name}.lock")))
-    except Held as held:
+        stack.enter_context(shared_lock(path.with_name(f"{path.name}.lock")))
+    except LockHeldError as held:
         raise CannotCheck(
             f"{path} is in use ({one_line(str(held))}): stop that one first"
         ) from None
@@ -139,16 +139,16 @@ def copy_database(path: Path, to: Path) -> None:
 
 
 @contextmanager
-def opened(
+def open_copies(
     configuration: Configuration,
     paths: dict[str, Path],
-    chapter: Chapter,
+    section: ReportSection,
 ) -> Iterator[tuple[list[ReplicaFile], list[str]]]:
     """Open the copies, and report those that are unreadable or of another replica.
 
     Yields the opened files and the names of the replicas whose file is empty.
     """
-    dbapi = importlib.import_module(library()[0])
+    dbapi = importlib.import_module(choose_library()[0])
     with ExitStack() as stack:
         files: list[ReplicaFile] = []
         empty: list[str] = []
@@ -159,23 +159,25 @@ def opened(
                     closing(dbapi.connect(path, isolation_level=None))
                 )
                 cursor = connection.cursor()
-                mine = Owner.of(configuration.topology.cluster, group, name)
-                file = _file(name, group, cursor, mine)
+                expected_owner = Owner.of(configuration.topology.cluster, group, name)
+                file = _read_file(name, group, cursor, expected_owner)
                 if file is None:
-                    chapter.notes.append(f"{name}: the file is empty")
+                    section.notes.append(f"{name}: the file is empty")
                     empty.append(name)
                 else:
                     files.append(file)
             except StartError as error:
-                chapter.wrong.append(str(error))
+                section.problems.append(str(error))
             except Damaged as error:
-                chapter.wrong.append(f"{name}: {error}")
+                section.problems.append(f"{name}: {error}")
             except (dbapi.Error, UnicodeDecodeError) as error:
-                chapter.wrong.append(f"{name}: the file cannot be read: {error}")
+                section.problems.append(f"{name}: the file cannot be read: {error}")
         yield files, empty
 
 
-def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | None:
+def _read_file(
+    name: str, group: Group, cursor: Any, expected_owner: Owner
+) -> ReplicaFile | None:
     """Read a file's metadata, or return None if it was never initialised.
 
     :raises StartError: the file belongs to another replica.
@@ -183,7 +185,7 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
     """
     if owner.is_fresh(cursor):
         return None
-    owner.check(cursor, mine, f"{name}.db")
+    owner.check(cursor, expected_owner, f"{name}.db")
     schema.check(cursor)
     return ReplicaFile(
         replica=name,
@@ -196,10 +198,12 @@ def _file(name: str, group: Group, cursor: Any, mine: Owner) -> ReplicaFile | No
     )
 
 
-def current(files: Sequence[ReplicaFile], chapter: Chapter) -> list[ReplicaFile]:
+def current_files(
+    files: Sequence[ReplicaFile], section: ReportSection
+) -> list[ReplicaFile]:
     """Return a group's files, without those that predate a recovery or restore."""
     epoch = max((file.epoch for file in files), default=0)
-    chapter.notes += [
+    section.notes += [
         f"{file.replica}: the file is from before a recovery or restore: left out"
         for file in files
         if file.epoch < epoch
@@ -212,7 +216,7 @@ def voters(files: Sequence[ReplicaFile]) -> tuple[str, ...]:
     return max(files, key=lambda file: file.applied_index).voters
 
 
-def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
+def admitted_files(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
     """Return the voters' files that count towards a quorum.
 
     A file that replaced a lost one counts only after it has been admitted.
@@ -220,10 +224,10 @@ def counted(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
     newest = max(files, key=lambda file: file.applied_index, default=None)
     if newest is None:
         return []
-    founders = owner.founders(newest.meta)
+    admitted_ids = owner.founders(newest.meta)
     return [
         file
         for file in files
-        if founders.get(file.replica) == file.meta["file_id"]
+        if admitted_ids.get(file.replica) == file.meta["file_id"]
         and file.replica in newest.voters
     ]

@@ -20,6 +20,6 @@ Read in this order::
 
 The customers and the checks on their responses are in
 :mod:`cartnet.verification.workload`. The simulator passes its own
-:class:`~cartnet.base.environment.Seams` to the production classes, which never import
-it.
+:class:`~cartnet.base.environment.Environment` to the production classes, which never
+import it.
 """

@@ -14,7 +14,7 @@ from twisted.internet.interfaces import IReactorTime
 from zope.interface import implementer
 
 if TYPE_CHECKING:
-    from cartnet.verification.simulator.process import Process
+    from cartnet.verification.simulator.process import SimulatedProcess
 
 
 LATE_SECONDS: Final = 1e-9
@@ -40,7 +40,7 @@ class SimulatedClock:
     def __init__(self) -> None:
         self.events = 0
         self._now = 0.0
-        self._at_once = 0
+        self._calls_this_instant = 0
         self._scheduled = 0
         self._heap: list[tuple[float, int, DelayedCall]] = []
 
@@ -64,7 +64,7 @@ class SimulatedClock:
             if call.active() and due == call.getTime()
         )
 
-    def again(self, call: DelayedCall) -> None:
+    def run_missed(self, call: DelayedCall) -> None:
         """Reschedule a call that was missed, so that it runs now."""
         if call.active():
             call.time, call.delayed_time = self._now, 0
@@ -80,8 +80,12 @@ class SimulatedClock:
             return False
         heapq.heappop(self._heap)
         due = call.getTime()
-        self._at_once = self._at_once + 1 if due == self._now else 0
-        assert self._at_once < CALLS_AT_ONCE_MAX, f"{call} is due again and again"
+        self._calls_this_instant = (
+            self._calls_this_instant + 1 if due == self._now else 0
+        )
+        assert self._calls_this_instant < CALLS_AT_ONCE_MAX, (
+            f"{call} is due again and again"
+        )
         self._now = due
         self.events += 1
         call.called = 1
@@ -144,7 +148,7 @@ class HostClock:
     """
 
     def __init__(
-        self, clock: SimulatedClock, process: Process, rate: float = 1.0
+        self, clock: SimulatedClock, process: SimulatedProcess, rate: float = 1.0
     ) -> None:
         self.rate = rate
         self._clock = clock
@@ -167,10 +171,10 @@ class HostClock:
         return tuple(call for call in calls if call.func == self._due)
 
     def _due(self, call: DelayedCall, function: Callable[[], object]) -> None:
-        if self._process.asleep:
+        if self._process.paused:
             # The call can still be cancelled by an earlier event once the process
             # resumes.
             call.called = 0
-            self._process.enter(self._clock.again, call)
+            self._process.enter(self._clock.run_missed, call)
         else:
             self._process.enter(function)

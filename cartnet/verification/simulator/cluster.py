@@ -16,28 +16,28 @@ from twisted.logger import ILogObserver, LogEvent, Logger, globalLogPublisher
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-from cartnet.base.limits import CHECKED_FIRST_BYTES_MAX
+from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
 from cartnet.config.configuration import parse
-from cartnet.config.placement import Plan
-from cartnet.replication.client.discovery import Finding
+from cartnet.config.placement import ProcessPlan
+from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.client.group import GroupClient
-from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Group, Member
-from cartnet.replication.raft.messages import Roster
+from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.schema import OWN_TABLES
-from cartnet.server.roles import Replicas, group_clients
+from cartnet.server.roles import ReplicaFactory, group_clients
 from cartnet.shop.accounts.passwords import SALT_BYTES
-from cartnet.verification.simulator.network import Link
+from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
 from cartnet.verification.simulator.world import World
-from cartnet.verification.workload.findings import Incorrect
+from cartnet.verification.workload.findings import GuaranteeViolation
 
 if TYPE_CHECKING:
     from random import Random
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.base.logs.files import Logs
     from cartnet.config.shop import Terms
     from cartnet.replication.replica.replica import Replica
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 
-SMALL = f"""
+SMALL_CONFIGURATION = f"""
 [cluster]
 name = simulated
 data = nowhere
@@ -67,7 +67,7 @@ password = {OPERATOR_PASSWORD}
 CALL_SECONDS_MAX = 30.0
 """Every call has its own timeout, so a call that takes longer than this is a bug."""
 
-FORMER_CLIENTS: Final = 0.3
+OLD_CLIENT_FRACTION: Final = 0.3
 """The fraction of customers that use the old release's client during an upgrade."""
 
 
@@ -113,7 +113,7 @@ class SimulatedLogs:
         return Logger(namespace=name, observer=cast("Any", observe))
 
     @contextmanager
-    def unhandled(self) -> Iterator[None]:
+    def collect_unhandled_errors(self) -> Iterator[None]:
         """Also collect the failures that Twisted logs while the context is active.
 
         Twisted logs an unhandled error when its Deferred is garbage-collected.
@@ -131,7 +131,7 @@ class SimulatedLogs:
             globalLogPublisher.removeObserver(observe)
 
 
-class _Operator:
+class _TrustedCaller:
     """A ``Caller`` that has authenticated with the cluster's secret."""
 
     trusted = True
@@ -162,9 +162,9 @@ class SimulatedCluster:
     def __init__(
         self,
         seed: int,
-        configuration: str = SMALL,
-        new_link: Callable[[], Link] = Link,
-        former: Release | None = None,
+        configuration: str = SMALL_CONFIGURATION,
+        new_link: Callable[[], NetworkLink] = NetworkLink,
+        old_release: Release | None = None,
         terms: Terms | None = None,
     ) -> None:
         """:param terms: overrides the shop's terms, to allow very short deadlines."""
@@ -173,21 +173,21 @@ class SimulatedCluster:
         if terms is not None:
             shop = replace(self.configuration.shop, terms=terms)
             self.configuration = replace(self.configuration, shop=shop)
-        self.topology = self._founded = self.configuration.topology
+        self.topology = self._initial_topology = self.configuration.topology
         self.logs = SimulatedLogs(self.world)
         self.replicas: dict[str, Replica] = {}
-        self.started: Callable[[Replica], None] | None = None
-        self.stopped: Callable[[Replica], None] | None = None
-        self.stepped: Callable[[Replica], None] | None = None
-        self.behind: set[str] = set()
-        self.provided: Callable[[Group, str], None] | None = None
-        self.rosters: dict[str, Roster] = {}
-        self.changes = False
-        self.books: dict[str, Book] = {}
-        self.checked_first_bytes = CHECKED_FIRST_BYTES_MAX
-        self.former = former
-        self._written = configuration
-        self._plan = Plan(self.configuration, self.topology.names)
+        self.on_start: Callable[[Replica], None] | None = None
+        self.on_disk_failure: Callable[[Replica], None] | None = None
+        self.on_step: Callable[[Replica], None] | None = None
+        self.old_hosts: set[str] = set()
+        self.on_host_added: Callable[[Group, str], None] | None = None
+        self.committed_configurations: dict[str, ClusterConfiguration] = {}
+        self.has_member_changes = False
+        self.membership_views: dict[str, MembershipView] = {}
+        self.checked_first_bytes = STARTUP_SCRUB_BYTES_MAX
+        self.old_release = old_release
+        self._configuration_text = configuration
+        self._plan = ProcessPlan(self.configuration, self.topology.names)
         self._plans = dict.fromkeys(self.topology.names, self._plan)
         for group in self.topology.groups:
             for member in group.members:
@@ -198,41 +198,47 @@ class SimulatedCluster:
         for name in names or self.topology.names:
             assert name not in self.replicas, f"{name} runs already"
             replica = self.replicas[name] = self._make(name)
-            if self.started is not None:
-                self.started(replica)
-            if self.stepped is not None:
+            if self.on_start is not None:
+                self.on_start(replica)
+            if self.on_step is not None:
                 process = self.world.hosts[name].process
-                process.stepped = partial(self.stepped, replica)
+                process.on_step = partial(self.on_step, replica)
             replica.listen()
-            started = replica.start().addErrback(self._refused, replica)
-            started.addErrback(replica.failed_by)
-            replica.failed.addErrback(self._failed, replica)
+            started = replica.start().addErrback(self._on_start_error, replica)
+            started.addErrback(replica.on_failure)
+            replica.failed.addErrback(self._on_replica_failed, replica)
 
     def _make(self, name: str) -> Replica:
         """Build a replica of the release that is installed on its host."""
-        seams, logs = self.world.hosts[name].seams, cast("Logs", self.logs)
-        if name not in self.behind:
-            return Replicas(
+        environment, logs = self.world.hosts[name].environment, cast("Logs", self.logs)
+        if name not in self.old_hosts:
+            return ReplicaFactory(
                 self._plans[name],
-                seams,
+                environment,
                 logs,
                 QuickHasher(),
                 checked_first_bytes=self.checked_first_bytes,
-                book=self._book(name, self._plans[name]),
+                book=self._membership_view(name, self._plans[name]),
             ).make(name)
-        assert self.former is not None
-        return self.former.replica(name, self._written, seams, logs, QuickHasher())
+        assert self.old_release is not None
+        return self.old_release.replica(
+            name, self._configuration_text, environment, logs, QuickHasher()
+        )
 
-    def _book(self, host: str, plan: Plan) -> Book | None:
+    def _membership_view(self, host: str, plan: ProcessPlan) -> MembershipView | None:
         """Return a host's membership view, and start discovery on first use."""
-        if self.changes and host not in self.books:
-            book = self.books[host] = Book(plan.configuration.topology)
-            seams = self.seams(host)
-            clients = group_clients(plan.configuration, seams, host, book=book)
-            seams.clock.callLater(0, Finding(book, clients, seams.clock).start)
-        return self.books.get(host)
+        if self.has_member_changes and host not in self.membership_views:
+            view = self.membership_views[host] = MembershipView(
+                plan.configuration.topology
+            )
+            environment = self.environment(host)
+            clients = group_clients(plan.configuration, environment, host, book=view)
+            environment.clock.callLater(
+                0, Discovery(view, clients, environment.clock).start
+            )
+        return self.membership_views.get(host)
 
-    def provide(self, group_name: str, *, first: bool = False) -> Member:
+    def add_host(self, group_name: str, *, first: bool = False) -> Member:
         """Create a host for a group's next replica.
 
         Only the new host's configuration lists the new replica.
@@ -241,14 +247,14 @@ class SimulatedCluster:
         """
         group = self.topology.group(group_name)
         number = self.topology.groups.index(group)
-        address = f"{1 if first else 11}.0.{number}.{group.places + 1}:5005"
-        member = Member(group.name_at(group.places), address)
+        address = f"{1 if first else 11}.0.{number}.{group.slot_count + 1}:5005"
+        member = Member(group.name_at(group.slot_count), address)
         host = self.world.host(member.name, address)
         host.disk.speed = self.world.hosts[group.names[0]].disk.speed
         self._configure(replace(group, members=(*group.members, member)))
         self._plans[member.name] = self._plan
-        if self.provided is not None:
-            self.provided(group, member.name)
+        if self.on_host_added is not None:
+            self.on_host_added(group, member.name)
         return member
 
     def retire(self, name: str) -> None:
@@ -260,53 +266,57 @@ class SimulatedCluster:
         group = replace(group, members=members, vacant=(*group.vacant, name))
         self._configure(group)
         self._plans = {
-            each: _having(self._plans[each], group) for each in self.topology.names
+            each: _with_group(self._plans[each], group) for each in self.topology.names
         }
 
     def _configure(self, group: Group) -> None:
-        self._plan = _having(self._plan, group)
+        self._plan = _with_group(self._plan, group)
         self.configuration = self._plan.configuration
         self.topology = self.configuration.topology
 
-    def roster(self, group: str) -> Roster:
+    def committed_configuration(self, group: str) -> ClusterConfiguration:
         """Return a group's last committed cluster configuration."""
-        first = self._founded.group(group)
+        first = self._initial_topology.group(group)
         members = {member.name: member.address for member in first.members}
-        return self.rosters.get(group) or Roster(members, (), first.places, 0)
+        return self.committed_configurations.get(group) or ClusterConfiguration(
+            members, (), first.slot_count, 0
+        )
 
-    def ask(self, replica: str, call: str, /, **args: str) -> Deferred[Any]:
+    def call_as_operator(
+        self, replica: str, call: str, /, **args: str
+    ) -> Deferred[Any]:
         """Deliver an operator's request to a replica at once, bypassing the network."""
         request = Request(id=1, call=call, args=msgspec.Raw(msgspec.json.encode(args)))
-        asked = maybeDeferred(self.replicas[replica].call, request, _Operator())
-        if self.stepped is not None:
-            self.stepped(self.replicas[replica])
-        return asked
+        response = maybeDeferred(self.replicas[replica].call, request, _TrustedCaller())
+        if self.on_step is not None:
+            self.on_step(self.replicas[replica])
+        return response
 
-    def _refused(self, reason: Failure, replica: Replica) -> Failure | None:
+    def _on_start_error(self, reason: Failure, replica: Replica) -> Failure | None:
         """Treat it as expected when the old release rejects an upgraded file."""
-        if replica.name not in self.behind or reason.check(StartError) is None:
+        if replica.name not in self.old_hosts or reason.check(StartError) is None:
             return reason
         self.world.clock.callLater(0, self._end, replica)
         return None
 
-    def _failed(self, reason: Failure, replica: Replica) -> None:
+    def _on_replica_failed(self, reason: Failure, replica: Replica) -> None:
         """Handle a replica that stopped itself, rebuilding its file if it asks for
         that.
         """
-        if not (replica.file_is_lost or replica.tries_again):
+        if not (replica.must_quarantine or replica.restart_later):
             self.logs.failures.append(reason)
             return
         try:
             # If the replica was killed meanwhile, the disk belongs to its successor.
-            runs = self.replicas.get(replica.name) is replica
-            if self.stopped is not None and runs:
-                self.stopped(replica)
-        except Incorrect:
+            is_running = self.replicas.get(replica.name) is replica
+            if self.on_disk_failure is not None and is_running:
+                self.on_disk_failure(replica)
+        except GuaranteeViolation:
             self.logs.failures.append(Failure())
-        what = self._begin_anew if replica.begins_anew else self._end
-        self.world.clock.callLater(0, what, replica)
+        action = self._restart_with_empty_disk if replica.restart_at_once else self._end
+        self.world.clock.callLater(0, action, replica)
 
-    def _begin_anew(self, replica: Replica) -> None:
+    def _restart_with_empty_disk(self, replica: Replica) -> None:
         if self.replicas.get(replica.name) is replica:
             self.kill(replica.name)
             self.world.hosts[replica.name].disk.wipe()
@@ -316,31 +326,34 @@ class SimulatedCluster:
         """End a replica's process. The nemesis restarts it later."""
         if self.replicas.get(replica.name) is replica:
             self.kill(replica.name)
-            if replica.file_is_lost:
+            if replica.must_quarantine:
                 self.world.hosts[replica.name].disk.wipe()
 
     def kill(self, *names: str, power_lost: bool = False) -> None:
         """Kill the named replicas, as SIGKILL or a power cut would."""
         for name in names:
             del self.replicas[name]
-            self.books.pop(name, None)
+            self.membership_views.pop(name, None)
             self.world.hosts[name].crash(power_lost=power_lost)
 
-    def all_count(self, group: str) -> bool:
+    def is_fully_joined(self, group: str) -> bool:
         """Return whether all members of a group run and count towards its quorum.
 
         Every member's view is checked, because a replica that started on an old copy of
         a replaced file believes for a while that it counts.
         """
-        roster = self.roster(group)
+        configuration = self.committed_configuration(group)
         return all(
             (replica := self.replicas.get(member)) is not None
             and replica.gate.state == "alive"
             and replica.status().role not in ("learner", "-")
             and replica.raft is not None
-            and replica.raft.uncounted.isdisjoint(roster.members)
-            and (not self.changes or replica.raft.rosters.latest.index == roster.index)
-            for member in roster.members
+            and replica.raft.uncounted.isdisjoint(configuration.members)
+            and (
+                not self.has_member_changes
+                or replica.raft.configurations.latest.index == configuration.index
+            )
+            for member in configuration.members
         )
 
     def leader(self, group: str) -> str | None:
@@ -350,7 +363,7 @@ class SimulatedCluster:
         leaders = [
             replica
             for name, replica in self.replicas.items()
-            if replica.group.name == group and replica.leads
+            if replica.group.name == group and replica.is_leader
         ]
         return max(leaders, key=lambda replica: replica.term).name if leaders else None
 
@@ -361,11 +374,11 @@ class SimulatedCluster:
     def run_until(self, condition: Callable[[], bool], *, seconds_max: float) -> float:
         """Run until ``condition`` holds, and return the elapsed simulated seconds."""
         start = self.world.clock.seconds()
-        came = self.world.clock.run_while(
+        succeeded = self.world.clock.run_while(
             lambda: not condition(), seconds_max=seconds_max
         )
         self.check()
-        assert came, f"it did not come within {seconds_max} s"
+        assert succeeded, f"it did not come within {seconds_max} s"
         return self.world.clock.seconds() - start
 
     def run_until_serving(self, *, seconds_max: float = 10.0) -> float:
@@ -381,23 +394,25 @@ class SimulatedCluster:
 
     def clients(self, host: str = "client") -> dict[str, GroupClient]:
         """Create a client for each group, on the given host."""
-        seams = self.seams(host)
-        if self.former is not None:
+        environment = self.environment(host)
+        if self.old_release is not None:
             chance = self.random(f"{host} release").random()
-            if chance < FORMER_CLIENTS:
-                return self.former.clients(self._written, seams, host)
-        book = self._book(host, self._plan)
-        return group_clients(self.configuration, seams, host, book=book)
+            if chance < OLD_CLIENT_FRACTION:
+                return self.old_release.clients(
+                    self._configuration_text, environment, host
+                )
+        book = self._membership_view(host, self._plan)
+        return group_clients(self.configuration, environment, host, book=book)
 
-    def seams(self, host: str) -> Seams:
+    def environment(self, host: str) -> Environment:
         """Return the environment of a customer's host."""
-        return self.world.host(host).seams
+        return self.world.host(host).environment
 
     def random(self, purpose: str) -> Random:
         """Return the random stream for the given purpose."""
         return self.world.random(purpose)
 
-    def do(self, work: Awaitable[T]) -> T:
+    def run_until_complete(self, work: Awaitable[T]) -> T:
         """Run until ``work`` is done; return its result or raise its error."""
         outcome: list[Any] = []
         ensureDeferred(cast("Any", work)).addBoth(outcome.append)
@@ -430,10 +445,10 @@ class SimulatedCluster:
         return file.connection.cursor()
 
 
-def _having(plan: Plan, group: Group) -> Plan:
+def _with_group(plan: ProcessPlan, group: Group) -> ProcessPlan:
     """Return a copy of ``plan`` in which ``group`` replaces the group of that name."""
-    topology = plan.configuration.topology.having(group)
-    return Plan(replace(plan.configuration, topology=topology), topology.names)
+    topology = plan.configuration.topology.with_group(group)
+    return ProcessPlan(replace(plan.configuration, topology=topology), topology.names)
 
 
 def _rows(cursor: Any, table: str) -> list[Any]:

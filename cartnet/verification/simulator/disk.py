@@ -17,8 +17,8 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.verification.simulator.process import Process
-from cartnet.verification.workload.findings import Incorrect
+from cartnet.verification.simulator.process import SimulatedProcess
+from cartnet.verification.workload.findings import GuaranteeViolation
 
 if TYPE_CHECKING:
     from cartnet.verification.simulator.clock import SimulatedClock
@@ -45,7 +45,7 @@ LEVEL_FULL: Final = 2
 
 
 @dataclass
-class Speed:
+class DiskSpeed:
     """The mean durations of a job and of a sync, in seconds (exponentially
     distributed).
     """
@@ -77,19 +77,19 @@ class SimulatedDisk:
         a part of the unsynced writes.
     """
 
-    def __init__(self, clock: SimulatedClock, random: Random, speed: Speed) -> None:
+    def __init__(self, clock: SimulatedClock, random: Random, speed: DiskSpeed) -> None:
         self.clock = clock
         self.random = random
         self.speed = speed
-        self.files: dict[Path, File] = {}
+        self.files: dict[Path, SimulatedFile] = {}
         self.marks: dict[Path, int] = {}
         # These dicts serve as ordered sets.
         self.before: dict[Hook, None] = {}
         self.after: dict[Hook, None] = {}
-        self.synced: dict[Callable[[], None], None] = {}
-        self.written: Callable[[File], None] | None = None
-        self.process = Process()
-        self.refused = self.hurt = False
+        self.after_sync: dict[Callable[[], None], None] = {}
+        self.on_written: Callable[[SimulatedFile], None] | None = None
+        self.process = SimulatedProcess()
+        self.has_failed_statement = self.damaged = False
         self.generation = 0
         self.tearing = False
         self.lost = self.torn = 0
@@ -101,7 +101,7 @@ class SimulatedDisk:
         """Keep every new sync from finishing until ``seconds`` from now."""
         self._stalled_until = self.clock.seconds() + seconds
 
-    def go_on(self) -> None:
+    def end_stall(self) -> None:
         """End the stall and let the delayed syncs finish."""
         self._stalled_until = 0.0
         for sync in self._stalled:
@@ -114,7 +114,7 @@ class SimulatedDisk:
         """The minimum duration of a sync that starts now."""
         return max(0.0, self._stalled_until - self.clock.seconds())
 
-    def stalled(self, sync: DelayedCall) -> None:
+    def add_stalled_sync(self, sync: DelayedCall) -> None:
         """Register a stalled sync, so that :meth:`end_stall` can finish it."""
         self._stalled.append(sync)
 
@@ -122,28 +122,28 @@ class SimulatedDisk:
         if path not in self.files:
             if read_only:
                 raise sqlite3.OperationalError(f"unable to open database file: {path}")
-            self.files[path] = File(self)
+            self.files[path] = SimulatedFile(self)
         worker = SimulatedWorker(self, self.files[path], read_only)
         self._workers[worker] = None
         return worker
 
-    def mark(self, path: Path, epoch: int) -> None:
+    def write_join_marker(self, path: Path, epoch: int) -> None:
         self.marks[path] = epoch
 
-    def marked(self, path: Path) -> int | None:
+    def read_join_marker(self, path: Path) -> int | None:
         return self.marks.get(path)
 
-    def rest(self) -> None:
+    def yield_to_threads(self) -> None:
         """Do nothing: a simulated job uses no CPU time, so it need not yield."""
 
-    def closed(self, worker: SimulatedWorker) -> None:
+    def remove_worker(self, worker: SimulatedWorker) -> None:
         self._workers.pop(worker, None)
 
     def crash(self, *, power_lost: bool) -> None:
         """Drop all jobs and connections. A power cut may also lose unsynced writes."""
         self.process.end()
-        self.process = Process()
-        self.refused = False
+        self.process = SimulatedProcess()
+        self.has_failed_statement = False
         self._stalled.clear()
         self._workers.clear()
         for file in self.files.values():
@@ -160,68 +160,68 @@ class SimulatedDisk:
         """Replace all files with an old or corrupt copy, while no process runs."""
         assert not self._workers
         self.generation += 1
-        self.hurt = True
-        self.files = {path: File(self, image) for path, image in copy.items()}
+        self.damaged = True
+        self.files = {path: SimulatedFile(self, image) for path, image in copy.items()}
 
     def wipe(self) -> None:
         """Delete all files. Call this only while no process runs."""
         assert not self._workers
         self.generation += 1
-        self.hurt = False
+        self.damaged = False
         self.files.clear()
 
-    def call(self, hooks: dict[Hook, None], sql: str) -> None:
+    def run_hooks(self, hooks: dict[Hook, None], sql: str) -> None:
         """Call each hook with an SQL statement. A hook may raise to fail it."""
         try:
             for hook in tuple(hooks):
                 hook(sql)
         except (sqlite3.Error, SyncFailed):
-            self.refused = True
+            self.has_failed_statement = True
             raise
 
 
-class Cursor(sqlite3.Cursor):
-    connection: Connection
+class HookedCursor(sqlite3.Cursor):
+    connection: HookedConnection
 
     @override
-    def execute(self, sql: str, parameters: Any = (), /) -> Cursor:
+    def execute(self, sql: str, parameters: Any = (), /) -> HookedCursor:
         if sql.startswith("INSERT") and not self.connection.in_transaction:
             # SQLite would commit implicitly. Commit explicitly so that fault hooks see
             # it.
             self.execute("BEGIN IMMEDIATE")
             self.execute(sql, parameters)
             return self.execute("COMMIT")
-        self.connection.notice(sql)
+        self.connection.before_statement(sql)
         super().execute(sql, parameters)
-        self.connection.noticed(sql)
+        self.connection.after_statement(sql)
         return self
 
     @override
-    def executemany(self, sql: str, parameters: Any, /) -> Cursor:
-        self.connection.notice(sql)
+    def executemany(self, sql: str, parameters: Any, /) -> HookedCursor:
+        self.connection.before_statement(sql)
         super().executemany(sql, parameters)
-        self.connection.noticed(sql)
+        self.connection.after_statement(sql)
         return self
 
 
-class Connection(sqlite3.Connection):
+class HookedConnection(sqlite3.Connection):
     """A connection that reports every statement to its file's hooks."""
 
-    file: File
+    file: SimulatedFile
 
     @override
-    def cursor(self, factory: Any = Cursor) -> Any:
+    def cursor(self, factory: Any = HookedCursor) -> Any:
         return super().cursor(factory)
 
     @override
     def close(self) -> None:
         """Do nothing: closing the connection would destroy the in-memory database."""
 
-    def notice(self, sql: str) -> None:
-        self.file.notice(sql)
+    def before_statement(self, sql: str) -> None:
+        self.file.before_statement(sql)
 
-    def noticed(self, sql: str) -> None:
-        self.file.noticed(sql)
+    def after_statement(self, sql: str) -> None:
+        self.file.after_statement(sql)
 
     def plain_cursor(self) -> sqlite3.Cursor:
         """Return a cursor whose statements bypass the hooks."""
@@ -236,7 +236,7 @@ class Connection(sqlite3.Connection):
         except sqlite3.OperationalError:
             return b""
 
-    def level(self) -> int:
+    def synchronous_level(self) -> int:
         """Return the value of ``PRAGMA synchronous``."""
         found = self.plain_cursor().execute("PRAGMA synchronous").fetchone()
         level = found[0]
@@ -244,7 +244,7 @@ class Connection(sqlite3.Connection):
         return level
 
 
-class File:
+class SimulatedFile:
     """One SQLite file, whose workers take turns on a single connection.
 
     A job runs at one simulated instant, so no other job sees it half done, as in WAL
@@ -253,10 +253,10 @@ class File:
 
     def __init__(self, disk: SimulatedDisk, image: bytes | None = None) -> None:
         self.interrupted = False
-        self._reads = False
+        self._is_read_job = False
         self.disk = disk
         # The images that a power cut may leave, oldest first. Empty if all is synced.
-        self._left: list[bytes] = []
+        self._crash_images: list[bytes] = []
         self._connect(image)
 
     def run(self, job: Job, *, read_only: bool) -> tuple[Any, bool]:
@@ -265,54 +265,54 @@ class File:
         :raises GuaranteeViolation: a check on the job's statements failed.
         """
         self._level_at_commit = 0
-        self._reads = read_only
+        self._is_read_job = read_only
         tearing = self.disk.tearing and not read_only
-        if tearing and not self._left:
-            self._left.append(self.connection.image())
+        if tearing and not self._crash_images:
+            self._crash_images.append(self.connection.image())
         try:
             result = job(self.connection)
             assert not self.connection.in_transaction, "a job ends its transaction"
             synced = self._level_at_commit >= LEVEL_FULL and not read_only
-        except Incorrect:
+        except GuaranteeViolation:
             raise  # A failed check must not look like a disk error.
         except BaseException:
             result, synced = Failure(), False
             self.connection.rollback()
         self.interrupted = False
         if tearing and self._level_at_commit and not synced:
-            self._left.append(self.connection.image())
+            self._crash_images.append(self.connection.image())
         return result, synced
 
-    def synced(self) -> None:
+    def mark_synced(self) -> None:
         """Record that everything committed so far is durable."""
-        self._left.clear()
+        self._crash_images.clear()
 
     @property
-    def is_safe(self) -> bool:
+    def is_synced(self) -> bool:
         """Whether everything committed would survive a power cut."""
-        return not self._left
+        return not self._crash_images
 
     def plain_cursor(self) -> sqlite3.Cursor:
         """Return a cursor whose statements bypass the hooks."""
         return self.connection.plain_cursor()
 
-    def notice(self, sql: str) -> None:
+    def before_statement(self, sql: str) -> None:
         head = sql.lstrip()[:18].upper()
         # A reader's COMMIT does not touch the disk.
-        if not (self._reads and head.startswith("COMMIT")):
-            self.disk.call(self.disk.before, sql)
+        if not (self._is_read_job and head.startswith("COMMIT")):
+            self.disk.run_hooks(self.disk.before, sql)
         if self.interrupted and not head.startswith("ROLLBACK"):
             raise sqlite3.OperationalError("interrupted")
         if head.startswith("PRAGMA SYNCHRONOUS"):
             # From now on, commits at a lower level may be lost.
-            if not self._left:
-                self._left.append(self.connection.image())
+            if not self._crash_images:
+                self._crash_images.append(self.connection.image())
         elif head.startswith("COMMIT"):
-            self._level_at_commit = self.connection.level()
+            self._level_at_commit = self.connection.synchronous_level()
 
-    def noticed(self, sql: str) -> None:
-        if not self._reads:
-            self.disk.call(self.disk.after, sql)
+    def after_statement(self, sql: str) -> None:
+        if not self._is_read_job:
+            self.disk.run_hooks(self.disk.after, sql)
 
     def crash(self, *, lose_unsynced: bool) -> None:
         """Roll back the open transaction.
@@ -322,12 +322,12 @@ class File:
         """
         self.connection.rollback()
         image = self.connection.image()
-        if lose_unsynced and self._left:
-            chosen = self.disk.random.randrange(len(self._left))
-            self.disk.lost += self._left[chosen] != image
+        if lose_unsynced and self._crash_images:
+            chosen = self.disk.random.randrange(len(self._crash_images))
+            self.disk.lost += self._crash_images[chosen] != image
             self.disk.torn += chosen > 0
-            image = self._left[chosen]
-        self._left.clear()
+            image = self._crash_images[chosen]
+        self._crash_images.clear()
         self._close()
         self._connect(image)
 
@@ -335,7 +335,7 @@ class File:
         self.connection = sqlite3.connect(
             ":memory:",
             isolation_level=None,
-            factory=Connection,
+            factory=HookedConnection,
             # Any thread may garbage-collect the connection and close it.
             check_same_thread=False,
         )
@@ -355,7 +355,9 @@ class SimulatedWorker:
     the result.
     """
 
-    def __init__(self, disk: SimulatedDisk, file: File, read_only: bool) -> None:
+    def __init__(
+        self, disk: SimulatedDisk, file: SimulatedFile, read_only: bool
+    ) -> None:
         self._disk = disk
         self._file = file
         self._read_only = read_only
@@ -389,11 +391,11 @@ class SimulatedWorker:
             return
         if self._waiting:
             self._busy = self._started = True
-            self._later(self._disk.speed.job, self._run, *self._waiting.popleft())
+            self._schedule(self._disk.speed.job, self._run, *self._waiting.popleft())
         elif self._closing is not None:
             self._busy = True
-            self._disk.closed(self)
-            self._later(self._disk.speed.job, self._closing.callback, None)
+            self._disk.remove_worker(self)
+            self._schedule(self._disk.speed.job, self._closing.callback, None)
 
     def _run(self, job: Job, done: Deferred[Any]) -> None:
         result, synced = self._file.run(job, read_only=self._read_only)
@@ -403,21 +405,21 @@ class SimulatedWorker:
             return
         if synced:
             seconds_min = self._disk.sync_seconds_min
-            sync = self._later(
+            sync = self._schedule(
                 self._disk.speed.sync,
-                self._synced,
+                self._on_synced,
                 done,
                 result,
                 seconds_min=seconds_min,
             )
             if seconds_min:
-                self._disk.stalled(sync)
+                self._disk.add_stalled_sync(sync)
         else:
             self._finish(done, result)
 
-    def _synced(self, done: Deferred[Any], result: Any) -> None:
-        self._file.synced()
-        for hook in tuple(self._disk.synced):
+    def _on_synced(self, done: Deferred[Any], result: Any) -> None:
+        self._file.mark_synced()
+        for hook in tuple(self._disk.after_sync):
             hook()
         if self._process.alive:
             self._finish(done, result)
@@ -425,13 +427,13 @@ class SimulatedWorker:
     def _finish(self, done: Deferred[Any], result: Any) -> None:
         self._busy = False
         failed = isinstance(result, Failure)
-        if self._disk.written is not None and not self._read_only and not failed:
-            self._disk.written(self._file)
+        if self._disk.on_written is not None and not self._read_only and not failed:
+            self._disk.on_written(self._file)
         self._next()
         if not done.called:  # It may have been cancelled.
             done.callback(result)
 
-    def _later(
+    def _schedule(
         self,
         mean: float,
         function: Callable[..., None],

@@ -22,8 +22,8 @@ from zope.interface import implementer
 
 from cartnet.base import limits
 from cartnet.replication.cluster.address import split
-from cartnet.verification.simulator.network import Link, Links
-from cartnet.verification.simulator.transport import Transport
+from cartnet.verification.simulator.network import LinkLayer, NetworkLink
+from cartnet.verification.simulator.transport import SimulatedTransport
 
 if TYPE_CHECKING:
     from random import Random
@@ -31,7 +31,7 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.clock import SimulatedClock
 
 
-class SimulatedNetwork(Links):
+class SimulatedNetwork(LinkLayer):
     """All links, listening ports and connections of one simulated world."""
 
     def __init__(
@@ -39,45 +39,47 @@ class SimulatedNetwork(Links):
         clock: SimulatedClock,
         random: Callable[[str], Random],
         trace: Callable[[str, str, bytes], None],
-        new_link: Callable[[], Link] = Link,
+        new_link: Callable[[], NetworkLink] = NetworkLink,
     ) -> None:
         super().__init__(clock, random, trace, new_link)
-        self._homes: dict[str, str] = {}
+        self._host_by_address: dict[str, str] = {}
         self._ips: dict[str, str] = {}
         self._ports: dict[str, SimulatedPort] = {}
-        self.living: dict[Transport, None] = {}
+        self.open_transports: dict[SimulatedTransport, None] = {}
         self._ephemeral_port = 40_000
 
-    def place(self, host: str, address: str) -> None:
+    def assign_address(self, host: str, address: str) -> None:
         """Assign ``address`` to a host, so that it is reachable before anything
         listens.
         """
-        self._homes[address] = host
+        self._host_by_address[address] = host
         self._ips.setdefault(host, split(address)[0])
 
-    def ends(self, host: str | None = None) -> list[Transport]:
+    def transports(self, host: str | None = None) -> list[SimulatedTransport]:
         """Return the open transports of one host, or of all hosts, oldest first."""
-        return [end for end in self.living if host is None or end.local == host]
+        return [
+            end for end in self.open_transports if host is None or end.local == host
+        ]
 
     def crash(self, host: str) -> None:
         """Close a crashed host's ports and reset its connections."""
         for address, port in list(self._ports.items()):
             if port.host == host:
                 del self._ports[address]
-        for end in self.ends(host):
-            end.vanish()
+        for end in self.transports(host):
+            end.close_silently()
 
-    def woke(self, host: str) -> None:
+    def deliver_pending(self, host: str) -> None:
         """Deliver the data that arrived while a host's process was paused."""
-        for end in self.ends(host):
+        for end in self.transports(host):
             end.deliver()
 
-    def listens(self, address: str) -> bool:
+    def is_listening(self, address: str) -> bool:
         return address in self._ports
 
-    def home(self, address: str) -> str:
+    def host_at(self, address: str) -> str:
         """Return the host that has ``address``. An unknown address is its own host."""
-        return self._homes.get(address, address)
+        return self._host_by_address.get(address, address)
 
     def ip(self, host: str) -> str:
         return self._ips.get(host, "127.0.0.1")
@@ -93,7 +95,7 @@ class SimulatedNetwork(Links):
         if port.address in self._ports:
             in_use = OSError(98, "Address already in use")
             raise error.CannotListenError(*split(port.address), in_use)
-        self._homes.setdefault(port.address, port.host)
+        self._host_by_address.setdefault(port.address, port.host)
         self._ports[port.address] = port
 
     def close_port(self, port: SimulatedPort) -> None:
@@ -175,11 +177,13 @@ class SimulatedClientEndpoint:
         self._network, self._process, self._address = network, process, address
 
     def connect(self, protocolFactory: IProtocolFactory) -> Deferred[IProtocol]:
-        attempt = Attempt(self._network, self._process, self._address, protocolFactory)
+        attempt = ConnectionAttempt(
+            self._network, self._process, self._address, protocolFactory
+        )
         return attempt.start()
 
 
-class Attempt:
+class ConnectionAttempt:
     """A connection attempt, which takes one round trip to establish both sides."""
 
     def __init__(
@@ -191,21 +195,21 @@ class Attempt:
     ) -> None:
         self._network, self._process = network, process
         self._address, self._factory = address, factory
-        self._source, self._target = process.host, network.home(address)
-        self._made: Deferred[IProtocol] = Deferred(self._cancelled)
-        self._over = False
+        self._source, self._target = process.host, network.host_at(address)
+        self._connected: Deferred[IProtocol] = Deferred(self._on_cancelled)
+        self._finished = False
 
     def start(self) -> Deferred[IProtocol]:
-        self._patience = self._network.clock.callLater(
+        self._timeout = self._network.clock.callLater(
             limits.CONNECT_SECONDS_MAX, self._fail, error.TimeoutError
         )
         self._factory.doStart()
-        self._carry(self._source, self._target, self._reach)
-        return self._made
+        self._carry(self._source, self._target, self._on_request_arrived)
+        return self._connected
 
-    def _reach(self) -> None:
+    def _on_request_arrived(self) -> None:
         """Handle the connection request when it reaches the target host."""
-        if self._over:
+        if self._finished:
             return
         port = self._network.port(self._address)
         if port is None:
@@ -216,64 +220,78 @@ class Attempt:
             )
             return
         ip = self._network.ip(self._source)
-        here = IPv4Address("TCP", ip, self._network.ephemeral_port())
-        there = port.getHost()
-        network, living = self._network, self._network.living
-        near = Transport(network, living, self._source, self._target, here, there)
-        far = Transport(network, living, self._target, self._source, there, here)
-        near.other, far.other = far, near
-        near.dialled = True
-        self._carry(self._target, self._source, lambda: self._establish(near))
-        protocol = port.factory.buildProtocol(here)
+        client_address = IPv4Address("TCP", ip, self._network.ephemeral_port())
+        server_address = port.getHost()
+        network, open_transports = self._network, self._network.open_transports
+        client_side = SimulatedTransport(
+            network,
+            open_transports,
+            self._source,
+            self._target,
+            client_address,
+            server_address,
+        )
+        server_side = SimulatedTransport(
+            network,
+            open_transports,
+            self._target,
+            self._source,
+            server_address,
+            client_address,
+        )
+        client_side.other, server_side.other = server_side, client_side
+        client_side.is_client = True
+        self._carry(self._target, self._source, lambda: self._establish(client_side))
+        protocol = port.factory.buildProtocol(client_address)
         if protocol is None:
-            far.vanish()
+            server_side.close_silently()
         else:
-            far.establish(protocol)
+            server_side.establish(protocol)
 
-    def _establish(self, near: Transport) -> None:
+    def _establish(self, client_side: SimulatedTransport) -> None:
         """Complete the connection when the target's reply arrives."""
-        if self._over or not self._process.alive:
-            near.vanish()
+        if self._finished or not self._process.alive:
+            client_side.close_silently()
             return
-        if self._network.asleep(self._source):
-            self._network.processes[self._source].enter(self._establish, near)
+        if self._network.is_paused(self._source):
+            self._network.processes[self._source].enter(self._establish, client_side)
             return
-        if near.disconnected:
+        if client_side.disconnected:
             self._fail(error.ConnectionLost)
             return
         self._end()
-        protocol = self._factory.buildProtocol(near.getPeer())
+        protocol = self._factory.buildProtocol(client_side.getPeer())
         if protocol is None:
-            near.vanish()
+            client_side.close_silently()
             self._finish(Failure(error.NoProtocol()))
             return
-        near.establish(protocol)
+        client_side.establish(protocol)
         self._finish(protocol)
 
-    def _fail(self, why: type[Exception]) -> None:
-        if self._over:
+    def _fail(self, error_type: type[Exception]) -> None:
+        if self._finished:
             return
-        if self._network.asleep(self._source):
-            self._network.processes[self._source].enter(self._fail, why)
+        if self._network.is_paused(self._source):
+            self._network.processes[self._source].enter(self._fail, error_type)
             return
         self._end()
-        self._finish(Failure(why()))
+        self._finish(Failure(error_type()))
 
     def _end(self) -> None:
-        self._over = True
+        self._finished = True
         # The timeout may have fired while the process was paused.
-        if self._patience.active():
-            self._patience.cancel()
+        if self._timeout.active():
+            self._timeout.cancel()
 
     def _finish(self, result: IProtocol | Failure) -> None:
-        if self._process.alive and not self._made.called:
-            self._made.callback(result)
+        if self._process.alive and not self._connected.called:
+            self._connected.callback(result)
 
-    def _cancelled(self, made: Deferred[IProtocol]) -> None:
+    def _on_cancelled(self, connected: Deferred[IProtocol]) -> None:
         self._end()
         address = IPv4Address("TCP", *split(self._address))
-        made.errback(error.ConnectingCancelledError(address))
+        connected.errback(error.ConnectingCancelledError(address))
 
     def _carry(self, source: str, target: str, arrive: Callable[[], None]) -> None:
-        if not self._network.loses(source, target):
+        if not self._network.should_drop(source, target):
             self._network.carry(source, target, arrive)

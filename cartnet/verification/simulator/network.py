@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Literal
 
 if TYPE_CHECKING:
     from cartnet.verification.simulator.clock import SimulatedClock
-    from cartnet.verification.simulator.process import Process
+    from cartnet.verification.simulator.process import SimulatedProcess
 
 Cut = Literal["held", "lost"]
 """The effect of a cut link on data. ``held`` delays it until the link is healed, as TCP
@@ -19,7 +19,7 @@ retransmission would. ``lost`` drops each write, as an isolated replica does.
 
 
 @dataclass
-class Link:
+class NetworkLink:
     """One direction of the path between two hosts.
 
     :ivar delay_min: the minimum delay, in seconds.
@@ -35,14 +35,14 @@ class Link:
     delay_min: float = 0.000_2
     delay_mean: float = 0.000_3
     loss: float = 0.0
-    lost: bytes = b""
+    loss_prefix: bytes = b""
     split: float = 0.02
     cut: Cut | None = None
     held: deque[Callable[[], None]] = field(default_factory=deque)
     random: Random = field(init=False, repr=False, compare=False)
 
 
-class Links:
+class LinkLayer:
     """Carries bytes between hosts. Connections are built on top of it.
 
     :param random: returns the random stream of the given name.
@@ -63,20 +63,20 @@ class Links:
         clock: SimulatedClock,
         random: Callable[[str], Random],
         trace: Callable[[str, str, bytes], None],
-        new_link: Callable[[], Link] = Link,
+        new_link: Callable[[], NetworkLink] = NetworkLink,
     ) -> None:
         self.clock = clock
         self.trace = trace
         self.writes = self.writes_lost = 0
         self.user_timeout: float | None = None
-        self.heals = 0
-        self.processes: dict[str, Process] = {}
+        self.heal_count = 0
+        self.processes: dict[str, SimulatedProcess] = {}
         self.before_write: dict[str, dict[Callable[[bytes], None], None]] = {}
         self._random = random
         self._new_link = new_link
-        self._links: dict[tuple[str, str], Link] = {}
+        self._links: dict[tuple[str, str], NetworkLink] = {}
 
-    def link(self, source: str, target: str) -> Link:
+    def link(self, source: str, target: str) -> NetworkLink:
         """Return the link from one host to another (or to itself), creating it if
         needed.
         """
@@ -87,58 +87,58 @@ class Links:
         return found
 
     def cut(
-        self, sources: Iterable[str], targets: Iterable[str], how: Cut = "held"
+        self, sources: Iterable[str], targets: Iterable[str], mode: Cut = "held"
     ) -> None:
         """Block traffic from ``sources`` to ``targets``, in that direction only."""
         targets = tuple(targets)
         for source in sources:
             for target in targets:
                 if source != target:
-                    self.link(source, target).cut = how
+                    self.link(source, target).cut = mode
 
-    def partition(self, *sides: Iterable[str], how: Cut = "held") -> None:
+    def partition(self, *sides: Iterable[str], mode: Cut = "held") -> None:
         """Block all traffic between the given sides, in both directions."""
         hosts = [tuple(side) for side in sides]
         for one in hosts:
             for other in hosts:
                 if one is not other:
-                    self.cut(one, other, how)
+                    self.cut(one, other, mode)
 
     def heal(self) -> None:
         """Restore every link. Held data arrives after a newly drawn delay."""
-        self.heals += 1
+        self.heal_count += 1
         for link in self._links.values():
             link.cut = None
             while link.held:
                 link.held.popleft()()
 
-    def asleep(self, host: str) -> bool:
-        return host in self.processes and self.processes[host].asleep
+    def is_paused(self, host: str) -> bool:
+        return host in self.processes and self.processes[host].paused
 
-    def renew(self) -> None:
+    def reset_links(self) -> None:
         """Reset every link's delay and loss rate to its initial value."""
         for link in self._links.values():
-            usual = self._new_link()
-            link.delay_min, link.delay_mean = usual.delay_min, usual.delay_mean
-            link.loss, link.lost = usual.loss, usual.lost
+            initial = self._new_link()
+            link.delay_min, link.delay_mean = initial.delay_min, initial.delay_mean
+            link.loss, link.loss_prefix = initial.loss, initial.loss_prefix
 
     # --- For endpoints and transports ----------------------------------------------
 
-    def loses(self, source: str, target: str, data: bytes = b"") -> bool:
+    def should_drop(self, source: str, target: str, data: bytes = b"") -> bool:
         """Decide whether to drop a write or handshake packet that is sent now."""
         link = self.link(source, target)
         return link.cut == "lost" or (
             link.loss > 0
-            and data.startswith(link.lost)
+            and data.startswith(link.loss_prefix)
             and link.random.random() < link.loss
         )
 
-    def holds(self, one: str, other: str) -> bool:
+    def is_holding(self, one: str, other: str) -> bool:
         """Return whether a cut is holding traffic between two hosts, in either
         direction.
         """
-        ways = self.link(one, other), self.link(other, one)
-        return any(way.cut == "held" for way in ways)
+        directions = self.link(one, other), self.link(other, one)
+        return any(direction.cut == "held" for direction in directions)
 
     def carry(self, source: str, target: str, arrive: Callable[[], None]) -> None:
         """Call ``arrive`` after the link's delay. If the link is cut, wait until it

@@ -11,17 +11,17 @@ from pathlib import Path
 from random import Random
 from typing import Final
 
-from cartnet.base.limits import OBJECTS_KEPT_MAX
+from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.config.shop import Terms
-from cartnet.verification.simulator.disk import Speed
-from cartnet.verification.simulator.network import Link
-from cartnet.verification.workload.load_profile import Demand
+from cartnet.verification.simulator.disk import DiskSpeed
+from cartnet.verification.simulator.network import NetworkLink
+from cartnet.verification.workload.load_profile import LoadProfile
 
 OPERATOR_PASSWORD: Final = "correct horse battery staple"
 
 GROUP_SIZES: Final = (1, 2, 3, 3, 3, 3, 3, 4, 5, 5)
 
-WORKING_SETS: Final = (1, 20, OBJECTS_KEPT_MAX, OBJECTS_KEPT_MAX)
+WORKING_SETS: Final = (1, 20, OBJECTS_CACHED_MAX, OBJECTS_CACHED_MAX)
 
 TIMINGS: Final = ((0.1, 0.6), (0.1, 0.6), (0.05, 0.3), (0.1, 1.0), (0.2, 0.8))
 """Pairs of heartbeat interval and election timeout, in seconds."""
@@ -70,24 +70,24 @@ FAULTS: Final = (
 )
 """All fault kinds. Each run enables a random subset."""
 
-FAULT_SHARES: Final = (0.1, 0.2, 0.45)
+FAULT_FRACTIONS: Final = (0.1, 0.2, 0.45)
 """The fraction of fault kinds that a run enables. With fewer kinds, each occurs more
 often.
 """
 
-CHANGING: Final = 0.4
+MEMBER_CHANGE_PROBABILITY: Final = 0.4
 """The probability that a run without an upgrade adds and removes members."""
 
-UPGRADED: Final = 1 / 3
+UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a run starts on an older release, if one is given."""
 
 
 @dataclass(frozen=True)
-class Options:
+class SimulationOptions:
     """The cluster layout, workload and faults of one run.
 
     :ivar sizes: the number of replicas in each group.
-    :ivar delay_min: see :class:`Link`, also for ``delay_mean`` and ``split``.
+    :ivar delay_min: see :class:`NetworkLink`, also for ``delay_mean`` and ``split``.
     :ivar disk: the speed of all disks.
     :ivar objects_kept: the size of each replica's object cache.
     :ivar many_digests: whether replicas record a digest every few entries.
@@ -116,14 +116,14 @@ class Options:
     delay_min: float
     delay_mean: float
     split: float
-    disk: Speed
+    disk: DiskSpeed
     target: str | None
     faults: tuple[str, ...]
     pause_seconds: float
     users: int
     think_seconds: float
     stock: int
-    objects_kept: int = OBJECTS_KEPT_MAX
+    objects_kept: int = OBJECTS_CACHED_MAX
     drift: float = 0.0
     faults_while_forming: bool = False
     user_timeout: bool = True
@@ -157,9 +157,9 @@ class Options:
         return "\n\n".join(sections) + "\n"
 
     @property
-    def demand(self) -> Demand:
+    def load_profile(self) -> LoadProfile:
         """The load that customers put on the cluster."""
-        return Demand(
+        return LoadProfile(
             self.users,
             self.think_seconds,
             self.stock,
@@ -170,30 +170,30 @@ class Options:
             terms=self.terms,
         )
 
-    def link(self) -> Link:
+    def link(self) -> NetworkLink:
         """Create a link with this run's normal, fault-free behaviour."""
-        return Link(self.delay_min, self.delay_mean, split=self.split)
+        return NetworkLink(self.delay_min, self.delay_mean, split=self.split)
 
     def lines(self) -> list[str]:
         """Format the options for display, one per line."""
-        told = []
+        lines = []
         for each in fields(self):
             value = getattr(self, each.name)
             if each.name == "sizes":
                 value = " ".join(f"{group}={size}" for group, size in value.items())
             elif each.name == "faults":
                 value = ", ".join(value)
-            told.append(f"{each.name:17} {value}")
-        return told
+            lines.append(f"{each.name:17} {value}")
+        return lines
 
 
-def draw(seed: int, former: Path | None = None) -> Options:
+def draw(seed: int, former: Path | None = None) -> SimulationOptions:
     """Generate the options for a seed.
 
     :param former: the directory of an older release, which some runs start on.
     """
     random = Random(f"{seed} options")
-    share = Random(f"{seed} faults").choice(FAULT_SHARES)
+    fraction = Random(f"{seed} faults").choice(FAULT_FRACTIONS)
     shards = random.choice((1, 1, 2, 3))
     groups = ["lb", *(f"s{n + 1}" for n in range(shards)), "it"]
     sizes = {group: random.choice(GROUP_SIZES) for group in groups}
@@ -202,7 +202,7 @@ def draw(seed: int, former: Path | None = None) -> Options:
         # The other groups get no faults, so keep them small and fast to simulate.
         sizes = {g: n if g == target else min(n, 3) for g, n in sizes.items()}
     heartbeat, election_timeout = random.choice(TIMINGS)
-    drawn = Options(
+    drawn = SimulationOptions(
         sizes=sizes,
         heartbeat=heartbeat,
         election_timeout=election_timeout,
@@ -212,12 +212,13 @@ def draw(seed: int, former: Path | None = None) -> Options:
         delay_min=random.choice((0.000_1, 0.000_2, 0.001)),
         delay_mean=random.choice((0.000_2, 0.000_5, 0.002, 0.01)),
         split=random.choice((0.0, 0.02, 0.2)),
-        disk=Speed(
+        disk=DiskSpeed(
             job=random.choice((0.000_1, 0.000_3)),
             sync=random.choice((0.000_5, 0.001, 0.005, 0.02)),
         ),
         target=target,
-        faults=tuple(kind for kind in FAULTS if random.random() < share) or ("crash",),
+        faults=tuple(kind for kind in FAULTS if random.random() < fraction)
+        or ("crash",),
         pause_seconds=random.choice((0.3, 1.0, 3.0)),
         users=random.randrange(1, 5),
         think_seconds=random.choice((0.05, 0.2, 0.6)),
@@ -226,10 +227,12 @@ def draw(seed: int, former: Path | None = None) -> Options:
         drift=random.choice((0.0, 0.0, 0.01)),
         faults_while_forming=Random(f"{seed} birth").random() < 0.3,
         user_timeout=Random(f"{seed} user timeout").random() < 0.7,
-        former=former if Random(f"{seed} upgrade").random() < UPGRADED else None,
+        former=former
+        if Random(f"{seed} upgrade").random() < UPGRADE_PROBABILITY
+        else None,
         large_files=Random(f"{seed} large files").random() < 0.3,
         many_digests=Random(f"{seed} digests").random() < 0.3,
-        changes=Random(f"{seed} changes").random() < CHANGING,
+        changes=Random(f"{seed} changes").random() < MEMBER_CHANGE_PROBABILITY,
         sale=random.choice((0, 0, 0, 8, 30)),
         roaming=random.random() < 0.5,
         following=random.random() < 0.4,

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import Any
 
 
-class Process:
+class SimulatedProcess:
     """The gate through which every event of one process passes.
 
     While the process is paused (as by SIGSTOP), events queue up in order. After it has
@@ -18,29 +18,29 @@ class Process:
 
     def __init__(self) -> None:
         self.alive = True
-        self.asleep = False
-        self.stepped: Callable[[], None] | None = None
+        self.paused = False
+        self.on_step: Callable[[], None] | None = None
         self._waiting: deque[tuple[Callable[..., object], tuple[Any, ...]]] = deque()
 
     def enter(self, function: Callable[..., object], *args: Any) -> None:
         """Run ``function`` now, queue it if paused, or drop it after a crash."""
         if not self.alive:
             return
-        if self.asleep:
+        if self.paused:
             self._waiting.append((function, args))
             return
         function(*args)
         # The function may have killed the process.
-        if self.alive and self.stepped is not None:
-            self.stepped()
+        if self.alive and self.on_step is not None:
+            self.on_step()
 
-    def sleep(self) -> None:
-        self.asleep = True
+    def pause(self) -> None:
+        self.paused = True
 
-    def wake(self) -> None:
+    def resume(self) -> None:
         """Resume the process and run the queued events."""
-        self.asleep = False
-        while self._waiting and self.alive and not self.asleep:
+        self.paused = False
+        while self._waiting and self.alive and not self.paused:
             function, args = self._waiting.popleft()
             self.enter(function, *args)
 

@@ -25,9 +25,9 @@ from typing import TYPE_CHECKING, Any, Final
 from typing_extensions import override
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.raft import messages
-from cartnet.replication.replica.scrubber import is_disk_trouble
+from cartnet.replication.replica.scrubber import is_disk_error
 from cartnet.replication.rpc.raft_messages import encode_message
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
@@ -35,7 +35,7 @@ from cartnet.replication.storage.syncs import SyncFailed
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.base.logs.files import Logs
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.raft.messages import PeerMessage
@@ -46,7 +46,7 @@ OURS: Final = "cartnet"
 
 _NUMBERS: Final = count()
 
-CAUGHT: Final = (("errors", Refused), ("storage.owner", StartError))
+CAUGHT: Final = (("errors", ApiError), ("storage.owner", StartError))
 """Exceptions that both releases raise, each with its module in the older release. The
 older class is made a subclass of ours, so that our ``except`` clauses catch it.
 """
@@ -83,7 +83,12 @@ class Release:
         return error
 
     def replica(
-        self, name: str, configuration: str, seams: Seams, logs: Logs, hasher: Hasher
+        self,
+        name: str,
+        configuration: str,
+        environment: Environment,
+        logs: Logs,
+        hasher: Hasher,
     ) -> Replica:
         """Build a replica of this release."""
         configured = self._configured(configuration)
@@ -91,9 +96,9 @@ class Release:
             configured, configured.topology.names
         )
         roles = self.module("roles")
-        replica: Replica = roles.Replicas(plan, seams, logs, hasher).make(name)
+        replica: Replica = roles.Replicas(plan, environment, logs, hasher).make(name)
         take, decode = (
-            replica.peer_message,
+            replica.on_peer_message,
             self.module("wire.messages").decode_message,
         )
 
@@ -105,22 +110,22 @@ class Release:
 
         def failed(reason: Failure) -> Failure:
             # Replicas of later releases set these attributes themselves.
-            replica.file_is_lost = replica.begins_anew
-            replica.tries_again = is_disk_trouble(reason)
+            replica.must_quarantine = replica.restart_at_once
+            replica.restart_later = is_disk_error(reason)
             return reason
 
-        replica.peer_message = heard  # type: ignore[method-assign]
+        replica.on_peer_message = heard  # type: ignore[method-assign]
         if self.newest_version == versions.FIRST:
-            replica.file_is_lost = replica.tries_again = False
+            replica.must_quarantine = replica.restart_later = False
             replica.failed.addErrback(failed)
         return replica
 
     def clients(
-        self, configuration: str, seams: Seams, host: str
+        self, configuration: str, environment: Environment, host: str
     ) -> dict[str, GroupClient]:
         """Build this release's client for each group."""
         made: dict[str, GroupClient] = self.module("roles").group_clients(
-            self._configured(configuration), seams, host
+            self._configured(configuration), environment, host
         )
         return made
 

@@ -17,46 +17,50 @@ from cartnet.replication.objects import tables
 from cartnet.replication.replica import flush_schedule
 from cartnet.replication.storage import digest
 from cartnet.verification.simulator.checks import convergence
-from cartnet.verification.simulator.checks.resources import excess
-from cartnet.verification.simulator.checks.verdict import Checks
+from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
+from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.nemesis import Nemesis
 from cartnet.verification.simulator.faults.rollout import Rollout
 from cartnet.verification.simulator.release import load
-from cartnet.verification.workload.findings import Incorrect, Stuck, Tally
+from cartnet.verification.workload.findings import (
+    GuaranteeViolation,
+    LivenessTimeout,
+    Tally,
+)
 from cartnet.verification.workload.watcher import SILENCE_SECONDS_MAX
-from cartnet.verification.workload.workload import Crowd
+from cartnet.verification.workload.workload import Workload
 
 if TYPE_CHECKING:
-    from cartnet.verification.simulator.options import Options
+    from cartnet.verification.simulator.options import SimulationOptions
 
-FORMING_SECONDS_MAX: Final = 10.0
-FORMING_FAULTS_SECONDS: Final = 2.0
-FORMING_PAUSE_SECONDS: Final = 0.05
+BOOTSTRAP_SECONDS_MAX: Final = 10.0
+BOOTSTRAP_FAULTS_SECONDS: Final = 2.0
+BOOTSTRAP_PAUSE_SECONDS: Final = 0.05
 """The mean time between faults during bootstrap, which is over quickly."""
 
 SERVING_SECONDS_MAX: Final = 5.0
-SETTLING_SECONDS_MAX: Final = 30.0
+CONVERGENCE_SECONDS_MAX: Final = 30.0
 """Time allowed after healing for all replicas to rejoin and converge, and for all
 pending orders to finish.
 """
 
-ANSWERING_SECONDS_MAX: Final = LOGIN_DELAY_SECONDS_MAX + SERVING_SECONDS_MAX
+RESPONSE_SECONDS_MAX: Final = LOGIN_DELAY_SECONDS_MAX + SERVING_SECONDS_MAX
 """Time allowed for all customers to learn the outcome of their requests. It includes
 the delay imposed on a customer after too many failed logins.
 """
 
-RAISING_SECONDS_MAX: Final = 3.0
+UPGRADE_SECONDS_MAX: Final = 3.0
 """Time allowed for groups to upgrade their format version, once all members have
 rejoined and run the new release.
 """
 
-EXPIRING_SECONDS_MAX: Final = 3.0
+EXPIRY_SECONDS_MAX: Final = 3.0
 """How long an unpaid order may outlive its deadline: 2 s, plus up to 1 s because log
 time counts whole seconds.
 """
 
-LAST_SECONDS_MAX: Final = 1.0
+LAST_WRITE_SECONDS_MAX: Final = 1.0
 """Time allowed for the customers' last writes to reach every replica."""
 
 SALE_SECONDS_MAX: Final = 60.0
@@ -68,7 +72,7 @@ transfers back off for up to a minute.
 """
 
 
-RARE: Final = (
+RARE_LOG_MESSAGES: Final = (
     "installed a snapshot",
     "begins anew",
     "an old copy",
@@ -86,7 +90,7 @@ RARE: Final = (
 
 
 @dataclass
-class Outcome:
+class RunResult:
     """The result of running one seed.
 
     :ivar status: 0 for success, 127 for a crash, 128 for a missed liveness deadline,
@@ -97,28 +101,31 @@ class Outcome:
 
     seed: int
     status: int
-    told: str
+    error: str
     digest: str
     virtual_seconds: float
     tally: Tally
 
 
-class Run:
+class Simulation:
     """A simulation of one seed with the given options."""
 
     def __init__(
-        self, seed: int, options: Options, trace: Callable[[str], None] | None = None
+        self,
+        seed: int,
+        options: SimulationOptions,
+        trace: Callable[[str], None] | None = None,
     ) -> None:
         self.tally = Tally()
-        former = None if options.former is None else load(options.former)
+        old_release = None if options.former is None else load(options.former)
         self.cluster = SimulatedCluster(
-            seed, options.configuration, options.link, former, options.terms
+            seed, options.configuration, options.link, old_release, options.terms
         )
         # A replica that serves before verifying its file may return damaged rows. That
         # is a known limit, and the checks would report it.
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
-        self.cluster.changes = options.changes and former is None
+        self.cluster.has_member_changes = options.changes and old_release is None
         world = self.cluster.world
         self._seed = seed
         self._options = options
@@ -127,166 +134,187 @@ class Run:
             world.network.user_timeout = UNACKNOWLEDGED_SECONDS_MAX
         for name in self.cluster.topology.names:
             world.hosts[name].disk.speed = options.disk
-        self._drift()
+        self._apply_clock_drift()
         self.cluster.logs.trace = trace
-        self.checks = Checks(self.cluster, self.tally)
-        self.crowd = Crowd(self.cluster, options.demand, self.tally)
-        self.checks.follow(self.crowd.history)
+        self.checks = ClusterChecks(self.cluster, self.tally)
+        self.workload = Workload(self.cluster, options.load_profile, self.tally)
+        self.checks.track_history(self.workload.history)
         self.nemesis = Nemesis(
-            self.cluster, options, self.crowd.hosts, self.tally, self._tell
+            self.cluster, options, self.workload.hosts, self.tally, self._record
         )
         self.rollout = None
-        if former is not None:
-            self.rollout = Rollout(self.cluster, self.tally, self._tell)
+        if old_release is not None:
+            self.rollout = Rollout(self.cluster, self.tally, self._record)
         self._random = world.random("pauses")
 
-    def _drift(self) -> None:
+    def _apply_clock_drift(self) -> None:
         share = self._options.drift
         if share:
             random = self.cluster.world.random("drift")
             for name in self.cluster.topology.names:
                 rate = random.uniform(1 - share, 1 + share)
-                self.cluster.world.hosts[name].drift(rate)
+                self.cluster.world.hosts[name].set_clock_rate(rate)
             self.tally.faults["clock drift (a run)"] += 1
 
-    def run(self, minutes: float) -> Outcome:
+    def run(self, minutes: float) -> RunResult:
         """Inject faults for ``minutes``, then heal them and run the final checks.
 
         Failures are returned in the outcome, never raised.
         """
-        told, status = "", 0
+        message, status = "", 0
         gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
-        bounds = MonkeyPatcher((tables, "OBJECTS_KEPT_MAX", self._options.objects_kept))
+        patches = MonkeyPatcher(
+            (tables, "OBJECTS_CACHED_MAX", self._options.objects_kept)
+        )
         if self._options.many_digests:
-            bounds.addPatch(digest, "DIGEST_ENTRIES_BATCHED", 32)
-            bounds.addPatch(flush_schedule, "FLUSH_TURN_ENTRIES_PER_TICK", 1)
+            patches.addPatch(digest, "DIGEST_ENTRIES_BATCHED", 32)
+            patches.addPatch(flush_schedule, "FLUSH_TURN_ENTRIES_PER_TICK", 1)
         try:
-            with bounds, self.cluster.logs.unhandled():
-                self._live(minutes)
-                self.checks.check_all(self.crowd)
+            with patches, self.cluster.logs.collect_unhandled_errors():
+                self._run_phases(minutes)
+                self.checks.check_all(self.workload)
                 gc.collect()
             self.cluster.check()
-        except Incorrect as error:
-            told, status = str(error), 129
-        except Stuck as error:
-            told, status = str(error), 128
+        except GuaranteeViolation as error:
+            message, status = str(error), 129
+        except LivenessTimeout as error:
+            message, status = str(error), 128
         except Exception as error:
-            told, status = Failure(error).getTraceback(), 127
+            message, status = Failure(error).getTraceback(), 127
         for line in self.cluster.logs.lines:
-            for mark in RARE:
-                self.tally.reached[mark] += mark in line
+            for fragment in RARE_LOG_MESSAGES:
+                self.tally.reached[fragment] += fragment in line
         world = self.cluster.world
         disks = [host.disk for host in world.hosts.values()]
         self.tally.reached["a power cut took something"] += sum(d.lost for d in disks)
         self.tally.reached["a power cut left a part"] += sum(d.torn for d in disks)
-        return Outcome(
-            self._seed, status, told, world.digest, world.clock.seconds(), self.tally
+        return RunResult(
+            self._seed, status, message, world.digest, world.clock.seconds(), self.tally
         )
 
-    def _live(self, minutes: float) -> None:
+    def _run_phases(self, minutes: float) -> None:
         try:
-            self.safety(60 * minutes)
-            self.liveness()
-        except Stuck:
+            self.run_safety_phase(60 * minutes)
+            self.run_liveness_phase()
+        except LivenessTimeout:
             # A violated guarantee is worse than a timeout, so report that if there is
             # one.
-            self.checks.check_logs(self.crowd)
+            self.checks.check_logs(self.workload)
             raise
 
-    def safety(self, seconds: float) -> None:
+    def run_safety_phase(self, seconds: float) -> None:
         """Run the workload under faults, checking invariants after every step."""
         cluster = self.cluster
         if self.rollout is not None:
             self.rollout.begin(seconds)
         cluster.start()
         if self._options.faults_while_forming:
-            self._trouble(FORMING_FAULTS_SECONDS, FORMING_PAUSE_SECONDS)
+            self._inject_faults(BOOTSTRAP_FAULTS_SECONDS, BOOTSTRAP_PAUSE_SECONDS)
             self.nemesis.heal()
-        self._await("the groups form", FORMING_SECONDS_MAX, self._unserved)
-        self.crowd.begin()
-        self._trouble(seconds, self._options.pause_seconds)
+        self._wait_until(
+            "the groups form", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups
+        )
+        self.workload.start()
+        self._inject_faults(seconds, self._options.pause_seconds)
 
-    def _trouble(self, seconds: float, pause_seconds: float) -> None:
+    def _inject_faults(self, seconds: float, pause_seconds: float) -> None:
         clock = self.cluster.world.clock
         end = clock.seconds() + seconds
         while clock.seconds() < end:
             pause = self._random.expovariate(1 / pause_seconds)
             self.cluster.run_for(min(pause, end - clock.seconds()))
-            self.crowd.check()
-            self.nemesis.strike()
+            self.workload.check()
+            self.nemesis.step()
             if self.rollout is not None:
-                self.rollout.go_on()
+                self.rollout.run_due_actions()
 
-    def liveness(self) -> None:
+    def run_liveness_phase(self) -> None:
         """Heal all faults, then check that each liveness property holds in time."""
         if self.rollout is not None:
             self.rollout.end()
         self.nemesis.heal()
         healed = self.cluster.world.clock.seconds()
-        self.crowd.stop()
-        self.crowd.probe([group.name for group in self.cluster.topology.shards])
-        self._await(
-            "L1 all groups accept writes", SERVING_SECONDS_MAX, self.crowd.unproven
+        self.workload.stop()
+        self.workload.probe([group.name for group in self.cluster.topology.shards])
+        self._wait_until(
+            "L1 all groups accept writes", SERVING_SECONDS_MAX, self.workload.unproven
         )
-        if self.nemesis.changes is not None:
-            self._await(
+        if self.nemesis.member_changes is not None:
+            self._wait_until(
                 "R9 L1 learners vote, and all know who was removed",
-                SETTLING_SECONDS_MAX,
-                self.nemesis.changes.unfinished,
+                CONVERGENCE_SECONDS_MAX,
+                self.nemesis.member_changes.unfinished,
             )
-        self._await(
+        self._wait_until(
             "S10 customers have answers",
-            ANSWERING_SECONDS_MAX,
-            self.crowd.at_work,
+            RESPONSE_SECONDS_MAX,
+            self.workload.still_running,
             healed,
         )
-        self._await(
+        self._wait_until(
             "S8 O4 no order is pending, though nobody asks for it",
-            SETTLING_SECONDS_MAX,
-            partial(convergence.pending, self.cluster),
+            CONVERGENCE_SECONDS_MAX,
+            partial(convergence.pending_orders, self.cluster),
             healed,
         )
-        self.crowd.settle()
-        self._await(
-            "S6 customers find out", ANSWERING_SECONDS_MAX, self.crowd.at_work, healed
+        self.workload.resolve_unknown()
+        self._wait_until(
+            "S6 customers find out",
+            RESPONSE_SECONDS_MAX,
+            self.workload.still_running,
+            healed,
         )
-        self._await(
+        self._wait_until(
             "S1 L1 all members count again",
-            SETTLING_SECONDS_MAX,
-            self._uncounted,
+            CONVERGENCE_SECONDS_MAX,
+            self._incomplete_groups,
             healed,
         )
         if self.rollout is not None:
             raised = "S4 all groups speak the newest version"
-            self._await(raised, RAISING_SECONDS_MAX, self._outdated)
+            self._wait_until(raised, UPGRADE_SECONDS_MAX, self._outdated_replicas)
         equal = "S4 S8 O4 replicas are equal, no order is pending"
         # The last checkouts' holds are in the tables only after convergence.
-        self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled, healed)
-        self._await(
+        self._wait_until(
+            equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
+        )
+        self._wait_until(
             "I3 I7 nothing is held that nobody pays, 2 s after its time",
-            EXPIRING_SECONDS_MAX,
-            partial(convergence.held, self.cluster),
+            EXPIRY_SECONDS_MAX,
+            partial(convergence.stock_holds, self.cluster),
             self.cluster.world.clock.seconds() + convergence.hold_seconds(self.cluster),
         )
-        self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled, healed)
-        if self.crowd.wanted is not None:
-            self.crowd.sell_out()
-            self._await("W4 all is sold", SALE_SECONDS_MAX, self.crowd.at_work)
-            self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled)
-        self._await("F2 feeds speak", SILENCE_SECONDS_MAX, self._unheard)
-        self._await(
-            "F1 F2 the feed of orders is read", SILENCE_SECONDS_MAX, self._unread
+        self._wait_until(
+            equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
         )
-        self._await("F2 pages show carts", SILENCE_SECONDS_MAX, self._unshown)
-        self._await("nothing piles up", SILENCE_SECONDS_MAX, self._excess)
+        if self.workload.sale_item is not None:
+            self.workload.sell_out()
+            self._wait_until(
+                "W4 all is sold", SALE_SECONDS_MAX, self.workload.still_running
+            )
+            self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged)
+        self._wait_until("F2 feeds speak", SILENCE_SECONDS_MAX, self._silent_watcher)
+        self._wait_until(
+            "F1 F2 the feed of orders is read",
+            SILENCE_SECONDS_MAX,
+            self._order_feed_lag,
+        )
+        self._wait_until(
+            "F2 pages show carts", SILENCE_SECONDS_MAX, self._outdated_cart_page
+        )
+        self._wait_until("nothing piles up", SILENCE_SECONDS_MAX, self._resource_leak)
         if self._options.lexical:
-            self._await("R11 the preferred lead", PREFERRED_SECONDS_MAX, self._usurped)
+            self._wait_until(
+                "R11 the preferred lead",
+                PREFERRED_SECONDS_MAX,
+                self._unpreferred_leader,
+            )
             # A new leader may have appended entries.
-            self._await(equal, SETTLING_SECONDS_MAX, self.checks.unsettled)
+            self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged)
 
-    def _await(
+    def _wait_until(
         self,
-        what: str,
+        goal: str,
         seconds_max: float,
         missing: Callable[[], str | None],
         since: float | None = None,
@@ -299,35 +327,35 @@ class Run:
         """
         clock = self.cluster.world.clock
         began = clock.seconds() if since is None else since
-        end = max(began + seconds_max, clock.seconds() + LAST_SECONDS_MAX)
-        self.tally.checks[f"{what}, in {seconds_max:g} s"] += 1
+        end = max(began + seconds_max, clock.seconds() + LAST_WRITE_SECONDS_MAX)
+        self.tally.checks[f"{goal}, in {seconds_max:g} s"] += 1
         while (missed := missing()) is not None:
             if clock.seconds() >= end:
-                raise Stuck(f"{what}, within {seconds_max:g} s: {missed}")
+                raise LivenessTimeout(f"{goal}, within {seconds_max:g} s: {missed}")
             self.cluster.run_for(0.05)
-        self._tell(f"{what}: {clock.seconds() - began:.2f} s")
+        self._record(f"{goal}: {clock.seconds() - began:.2f} s")
 
-    def _excess(self) -> str | None:
-        return excess(self.cluster)
+    def _resource_leak(self) -> str | None:
+        return find_leak(self.cluster)
 
-    def _uncounted(self) -> str | None:
+    def _incomplete_groups(self) -> str | None:
         """Name the groups in which some member does not count towards the quorum."""
         groups = [group.name for group in self.cluster.topology.groups]
-        without = [name for name in groups if not self.cluster.all_count(name)]
+        without = [name for name in groups if not self.cluster.is_fully_joined(name)]
         return ", ".join(without) or None
 
-    def _outdated(self) -> str | None:
+    def _outdated_replicas(self) -> str | None:
         """Name the replicas that are not yet at the newest format version."""
         replicas = self.cluster.replicas.values()
         behind = [each.name for each in replicas if each.version != versions.NEWEST]
         return ", ".join(behind) or None
 
-    def _unserved(self) -> str | None:
+    def _leaderless_groups(self) -> str | None:
         groups = [group.name for group in self.cluster.topology.groups]
         without = [name for name in groups if self.cluster.leader(name) is None]
         return f"no leader of {', '.join(without)}" if without else None
 
-    def _usurped(self) -> str | None:
+    def _unpreferred_leader(self) -> str | None:
         for group in self.cluster.topology.groups:
             preferred = min(group.members, key=lambda member: member.address).name
             leader = self.cluster.leader(group.name)
@@ -335,22 +363,22 @@ class Run:
                 return f"{leader} leads, not {preferred}"
         return None
 
-    def _unheard(self) -> str | None:
-        for watcher in self.crowd.watchers:
+    def _silent_watcher(self) -> str | None:
+        for watcher in self.workload.watchers:
             if watcher.silent_seconds > SILENCE_SECONDS_MAX / 2:
                 return f"{watcher.name} has heard nothing for {watcher.silent_seconds}"
         return None
 
-    def _unread(self) -> str | None:
-        bookkeeper = self.crowd.bookkeeper
-        places = convergence.last_place(self.cluster)
-        if bookkeeper is None or bookkeeper.place == places:
+    def _order_feed_lag(self) -> str | None:
+        bookkeeper = self.workload.order_reader
+        places = convergence.feed_length(self.cluster)
+        if bookkeeper is None or bookkeeper.offset == places:
             return None
-        return f"the books end at {bookkeeper.place}, the feed at {places}"
+        return f"the books end at {bookkeeper.offset}, the feed at {places}"
 
-    def _unshown(self) -> str | None:
+    def _outdated_cart_page(self) -> str | None:
         """Describe the first cart page that differs from the stored cart, if any."""
-        for device in self.crowd.devices:
+        for device in self.workload.devices:
             if device.page is None:
                 continue
             shard = self.cluster.topology.group(device.shard)
@@ -367,7 +395,7 @@ class Run:
                 return f"{device.name} sees {device.page.seen}, not {cart}"
         return None
 
-    def _tell(self, text: str) -> None:
+    def _record(self, text: str) -> None:
         self.cluster.world.record(text)
         if self._trace is not None:
             self._trace(f"{self.cluster.world.clock.seconds():.3f} - {text}")

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from twisted.internet.address import IPv4Address
     from twisted.internet.interfaces import IProducer
 
-    from cartnet.verification.simulator.network import Links
+    from cartnet.verification.simulator.network import LinkLayer
 
 SOCKET_BUFFER_BYTES: Final = 64 * 1024
 """The amount of a stream that kernel buffers hold. The rest waits in the sender."""
@@ -32,7 +32,7 @@ PRODUCER_BUFFER_BYTES: Final = 64 * 1024
 
 
 @implementer(ITCPTransport, IConsumer, IPushProducer)
-class Transport:
+class SimulatedTransport:
     """One side of a connection. Writes arrive in order, after the link's delay.
 
     :param open_transports: the set of established transports. This one adds and removes
@@ -46,21 +46,21 @@ class Transport:
 
     def __init__(
         self,
-        network: Links,
-        living: dict[Transport, None],
+        network: LinkLayer,
+        open_transports: dict[SimulatedTransport, None],
         local: str,
         remote: str,
         host: IPv4Address,
         peer: IPv4Address,
     ) -> None:
         self.local, self.remote = local, remote
-        self.dialled = False
+        self.is_client = False
         self.unread = 0
         self.disconnecting = self.disconnected = False
-        self.other: Transport
-        self.spoil: Callable[[Transport, bytes], bytes] | None = None
+        self.other: SimulatedTransport
+        self.tamper: Callable[[SimulatedTransport, bytes], bytes] | None = None
         self._network = network
-        self._living = living
+        self._open_transports = open_transports
         self._host, self._peer = host, peer
         self._protocol: IProtocol | None = None
         # Data in flight to this side, in order. Each arrival releases the next item,
@@ -73,12 +73,12 @@ class Transport:
         self._producer_paused = False
         # The number of bytes that the peer has consumed, and the network's heal count
         # when this side last wrote to a cut link.
-        self._taken, self._cut_written = 0, -1
+        self._consumed_bytes, self._heal_count_at_cut_write = 0, -1
         self._unacknowledged: tuple[str, int] | None = None
 
     def establish(self, protocol: IProtocol) -> None:
         """Connect ``protocol``, then deliver any data that has already arrived."""
-        self._living[self] = None
+        self._open_transports[self] = None
         self._protocol = protocol
         protocol.makeConnection(self)
         self.deliver()
@@ -94,12 +94,12 @@ class Transport:
         if self.disconnected or not data:
             return
         network.writes += 1
-        if network.loses(self.local, self.remote, data):
+        if network.should_drop(self.local, self.remote, data):
             network.writes_lost += 1
             return
-        if self.spoil is not None:
-            spoil, self.spoil = self.spoil, None
-            data = spoil(self, data)
+        if self.tamper is not None:
+            tamper, self.tamper = self.tamper, None
+            data = tamper(self, data)
         link = network.link(self.local, self.remote)
         if len(data) > 1 and link.random.random() < link.split:
             middle = link.random.randrange(1, len(data))
@@ -156,17 +156,17 @@ class Transport:
         for end in (self, self.other):
             self._network.clock.callLater(0, end._lose, ConnectionLost)
 
-    def break_off(self) -> None:
+    def close_one_side(self) -> None:
         """Close this side only. The peer finds out after the data in flight arrives."""
         if not self.disconnected:
-            self._say(ConnectionLost)
+            self._send_close(ConnectionLost)
             self._lose(ConnectionLost)
 
-    def vanish(self) -> None:
+    def close_silently(self) -> None:
         """Reset the peer without notifying the protocol, whose process died."""
         if not self.disconnected:
             self._end()
-            self._say(ConnectionLost)
+            self._send_close(ConnectionLost)
 
     # --- Properties ----------------------------------------------------------------
 
@@ -198,49 +198,49 @@ class Transport:
 
     # --- Internals -----------------------------------------------------------------
 
-    def _send(self, what: bytes | type[Exception]) -> None:
-        if isinstance(what, bytes):
-            self.unread += len(what)
-            if self.dialled and self._network.holds(self.local, self.remote):
-                self._cut_written = self._network.heals
+    def _send(self, item: bytes | type[Exception]) -> None:
+        if isinstance(item, bytes):
+            self.unread += len(item)
+            if self.is_client and self._network.is_holding(self.local, self.remote):
+                self._heal_count_at_cut_write = self._network.heal_count
             self._wait_for_acknowledgement()
-        self.other._incoming.append(what)
+        self.other._incoming.append(item)
         self._network.carry(self.local, self.remote, self.other._arrive)
 
     def _wait_for_acknowledgement(self) -> None:
         seconds = self._network.user_timeout
-        if seconds is None or not self.dialled or self._unacknowledged is not None:
+        if seconds is None or not self.is_client or self._unacknowledged is not None:
             return
-        self._unacknowledged = self._what_is_unacknowledged()
+        self._unacknowledged = self._acknowledgement_state()
         if self._unacknowledged is not None:
-            self._network.clock.callLater(seconds, self._waited)
+            self._network.clock.callLater(seconds, self._on_user_timeout)
 
-    def _waited(self) -> None:
+    def _on_user_timeout(self) -> None:
         before, self._unacknowledged = self._unacknowledged, None
-        if self._what_is_unacknowledged() == before:
+        if self._acknowledgement_state() == before:
             # The peer finds out when it next writes. Data held by the cut still arrives
             # after healing, which is harsher than real TCP.
             self._lose(ConnectionLost)
         elif not self.disconnected:
             self._wait_for_acknowledgement()
 
-    def _what_is_unacknowledged(self) -> tuple[str, int] | None:
+    def _acknowledgement_state(self) -> tuple[str, int] | None:
         """Return a value that changes with each acknowledgement, or None if none is
         due.
         """
-        heals = self._network.heals
-        if self._cut_written == heals:
-            return "cut", heals
+        heal_count = self._network.heal_count
+        if self._heal_count_at_cut_write == heal_count:
+            return "cut", heal_count
         if self.unread > SOCKET_BUFFER_BYTES:
-            return "full", self._taken
+            return "full", self._consumed_bytes
         return None
 
-    def _say(self, ending: type[Exception]) -> None:
+    def _send_close(self, reason: type[Exception]) -> None:
         """Notify the peer of the close, unless the link drops the packet."""
-        if not self.other.disconnected and not self._network.loses(
+        if not self.other.disconnected and not self._network.should_drop(
             self.local, self.remote
         ):
-            self._send(ending)
+            self._send(reason)
 
     def _arrive(self) -> None:
         self._arrived += 1
@@ -248,27 +248,27 @@ class Transport:
 
     def deliver(self) -> None:
         """Pass the data that has arrived to the protocol, if it is reading."""
-        while self._arrived and (self.disconnected or self._reads):
+        while self._arrived and (self.disconnected or self._is_reading):
             self._arrived -= 1
-            what = self._incoming.popleft()
-            if isinstance(what, bytes):
-                self._deliver_bytes(what)
+            item = self._incoming.popleft()
+            if isinstance(item, bytes):
+                self._deliver_bytes(item)
             elif not self.disconnected:
-                self._lose(what)
+                self._lose(item)
 
     @property
-    def _reads(self) -> bool:
+    def _is_reading(self) -> bool:
         return (
             self._protocol is not None
             and not self._paused
-            and not self._network.asleep(self.local)
+            and not self._network.is_paused(self.local)
         )
 
     def _deliver_bytes(self, data: bytes) -> None:
         self.other._consumed(len(data))
         if self.disconnected:
             # The kernel resets a connection whose process is gone.
-            self._say(ConnectionLost)
+            self._send_close(ConnectionLost)
             return
         self._network.trace(self.remote, self.local, data)
         assert self._protocol is not None
@@ -276,7 +276,7 @@ class Transport:
 
     def _consumed(self, count: int) -> None:
         self.unread -= count
-        self._taken += count
+        self._consumed_bytes += count
         waits = self._producer_paused or self.disconnecting
         if waits and not self.disconnected and self.unread <= SOCKET_BUFFER_BYTES:
             self._network.carry(self.remote, self.local, self._drained)
@@ -298,29 +298,29 @@ class Transport:
     def _close(self) -> None:
         if self.disconnected or self.unread > SOCKET_BUFFER_BYTES:
             return  # _drained() closes it once the peer has consumed the rest.
-        self._say(ConnectionDone)
+        self._send_close(ConnectionDone)
         self._lose(ConnectionDone)
 
     def _abort(self) -> None:
         if not self.disconnected:
-            self._say(ConnectionLost)
+            self._send_close(ConnectionLost)
             self._lose(ConnectionAborted)
 
-    def _lose(self, why: type[Exception]) -> None:
+    def _lose(self, reason: type[Exception]) -> None:
         if self.disconnected:
             return
-        if self._network.asleep(self.local):
-            self._network.processes[self.local].enter(self._lose, why)
+        if self._network.is_paused(self.local):
+            self._network.processes[self.local].enter(self._lose, reason)
             return
         producer = self._producer
         self._end()
         if producer is not None:
             producer.stopProducing()
         if self._protocol is not None:
-            self._protocol.connectionLost(Failure(why()))
+            self._protocol.connectionLost(Failure(reason()))
 
     def _end(self) -> None:
         self.disconnected = self.disconnecting = True
         self._producer = None
-        self._living.pop(self, None)
+        self._open_transports.pop(self, None)
         self.deliver()

@@ -9,11 +9,11 @@ from typing import Any, Final
 
 from twisted.internet.defer import Deferred, execute
 
-from cartnet.base.environment import Seams
+from cartnet.base.environment import Environment
 from cartnet.verification.simulator.clock import HostClock, SimulatedClock
-from cartnet.verification.simulator.disk import SimulatedDisk, Speed
+from cartnet.verification.simulator.disk import DiskSpeed, SimulatedDisk
 from cartnet.verification.simulator.endpoints import HostNetwork, SimulatedNetwork
-from cartnet.verification.simulator.network import Link
+from cartnet.verification.simulator.network import NetworkLink
 
 EPOCH: Final = 1_750_000_000
 """The Unix time on the simulated wall clocks when a run starts."""
@@ -33,14 +33,16 @@ class World:
     :ivar delivery_observers: called with the source, target and data of every delivery.
     """
 
-    def __init__(self, seed: int, new_link: Callable[[], Link] = Link) -> None:
+    def __init__(
+        self, seed: int, new_link: Callable[[], NetworkLink] = NetworkLink
+    ) -> None:
         self.seed = seed
         self.clock = SimulatedClock()
         self.hosts: dict[str, Host] = {}
-        self.heard: list[Callable[[str, str, bytes], None]] = []
+        self.delivery_observers: list[Callable[[str, str, bytes], None]] = []
         self._history = hashlib.sha256()
         self.network = SimulatedNetwork(
-            self.clock, self.random, self._arrived, new_link
+            self.clock, self.random, self._on_delivery, new_link
         )
 
     def random(self, purpose: str) -> Random:
@@ -53,22 +55,22 @@ class World:
         if name not in self.hosts:
             self.hosts[name] = Host(self, name)
         if address is not None:
-            self.network.place(name, address)
+            self.network.assign_address(name, address)
         return self.hosts[name]
 
-    def record(self, *what: object) -> None:
+    def record(self, *event: object) -> None:
         """Add an event to the digest. Its ``repr`` must be deterministic."""
-        self._history.update(f"{self.clock.seconds():.9f} {what!r}\n".encode())
+        self._history.update(f"{self.clock.seconds():.9f} {event!r}\n".encode())
 
     @property
     def digest(self) -> str:
         """A hash of every delivery and recorded event so far, with its time."""
         return self._history.hexdigest()
 
-    def _arrived(self, source: str, target: str, data: bytes) -> None:
+    def _on_delivery(self, source: str, target: str, data: bytes) -> None:
         self.record(source, target, data)
-        for hear in self.heard:
-            hear(source, target, data)
+        for observer in self.delivery_observers:
+            observer(source, target, data)
 
 
 class Host:
@@ -87,10 +89,12 @@ class Host:
         self._clock_rate = 1.0
         self._world = world
         self._random = world.random(f"{name} threads")
-        self.disk = SimulatedDisk(world.clock, world.random(f"{name} disk"), Speed())
-        self._begin()
+        self.disk = SimulatedDisk(
+            world.clock, world.random(f"{name} disk"), DiskSpeed()
+        )
+        self._create_process()
 
-    def drift(self, rate: float) -> None:
+    def set_clock_rate(self, rate: float) -> None:
         """Set the rate of the monotonic clock. Call this before the run starts."""
         assert self._world.clock.events == 0
         self._clock_rate = self._clock.rate = rate
@@ -107,30 +111,30 @@ class Host:
         self.disk.crash(power_lost=power_lost)
         self._world.record("crash", self.name, power_lost)
         self.incarnation += 1
-        self._begin()
+        self._create_process()
 
     def pause(self) -> None:
         """Pause the process, as SIGSTOP does. Its sockets stay open."""
         self._world.record("pause", self.name)
-        self.process.sleep()
+        self.process.pause()
 
     def resume(self) -> None:
         """Resume the process, starting with the events that queued up."""
         self._world.record("resume", self.name)
-        self.process.wake()
-        self._world.network.woke(self.name)
+        self.process.resume()
+        self._world.network.deliver_pending(self.name)
 
-    def _begin(self) -> None:
+    def _create_process(self) -> None:
         process = f"{self.name} {self.incarnation}"
         self.process = self.disk.process
         self._clock = HostClock(self._world.clock, self.process, self._clock_rate)
         self._network = HostNetwork(self._world.network, self.name)
         self._world.network.processes[self.name] = self.process
-        self.seams = Seams(
+        self.environment = Environment(
             clock=self._clock,
             uptime=self,
             wall=self._wall,
-            crowded=lambda: False,
+            is_low_on_descriptors=lambda: False,
             random=self._world.random(f"{process} choices"),
             token_bytes=self._world.random(f"{process} tokens").randbytes,
             network=self._network,

@@ -6,24 +6,27 @@ from itertools import cycle
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
-from cartnet.verification.workload.caller import CHECKOUT_AGAIN_SHARE, Caller
-from cartnet.verification.workload.findings import Stuck
-from cartnet.verification.workload.orders import unchanging
-from cartnet.verification.workload.page import Page
+from cartnet.verification.workload.caller import (
+    CHECKOUT_REPEAT_PROBABILITY,
+    WorkloadClient,
+)
+from cartnet.verification.workload.findings import LivenessTimeout
+from cartnet.verification.workload.orders import immutable_fields
+from cartnet.verification.workload.page import CartPage
 
 if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
-    from cartnet.verification.workload.caller import Means
+    from cartnet.verification.workload.caller import ClientContext
     from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import Demand
+    from cartnet.verification.workload.load_profile import LoadProfile
 
-STALE_SHARE: Final = 0.2
+STALE_READ_FRACTION: Final = 0.2
 """The fraction of reads that allow a stale response."""
 
-SALE_SHARE: Final = 0.6
+SALE_FRACTION: Final = 0.6
 """The fraction of operations that buy the sale item during a flash sale."""
 
-ORDERS_SHARE: Final = 0.1
+ORDERS_FRACTION: Final = 0.1
 """The fraction of operations that look at orders, if the workload handles orders."""
 
 SALE_TRIES_MAX: Final = 1_000
@@ -33,7 +36,7 @@ AWAY_SECONDS: Final = 8.0
 """How long a shopper stays away after a checkout with an unknown outcome."""
 
 
-class Device(Caller):
+class Device(WorkloadClient):
     """One of the devices that share a user's account, cart and orders.
 
     :ivar stopping: set this to stop after the current operation.
@@ -42,39 +45,39 @@ class Device(Caller):
 
     def __init__(
         self,
-        means: Means,
+        context: ClientContext,
         user: str,
         number: int,
         devices: int,
-        demand: Demand,
-        wanted: str | None,
+        profile: LoadProfile,
+        sale_item: str | None,
     ) -> None:
         """:param sale_item: the item in the flash sale, if there is one."""
-        super().__init__(f"{user}.{number}", means)
+        super().__init__(f"{user}.{number}", context)
         self.user = user
         self.stopping = False
         self._version = 0
-        self._takes_version = False
-        self._clients = means.clients
-        self._passwords = [self.share.password(f"{user}.{n}") for n in range(devices)]
+        self._checkout_accepts_version = False
+        self._clients = context.clients
+        self._passwords = [self.scope.password(f"{user}.{n}") for n in range(devices)]
         self._number = number
-        self._think_seconds = demand.think_seconds
-        self._logins = demand.logins
-        self._wanted = wanted
-        self._following = demand.following
-        self._terms = demand.terms
-        self.page: Page | None = None
-        self._followed: str | None = None
-        self.patience = self.random.choice((0.3, 0.9))
+        self._think_seconds = profile.think_seconds
+        self._login_probability = profile.logins
+        self._sale_item = sale_item
+        self._watches_cart = profile.following
+        self._terms = profile.terms
+        self.page: CartPage | None = None
+        self._page_session: str | None = None
+        self.retry_probability = self.random.choice((0.3, 0.9))
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Sign up and log in, then shop until ``stopping`` is set."""
         await self.sign_in()
         while not self.stopping:
             await self.pause(self.random.expovariate(1 / self._think_seconds))
-            await self._something()
+            await self._random_operation()
             if self.random.random() < 0.05:
-                await self.find_out()
+                await self.resolve_unknown()
 
     async def sign_in(self) -> None:
         """Create the account and log in.
@@ -84,13 +87,13 @@ class Device(Caller):
         """
         own = self._passwords[self._number]
         args = {"username": self.user, "password": own}
-        await self.do(
+        await self.call(
             self.user,
             "create_account",
             args,
-            key=self.key(),
+            key=self.new_key(),
             anonymous=True,
-            insist=True,
+            keep_retrying=True,
         )
         passwords = cycle((own, *self._passwords))
         while not (self.stopping or await self.log_in(next(passwords))):
@@ -99,39 +102,41 @@ class Device(Caller):
     async def log_in(self, password: str) -> bool:
         """Try to log in, and return whether it succeeded."""
         args = {"username": self.user, "password": password}
-        operation = await self.do(self.user, "login", args, anonymous=True, insist=True)
-        if operation.ending == "ok":
-            self.session = operation.answer["session"]
+        operation = await self.call(
+            self.user, "login", args, anonymous=True, keep_retrying=True
+        )
+        if operation.outcome == "ok":
+            self.session = operation.response["session"]
             self._open_page()
-        return operation.ending == "ok"
+        return operation.outcome == "ok"
 
-    async def _log_in_anew(self) -> None:
+    async def _log_in_again(self) -> None:
         """Log in with a password that may be wrong, and sometimes close the old
         session.
         """
-        former = self.session
+        old_session = self.session
         if (
             await self.log_in(self.random.choice(self._passwords))
-            and former not in (None, self._followed)
+            and old_session not in (None, self._page_session)
             and self.random.random() < 0.5
         ):
-            assert former is not None
-            await self.end(self.user, former)
+            assert old_session is not None
+            await self.close_session(self.user, old_session)
 
-    async def _come_back(self, item: str) -> None:
+    async def _try_closed_session(self, item: str) -> None:
         """Make a random call with a closed session."""
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
         call = self.random.choice(("get_cart", "remove_from_cart"))
         args = {} if call == "get_cart" else {"item": item}
-        await self.come_back(self.user, call, args, client)
+        await self.use_closed_session(self.user, call, args, client)
 
     def _open_page(self) -> None:
         """Subscribe to the cart after the first login."""
-        if self._following and self.page is None:
+        if self._watches_cart and self.page is None:
             assert self.session is not None
-            self.page = Page(self.user, self.history, self.tally)
-            self._followed = self.session
-            self.page.follow(self._clients[self.shard], self.session)
+            self.page = CartPage(self.user, self.history, self.tally)
+            self._page_session = self.session
+            self.page.subscribe(self._clients[self.shard], self.session)
 
     @property
     def shard(self) -> str:
@@ -141,17 +146,17 @@ class Device(Caller):
 
     # --- One operation ---------------------------------------------------------------
 
-    async def _something(self) -> None:
-        if self._wanted is not None and self.random.random() < SALE_SHARE:
+    async def _random_operation(self) -> None:
+        if self._sale_item is not None and self.random.random() < SALE_FRACTION:
             quantity = self.random.choice((1, 1, 2))
-            args = {"item": self._wanted, "quantity": quantity}
+            args = {"item": self._sale_item, "quantity": quantity}
             await self._write("set_quantity", args)
             await self._check_out()
             return
-        if self._terms is not None and self.random.random() < ORDERS_SHARE:
-            await self._see_to_orders()
+        if self._terms is not None and self.random.random() < ORDERS_FRACTION:
+            await self._review_orders()
             return
-        item = self.random.choice(self.share.items)
+        item = self.random.choice(self.scope.items)
         match self.random.randrange(20):
             case 0 | 1 | 2 | 3 | 4:
                 quantity = self.random.randrange(1, 6)
@@ -163,64 +168,67 @@ class Device(Caller):
                 await self._write("remove_from_cart", {"item": item})
             case 8 | 9:
                 await self._read("get_cart", {})
-            case 10 if self.ended:
-                await self._come_back(item)
+            case 10 if self.closed_sessions:
+                await self._try_closed_session(item)
             case 11 | 12 | 13:
                 await self._check_out()
             case 10 | 14:
                 await self._read("list_orders", {"limit": 1000})
             case 15 | 16 | 17:
-                stale = self.random.random() < STALE_SHARE
+                stale = self.random.random() < STALE_READ_FRACTION
                 client = self._clients["it"] if self.random.random() < 0.3 else None
-                await self.do(
+                await self.call(
                     "", "get_inventory", anonymous=True, client=client, stale=stale
                 )
-            case 18 if self.random.random() < self._logins:
-                await self._log_in_anew()
-            case 19 if self.random.random() < self._logins:
+            case 18 if self.random.random() < self._login_probability:
+                await self._log_in_again()
+            case 19 if self.random.random() < self._login_probability:
                 await self._race_for_a_name()
             case _:
                 await self._read("get_cart", {})
 
     async def _write(self, call: str, args: dict[str, Any]) -> Operation:
-        direct = self.random.random() < 0.2 and args.get("item") != self.share.items[-1]
-        operation = await self._once(call, args, self._clients[self.shard], direct)
-        if again := await self.under_key_of(operation):
-            self._still_known(again)
+        direct = self.random.random() < 0.2 and args.get("item") != self.scope.items[-1]
+        operation = await self._send_write(
+            call, args, self._clients[self.shard], direct
+        )
+        if repeated := await self.maybe_reuse_key(operation):
+            self._check_response(repeated)
         return operation
 
     async def _read(self, call: str, args: dict[str, Any]) -> None:
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
-        stale = self.random.random() < STALE_SHARE
-        operation = await self.do(self.user, call, args, client=client, stale=stale)
+        stale = self.random.random() < STALE_READ_FRACTION
+        operation = await self.call(self.user, call, args, client=client, stale=stale)
         if not stale:  # A stale read may predate the login, so skip the session check.
-            self._still_known(operation)
+            self._check_response(operation)
 
     async def _check_out(self) -> None:
         args: dict[str, Any] = {}
         if self.random.random() < 0.3:
-            seen = await self.do(self.user, "get_cart")
-            if seen.ending == "ok":
-                total = seen.answer["total"]
+            seen = await self.call(self.user, "get_cart")
+            if seen.outcome == "ok":
+                total = seen.response["total"]
                 args["expected_total"] = total + self._shipping(total)
-        if self._takes_version and self.random.random() < 0.5:
+        if self._checkout_accepts_version and self.random.random() < 0.5:
             # Another device may have changed the cart since this one last saw it.
             args["version"] = self._version
-        hurried = self.random.random() < 0.2
-        operation = await self._once(
-            "checkout", args, self._clients[self.shard], hurried, hurried
+        no_retry = self.random.random() < 0.2
+        operation = await self._send_write(
+            "checkout", args, self._clients[self.shard], no_retry, no_retry
         )
-        if operation.ending == "unknown" and self.random.random() < 0.5:
+        if operation.outcome == "unknown" and self.random.random() < 0.5:
             # Stay away: the checkout must finish without a retry from this customer.
             await self.pause(AWAY_SECONDS)
-        again = await self.under_key_of(operation, CHECKOUT_AGAIN_SHARE)
-        if again is not None and again.ending == "ok":
+        repeated = await self.maybe_reuse_key(operation, CHECKOUT_REPEAT_PROBABILITY)
+        if repeated is not None and repeated.outcome == "ok":
             self.tally.require(
                 "S6 a repeated checkout answers with its order",
-                unchanging(again.answer) == unchanging(operation.answer),
+                immutable_fields(repeated.response)
+                == immutable_fields(operation.response),
                 operation,
                 " but then ",
-                again,
+                repeated,
             )
 
     def _shipping(self, total: int) -> int:
@@ -231,65 +239,69 @@ class Device(Caller):
         free_from = terms.shipping_free_from
         return 0 if free_from is not None and total >= free_from else terms.shipping
 
-    async def _see_to_orders(self) -> None:
+    async def _review_orders(self) -> None:
         """List the user's orders and try to cancel one of them."""
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
-        listed = await self.do(self.user, "list_orders", {"limit": 1000}, client=client)
-        self._still_known(listed)
-        if listed.ending != "ok" or not listed.answer["orders"]:
-            return
-        order = self.random.choice(listed.answer["orders"])
-        args = {"order": order["id"]}
-        cancelled = await self.do(
-            self.user, "cancel_order", args, key=self.key(), client=client
+        listed = await self.call(
+            self.user, "list_orders", {"limit": 1000}, client=client
         )
-        self._still_known(cancelled)
+        self._check_response(listed)
+        if listed.outcome != "ok" or not listed.response["orders"]:
+            return
+        order = self.random.choice(listed.response["orders"])
+        args = {"order": order["id"]}
+        cancelled = await self.call(
+            self.user, "cancel_order", args, key=self.new_key(), client=client
+        )
+        self._check_response(cancelled)
         self.tally.require(
             "O2 a shopper cancels no order that is placed",
-            cancelled.ending != "ok"
+            cancelled.outcome != "ok"
             or order["status"] != "placed"
-            or cancelled.answer["status"] == "cancelled",
+            or cancelled.response["status"] == "cancelled",
             cancelled,
         )
-        found = await self.do(self.user, "get_order", args, client=client)
-        if cancelled.ending == "ok" and found.ending == "ok":
+        found = await self.call(self.user, "get_order", args, client=client)
+        if cancelled.outcome == "ok" and found.outcome == "ok":
             self.tally.require(
                 "I4 an order that is cancelled stays so",
-                found.answer["status"] == "cancelled",
+                found.response["status"] == "cancelled",
                 found,
             )
 
-    async def _once(
+    async def _send_write(
         self,
         call: str,
         args: dict[str, Any],
         client: GroupClient,
         direct: bool,
-        hurried: bool = False,
+        no_retry: bool = False,
     ) -> Operation:
-        operation = self.history.begin(self.user, call, args, self.key(), self.name)
-        if not hurried and self.random.random() < 0.15:
-            self.send_also(operation)
-        await self.repeat(operation, client=client if direct else None, once=hurried)
-        self.tally.operations[operation.ending] += 1
-        self._still_known(operation)
+        operation = self.history.begin(self.user, call, args, self.new_key(), self.name)
+        if not no_retry and self.random.random() < 0.15:
+            self.send_duplicate(operation)
+        await self.send_with_retries(
+            operation, client=client if direct else None, once=no_retry
+        )
+        self.tally.operations[operation.outcome] += 1
+        self._check_response(operation)
         return operation
 
-    def _still_known(self, operation: Operation) -> None:
+    def _check_response(self, operation: Operation) -> None:
         """Check any cart in the response, and that the session was still accepted."""
-        self._see(operation)
-        refused = operation.refused if operation.ending == "refused" else None
+        self._check_cart(operation)
+        error = operation.error if operation.outcome == "refused" else None
         self.tally.require(
             "S1 a session that was given is known",
-            refused is None or refused.code != "unauthenticated",
+            error is None or error.code != "unauthenticated",
             operation,
         )
 
-    def _see(self, operation: Operation) -> None:
+    def _check_cart(self, operation: Operation) -> None:
         """Check the cart in a response, if there is one."""
-        if operation.ending != "ok" or "version" not in operation.answer:
+        if operation.outcome != "ok" or "version" not in operation.response:
             return
-        cart = operation.answer
+        cart = operation.response
         quantities = [line["quantity"] for line in cart["items"]]
         items = {line["item"] for line in cart["items"]}
         self.tally.require(
@@ -308,7 +320,7 @@ class Device(Caller):
         if not operation.direct:
             # Trust only a balancer's capabilities, since it may run an older release
             # than the shard.
-            self._takes_version = "version" in cart.get("checkout_takes", ())
+            self._checkout_accepts_version = "version" in cart.get("checkout_takes", ())
 
     async def sell_out(self, item: str) -> None:
         """Buy one unit at a time until a checkout fails with ``out_of_stock``.
@@ -321,30 +333,30 @@ class Device(Caller):
             self.stopping = False
             await self.sign_in()
         for _ in range(SALE_TRIES_MAX):
-            await self.empty_cart(but=item)
+            await self.empty_cart(keep=item)
             one = {"item": item, "quantity": 1}
-            await self._surely("set_quantity", one, self.key())
-            bought = await self._surely("checkout", {}, self.key())
-            if bought.refused is not None and bought.refused.code == "out_of_stock":
+            await self._call_with_retries("set_quantity", one, self.new_key())
+            bought = await self._call_with_retries("checkout", {}, self.new_key())
+            if bought.error is not None and bought.error.code == "out_of_stock":
                 return
-        raise Stuck(f"W4 {item} is never sold out")
+        raise LivenessTimeout(f"W4 {item} is never sold out")
 
-    async def empty_cart(self, but: str = "") -> None:
+    async def empty_cart(self, keep: str = "") -> None:
         """Remove every line from the cart, except that of the item ``keep``."""
-        cart = await self._surely("get_cart", {}, None)
-        for line in cart.answer["items"] if cart.ending == "ok" else ():
-            if line["item"] != but:
+        cart = await self._call_with_retries("get_cart", {}, None)
+        for line in cart.response["items"] if cart.outcome == "ok" else ():
+            if line["item"] != keep:
                 gone = {"item": line["item"]}
-                await self._surely("remove_from_cart", gone, self.key())
+                await self._call_with_retries("remove_from_cart", gone, self.new_key())
 
-    async def _surely(
+    async def _call_with_retries(
         self, call: str, args: dict[str, Any], key: str | None
     ) -> Operation:
-        return await self.do(self.user, call, args, key=key, insist=True)
+        return await self.call(self.user, call, args, key=key, keep_retrying=True)
 
     async def _race_for_a_name(self) -> None:
-        name = f"{self.share.prefix}name{self.random.randrange(self.share.names)}"
-        args = {"username": name, "password": self.share.password(self.name)}
+        name = f"{self.scope.prefix}name{self.random.randrange(self.scope.names)}"
+        args = {"username": name, "password": self.scope.password(self.name)}
         call = self.random.choice(("create_account", "login"))
-        key = self.key() if call == "create_account" else None
-        await self.do(name, call, args, key=key, anonymous=True)
+        key = self.new_key() if call == "create_account" else None
+        await self.call(name, call, args, key=key, anonymous=True)

@@ -6,22 +6,22 @@ from collections import Counter
 from dataclasses import dataclass, field
 
 
-class Incorrect(Exception):
+class GuaranteeViolation(Exception):
     """A guarantee was violated.
 
     :ivar check: the name of the failed check, as shown in the summary.
     """
 
-    def __init__(self, check: str, what: str) -> None:
-        super().__init__(check, what)
+    def __init__(self, check: str, details: str) -> None:
+        super().__init__(check, details)
         self.check = check
-        self.what = what
+        self.details = details
 
     def __str__(self) -> str:
-        return f"{self.check}: {self.what}"
+        return f"{self.check}: {self.details}"
 
 
-class Stuck(Exception):
+class LivenessTimeout(Exception):
     """A liveness property did not hold by its deadline after faults were healed."""
 
 
@@ -44,7 +44,7 @@ class Tally:
         for name in ("checks", "faults", "operations", "reached"):
             getattr(self, name).update(getattr(other, name))
 
-    def require(self, check: str, holds: object, *about: object) -> None:
+    def require(self, check: str, holds: object, *details: object) -> None:
         """Count a check, and fail it unless ``holds`` is true.
 
         :param details: the parts of the failure message, which are formatted only on
@@ -53,4 +53,4 @@ class Tally:
         """
         self.checks[check] += 1
         if not holds:
-            raise Incorrect(check, "".join(map(str, about)))
+            raise GuaranteeViolation(check, "".join(map(str, details)))

@@ -10,9 +10,9 @@ import msgspec
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
 
-Ending = Literal["ok", "refused", "nothing", "unknown"]
+OperationOutcome = Literal["ok", "refused", "nothing", "unknown"]
 """The outcome of an operation. ``refused``: the shop rejected it. ``nothing``: no
 attempt was executed. ``unknown``: it may have been executed, or may still be.
 """
@@ -43,14 +43,14 @@ class Operation:
     key: str | None
     invoked: int
     returned: int | None = None
-    ending: Ending = "unknown"
-    answer: Any = None
-    refused: Refused | None = None
-    again: bool = False
+    outcome: OperationOutcome = "unknown"
+    response: Any = None
+    error: ApiError | None = None
+    is_repeat: bool = False
     by: str = ""
     called: float = 0.0
     ended: float | None = None
-    sendings: int = 0
+    attempts: int = 0
     direct: bool = False
     stale: bool = False
 
@@ -59,19 +59,19 @@ class Operation:
         parts = [f"{self.call} {args}".rstrip()]
         parts += [f"of {self.user}"] if self.user else []
         parts += [f"under {self.key}"] if self.key is not None else []
-        code = f" {self.refused.code}" if self.refused is not None else ""
+        code = f" {self.error.code}" if self.error is not None else ""
         returned = "" if self.returned is None else self.returned
-        told = f"{' '.join(parts)}: {self.ending}{code} [{self.invoked}..{returned}]"
-        if self.ending != "ok":
-            return told if self.refused is None else f"{told} {self.refused}"
-        came = self.answer
-        if isinstance(came, dict) and "session" in came:
-            came = {**came, "session": "..."}
-        return f"{told} {msgspec.json.encode(came).decode()}"
+        text = f"{' '.join(parts)}: {self.outcome}{code} [{self.invoked}..{returned}]"
+        if self.outcome != "ok":
+            return text if self.error is None else f"{text} {self.error}"
+        response = self.response
+        if isinstance(response, dict) and "session" in response:
+            response = {**response, "session": "..."}
+        return f"{text} {msgspec.json.encode(response).decode()}"
 
 
 @dataclass
-class History:
+class OperationHistory:
     """All operations, in order of invocation.
 
     :ivar clock: returns the time in seconds for timestamps; by default always 0.
@@ -79,12 +79,12 @@ class History:
 
     operations: list[Operation] = field(default_factory=list)
     clock: Callable[[], float] = float
-    _moments: int = 0
+    _logical_time: int = 0
 
-    def moment(self) -> int:
+    def tick(self) -> int:
         """Return the next logical time, which orders invocations and returns."""
-        self._moments += 1
-        return self._moments
+        self._logical_time += 1
+        return self._logical_time
 
     def begin(
         self,
@@ -94,16 +94,16 @@ class History:
         key: str | None,
         by: str = "",
     ) -> Operation:
-        operation = Operation(user, call, args, key, self.moment(), by=by)
+        operation = Operation(user, call, args, key, self.tick(), by=by)
         operation.called = self.clock()
         self.operations.append(operation)
         return operation
 
-    def end(self, operation: Operation, ending: Ending) -> None:
+    def end(self, operation: Operation, outcome: OperationOutcome) -> None:
         """Record an outcome. An unknown one gets no return time, as it may still
         happen.
         """
-        operation.ending = ending
+        operation.outcome = outcome
         operation.ended = self.clock()
-        if ending != "unknown":
-            operation.returned = self.moment()
+        if outcome != "unknown":
+            operation.returned = self.tick()

@@ -21,7 +21,7 @@ TRIES_MAX: Final = 300_000
 
 
 @dataclass(frozen=True)
-class Timed:
+class TimedStep:
     """A step of a model, with the interval in which it must take effect.
 
     :ivar invoked: the logical time of the invocation.
@@ -34,11 +34,11 @@ class Timed:
     step: Step
     invoked: int
     returned: int | None
-    told: object
+    description: object
     after: int | None = None
 
 
-class _Event:
+class _EventNode:
     """An invocation or a return, as a node of a doubly linked list.
 
     An invocation's ``match`` is its return.
@@ -46,25 +46,25 @@ class _Event:
 
     __slots__ = ("after", "before", "match", "number")
 
-    def __init__(self, number: int, match: _Event | None) -> None:
+    def __init__(self, number: int, match: _EventNode | None) -> None:
         self.number = number
         self.match = match
-        self.before: _Event | None = None
-        self.after: _Event | None = None
+        self.before: _EventNode | None = None
+        self.after: _EventNode | None = None
 
 
-class Search:
+class LinearizabilitySearch:
     """A search for a legal sequential order of one object's operations.
 
     :ivar furthest: the length of the longest legal prefix found.
     :ivar stuck: the operation that could not follow that prefix.
     """
 
-    def __init__(self, operations: Sequence[Timed], initial: State) -> None:
+    def __init__(self, operations: Sequence[TimedStep], initial: State) -> None:
         self._operations = operations
         self._initial = initial
         self.furthest = 0
-        self.stuck: Timed | None = None
+        self.stuck: TimedStep | None = None
 
     def run(self) -> bool | None:
         """Return whether the history is linearizable, or None if the search gave up."""
@@ -72,10 +72,12 @@ class Search:
         required = sum(each.returned is not None for each in self._operations)
         state, done = self._initial, 0
         tried: set[tuple[int, State]] = set()
-        path: list[tuple[_Event, State]] = []
+        path: list[tuple[_EventNode, State]] = []
         event = head.after
         while required:
-            if event is not None and (event.match is not None or self._open(event)):
+            if event is not None and (
+                event.match is not None or self._is_unfinished(event)
+            ):
                 operation = self._operations[event.number]
                 after = operation.after
                 new = None
@@ -89,7 +91,7 @@ class Search:
                     path.append((event, state))
                     state, done = new, done | bit
                     required -= operation.returned is not None
-                    _lift(event)
+                    _unlink(event)
                     event = head.after
                 else:
                     event = event.after
@@ -102,30 +104,32 @@ class Search:
             event, state = path.pop()
             done &= ~(1 << event.number)
             required += self._operations[event.number].returned is not None
-            _put_back(event)
+            _relink(event)
             event = event.after
         return True
 
-    def _open(self, event: _Event) -> bool:
+    def _is_unfinished(self, event: _EventNode) -> bool:
         return self._operations[event.number].returned is None
 
-    def _events(self) -> _Event:
-        places: list[tuple[int, int, _Event]] = []
+    def _events(self) -> _EventNode:
+        timeline: list[tuple[int, int, _EventNode]] = []
         for number, operation in enumerate(self._operations):
-            back = _Event(number, None)
+            return_event = _EventNode(number, None)
             if operation.returned is not None:
-                places.append((operation.returned, number, back))
-            call = _Event(number, back if operation.returned is not None else None)
-            places.append((operation.invoked, number, call))
-        places.sort(key=lambda each: each[:2])
-        head = last = _Event(-1, None)
-        for _, _, event in places:
+                timeline.append((operation.returned, number, return_event))
+            call = _EventNode(
+                number, return_event if operation.returned is not None else None
+            )
+            timeline.append((operation.invoked, number, call))
+        timeline.sort(key=lambda each: each[:2])
+        head = last = _EventNode(-1, None)
+        for _, _, event in timeline:
             last.after, event.before = event, last
             last = event
         return head
 
 
-def _lift(event: _Event) -> None:
+def _unlink(event: _EventNode) -> None:
     for each in (event, event.match):
         if each is not None:
             assert each.before is not None
@@ -134,7 +138,7 @@ def _lift(event: _Event) -> None:
                 each.after.before = each.before
 
 
-def _put_back(event: _Event) -> None:
+def _relink(event: _EventNode) -> None:
     for each in (event.match, event):
         if each is not None:
             assert each.before is not None

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from cartnet.config.shop import Terms
-from cartnet.verification.workload.scope import Share
+from cartnet.verification.workload.scope import Scope
 
 
 @dataclass(frozen=True)
-class Demand:
+class LoadProfile:
     """The number of customers, their pace, and the features that they use.
 
     :ivar users: the number of shoppers, each with one or two devices.
@@ -31,7 +31,7 @@ class Demand:
     stock: int
     operator_password: str
     logins: float = 1.0
-    share: Share = field(default_factory=Share)
+    scope: Scope = field(default_factory=Scope)
     sale: int = 0
     roaming: bool = False
     following: bool = False

@@ -6,22 +6,22 @@ from typing import TYPE_CHECKING, Any, Final
 
 from typing_extensions import override
 
-from cartnet.verification.workload.caller import AGAIN_SHARE, Caller
+from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
 from cartnet.verification.workload.operator import NAME
-from cartnet.verification.workload.orders import unchanging
+from cartnet.verification.workload.orders import immutable_fields
 
 if TYPE_CHECKING:
-    from cartnet.verification.workload.caller import Means
+    from cartnet.verification.workload.caller import ClientContext
     from cartnet.verification.workload.history import Operation
-    from cartnet.verification.workload.load_profile import Demand
+    from cartnet.verification.workload.load_profile import LoadProfile
 
-PAYMENTS: Final = ("confirm_payment", "confirm_refund")
+PAYMENT_CALLS: Final = ("confirm_payment", "confirm_refund")
 """The only calls that the payment provider's API token permits."""
 
-FORBIDDEN_SHARE: Final = 0.1
+FORBIDDEN_FRACTION: Final = 0.1
 """The fraction of the other calls that the provider attempts without permission."""
 
-KEYED: Final = ("mark_order", "confirm_refund")
+KEYED_CALLS: Final = ("mark_order", "confirm_refund")
 """Calls that rely on an idempotency key. The others are naturally idempotent."""
 
 SEARCHES: Final[tuple[dict[str, Any], ...]] = (
@@ -36,7 +36,7 @@ SEARCHES: Final[tuple[dict[str, Any], ...]] = (
 )
 
 
-class Merchant(Caller):
+class Merchant(WorkloadClient):
     """Searches for orders and applies random staff actions to them.
 
     Payments and refunds are sent with a payment provider's API token, once that exists.
@@ -45,53 +45,53 @@ class Merchant(Caller):
     :ivar stopping: set this to stop after the current operation.
     """
 
-    def __init__(self, means: Means, demand: Demand) -> None:
-        super().__init__(f"{means.share.prefix}merchant", means)
+    def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
+        super().__init__(f"{context.scope.prefix}merchant", context)
         self.stopping = False
-        self._think_seconds = demand.think_seconds
-        self._password = demand.operator_password
+        self._think_seconds = profile.think_seconds
+        self._password = profile.operator_password
         self._provider: tuple[str, str] | None = None
         self._paid: dict[tuple[str, str], Any] = {}
 
-    async def live(self) -> None:
+    async def run(self) -> None:
         """Log in, then handle orders until ``stopping`` is set."""
         args = {"username": NAME, "password": self._password}
-        login = await self.do(NAME, "login", args, anonymous=True, insist=True)
-        if login.ending != "ok":
+        login = await self.call(NAME, "login", args, anonymous=True, keep_retrying=True)
+        if login.outcome != "ok":
             return
-        self.session = login.answer["session"]
+        self.session = login.response["session"]
         while not self.stopping:
             await self.pause(self.random.expovariate(1 / self._think_seconds))
             if self._provider is None:
-                await self._let_provider_in()
+                await self._create_provider_token()
             search = self.random.choice(SEARCHES)
-            found = await self.do(NAME, "find_orders", search)
-            if found.ending == "ok":
-                self._check_found(found, search)
-                if orders := found.answer["orders"]:
-                    await self._something(self.random.choice(orders))
+            found = await self.call(NAME, "find_orders", search)
+            if found.outcome == "ok":
+                self._check_search_results(found, search)
+                if orders := found.response["orders"]:
+                    await self._random_operation(self.random.choice(orders))
 
-    async def _let_provider_in(self) -> None:
-        name = self.key()
+    async def _create_provider_token(self) -> None:
+        name = self.new_key()
         args = {"name": name, "rights": ["payments"]}
-        made = await self.do(NAME, "create_token", args, key=self.key())
-        if made.ending == "ok":
-            self._provider = name, made.answer["token"]
+        created = await self.call(NAME, "create_token", args, key=self.new_key())
+        if created.outcome == "ok":
+            self._provider = name, created.response["token"]
 
-    def _check_found(self, found: Operation, search: dict[str, Any]) -> None:
-        orders = found.answer["orders"]
-        wanted = {
+    def _check_search_results(self, found: Operation, search: dict[str, Any]) -> None:
+        orders = found.response["orders"]
+        filters = {
             name: search[name] for name in ("status", "delivery") if name in search
         }
         self.tally.require(
             "O5 a search finds each order once, and only those that are wanted",
             len({order["id"] for order in orders}) == len(orders)
-            and all(wanted.items() <= order.items() for order in orders)
-            and ("refund" not in search or all(map(_is_due, orders))),
+            and all(filters.items() <= order.items() for order in orders)
+            and ("refund" not in search or all(map(_is_refund_due, orders))),
             found,
         )
 
-    async def _something(self, order: dict[str, Any]) -> None:
+    async def _random_operation(self, order: dict[str, Any]) -> None:
         random = self.random
         match random.randrange(10):
             case 0 | 1 | 2 | 3 if order["total"] is not None:
@@ -113,13 +113,13 @@ class Merchant(Caller):
         reference = "second" if self.random.random() < 0.1 else "first"
         args = {"amount": amount, "reference": reference}
         paid = await self._handle("confirm_payment", order, args)
-        if paid.ending != "ok":
+        if paid.outcome != "ok":
             return
-        answer = _payment_outcome(paid.answer)
-        known = self._paid.setdefault((order["id"], reference), answer)
+        outcome = _payment_outcome(paid.response)
+        known = self._paid.setdefault((order["id"], reference), outcome)
         self.tally.require(
             "O2 the same payment has the same answer for good",
-            known == answer,
+            known == outcome,
             paid,
             ", but before ",
             known,
@@ -127,7 +127,7 @@ class Merchant(Caller):
         self.tally.require(
             "O2 an order is paid once, and in full",
             amount == order["total"]
-            and (order["id"], _other(reference)) not in self._paid,
+            and (order["id"], _other_reference(reference)) not in self._paid,
             paid,
         )
 
@@ -137,35 +137,38 @@ class Merchant(Caller):
         """Apply an action to an order, and sometimes repeat it under the same key."""
         user, session = NAME, self.session
         if self._provider is not None and (
-            call in PAYMENTS or self.random.random() < FORBIDDEN_SHARE
+            call in PAYMENT_CALLS or self.random.random() < FORBIDDEN_FRACTION
         ):
             user, session = self._provider
         args = {"order": order["id"], **args}
-        done = await self.do(user, call, args, key=self.key(), session=session)
-        if done.ending == "ok":
+        done = await self.call(user, call, args, key=self.new_key(), session=session)
+        if done.outcome == "ok":
             self.tally.require(
                 "O2 whatever becomes of an order, its lines and its total stay",
-                order["total"] is None or unchanging(done.answer) == unchanging(order),
+                order["total"] is None
+                or immutable_fields(done.response) == immutable_fields(order),
                 done,
                 ", but before ",
                 order,
             )
-        if user != NAME and call not in PAYMENTS:
+        if user != NAME and call not in PAYMENT_CALLS:
             self.tally.require(
                 "A1 a token allows what it has the right for, and nothing else",
-                done.ending != "ok",
+                done.outcome != "ok",
                 done,
             )
-        elif call in KEYED and user == NAME:
-            await self.under_key_of(done)
+        elif call in KEYED_CALLS and user == NAME:
+            await self.maybe_reuse_key(done)
         elif (
-            done.ending == "ok" and user == NAME and self.random.random() < AGAIN_SHARE
+            done.outcome == "ok"
+            and user == NAME
+            and self.random.random() < REPEAT_PROBABILITY
         ):
-            await self.ask_again(done)
+            await self.repeat_call(done)
         return done
 
     @override
-    def _otherwise(self, operation: Operation) -> dict[str, Any]:
+    def _different_arguments(self, operation: Operation) -> dict[str, Any]:
         return {**operation.args, "note": "another"}
 
 
@@ -175,16 +178,16 @@ def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
     A token that may only confirm payments does not get the customer's details.
     """
     return {
-        **unchanging(order),
+        **immutable_fields(order),
         **{name: order[name] for name in ("status", "delivery", "payment")},
         "contact": None,
         "changes": [(change["at"], change["what"]) for change in order["changes"]],
     }
 
 
-def _other(reference: str) -> str:
+def _other_reference(reference: str) -> str:
     return "second" if reference == "first" else "first"
 
 
-def _is_due(order: dict[str, Any]) -> bool:
+def _is_refund_due(order: dict[str, Any]) -> bool:
     return bool(order["payment"].get("refund") == "due")

@@ -12,12 +12,17 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.verification.workload.linearizable import Search, State, Step, Timed
-from cartnet.verification.workload.scope import FRESH, Stock
+from cartnet.verification.workload.linearizable import (
+    LinearizabilitySearch,
+    State,
+    Step,
+    TimedStep,
+)
+from cartnet.verification.workload.scope import INITIAL_STOCK, Stock
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import History, Operation
+    from cartnet.verification.workload.history import Operation, OperationHistory
 
 Lines = tuple[tuple[str, int], ...]
 Cart = tuple[int, Lines]
@@ -36,10 +41,10 @@ CART_WRITES: Final = frozenset({"add_to_cart", "set_quantity", "remove_from_cart
 
 
 def check(
-    history: History,
+    history: OperationHistory,
     tally: Tally,
-    extra: Iterable[Timed] = (),
-    initial: Stock = FRESH,
+    extra: Iterable[TimedStep] = (),
+    initial: Stock = INITIAL_STOCK,
 ) -> None:
     """Check that the history of each cart, username and the inventory is linearizable.
 
@@ -47,23 +52,23 @@ def check(
     :param initial: the inventory's initial state.
     :raises GuaranteeViolation: a history is not linearizable.
     """
-    carts: dict[str, list[Timed]] = defaultdict(list)
-    names: dict[str, list[Timed]] = defaultdict(list)
-    inventory: list[Timed] = []
-    staged = _staged(history)
+    carts: dict[str, list[TimedStep]] = defaultdict(list)
+    names: dict[str, list[TimedStep]] = defaultdict(list)
+    inventory: list[TimedStep] = []
+    staged = _staged_items(history)
     for operation in history.operations:
-        if operation.ending == "nothing" or operation.stale:
+        if operation.outcome == "nothing" or operation.stale:
             continue
         if operation.call in ("create_account", "login"):
             if operation.user != "operator":
-                names[operation.user].extend(_username(operation))
+                names[operation.user].extend(_username_steps(operation))
             continue
         if operation.user not in ("", "operator"):
-            _add(carts[operation.user], _cart(operation))
+            _add_steps(carts[operation.user], _cart_steps(operation))
         if operation.call == "import_items":
-            _add(inventory, _imports(operation, staged))
+            _add_steps(inventory, _import_steps(operation, staged))
         else:
-            _add(inventory, _inventory(operation))
+            _add_steps(inventory, _inventory_steps(operation))
     inventory.extend(extra)
     for user, operations in sorted(carts.items()):
         _search(f"the cart of {user}", operations, (0, ()), "S5 K1 K5 a cart", tally)
@@ -73,9 +78,9 @@ def check(
 
 
 def _search(
-    what: str, operations: list[Timed], initial: State, check: str, tally: Tally
+    subject: str, operations: list[TimedStep], initial: State, check: str, tally: Tally
 ) -> None:
-    search = Search(operations, initial)
+    search = LinearizabilitySearch(operations, initial)
     found = search.run()
     tally.reached["histories too entangled to order"] += found is None
     if found is None:
@@ -83,65 +88,65 @@ def _search(
     tally.require(
         f"{check} is linearizable",
         found,
-        what,
+        subject,
         ": ",
         search.furthest,
         " operations can be put in order, but then not ",
-        search.stuck.told if search.stuck else "?",
+        search.stuck.description if search.stuck else "?",
     )
 
 
-def _add(operations: list[Timed], steps: Iterator[Timed]) -> None:
+def _add_steps(operations: list[TimedStep], steps: Iterator[TimedStep]) -> None:
     """Append an operation's steps, requiring each to follow the previous one."""
     after: int | None = None
     for step in steps:
         operations.append(
-            Timed(step.step, step.invoked, step.returned, step.told, after)
+            TimedStep(step.step, step.invoked, step.returned, step.description, after)
         )
         after = len(operations) - 1
 
 
-def _timed(operation: Operation, step: Callable[[Any], Any]) -> Timed:
-    ending = operation.returned if operation.ending != "unknown" else None
-    return Timed(step, operation.invoked, ending, operation)
+def _timed(operation: Operation, step: Callable[[Any], Any]) -> TimedStep:
+    returned = operation.returned if operation.outcome != "unknown" else None
+    return TimedStep(step, operation.invoked, returned, operation)
 
 
 # --- Carts ---------------------------------------------------------------------------
 
 
-def _cart(operation: Operation) -> Iterator[Timed]:
+def _cart_steps(operation: Operation) -> Iterator[TimedStep]:
     timed = partial(_timed, operation)
-    done, args = operation.ending, operation.args
-    if operation.again:
+    outcome, args = operation.outcome, operation.args
+    if operation.is_repeat:
         # A repeated call changes nothing and returns the current cart.
-        if operation.call in CART_WRITES and done == "ok":
-            yield timed(_reads_cart(operation.answer))
-    elif operation.call in CART_WRITES and done != "refused":
-        yield timed(partial(_write, operation.call, args))
-        if done == "ok":
+        if operation.call in CART_WRITES and outcome == "ok":
+            yield timed(_read_cart_step(operation.response))
+    elif operation.call in CART_WRITES and outcome != "refused":
+        yield timed(partial(_apply_cart_write, operation.call, args))
+        if outcome == "ok":
             # The read is a separate step, because a retry returns the cart as of the
             # retry.
-            yield timed(_reads_cart(operation.answer))
-    elif operation.call == "get_cart" and done == "ok":
-        yield timed(_reads_cart(operation.answer))
+            yield timed(_read_cart_step(operation.response))
+    elif operation.call == "get_cart" and outcome == "ok":
+        yield timed(_read_cart_step(operation.response))
     elif operation.call == "checkout":
-        if done == "ok":
+        if outcome == "ok":
             ordered = tuple(
-                (line["item"], line["quantity"]) for line in operation.answer["lines"]
+                (line["item"], line["quantity"]) for line in operation.response["lines"]
             )
-            yield timed(partial(_places, ordered, args.get("version")))
-        elif done == "unknown":
-            yield timed(partial(_places, None, args.get("version")))
-        elif operation.refused is not None and operation.refused.code == "empty_cart":
+            yield timed(partial(_apply_checkout, ordered, args.get("version")))
+        elif outcome == "unknown":
+            yield timed(partial(_apply_checkout, None, args.get("version")))
+        elif operation.error is not None and operation.error.code == "empty_cart":
             yield timed(lambda cart: None if cart[1] else cart)
-        elif operation.refused is not None and operation.refused.code == "cart_changed":
-            reads = _reads_cart(operation.refused.details["cart"])
+        elif operation.error is not None and operation.error.code == "cart_changed":
+            reads = _read_cart_step(operation.error.details["cart"])
             yield timed(
                 lambda cart: None if cart[0] == args["version"] else reads(cart)
             )
 
 
-def _write(call: str, args: dict[str, Any], cart: Cart) -> Cart:
+def _apply_cart_write(call: str, args: dict[str, Any], cart: Cart) -> Cart:
     version, lines = cart
     item = args["item"]
     present = dict(lines).get(item, 0)
@@ -159,13 +164,13 @@ def _write(call: str, args: dict[str, Any], cart: Cart) -> Cart:
     )
 
 
-def _reads_cart(answer: Any) -> Step:
-    lines = tuple((line["item"], line["quantity"]) for line in answer["items"])
-    seen = answer["version"], lines
+def _read_cart_step(response: Any) -> Step:
+    lines = tuple((line["item"], line["quantity"]) for line in response["items"])
+    seen = response["version"], lines
     return lambda cart: cart if cart == seen else None
 
 
-def _places(ordered: Lines | None, seen: int | None, cart: Cart) -> Cart | None:
+def _apply_checkout(ordered: Lines | None, seen: int | None, cart: Cart) -> Cart | None:
     version, lines = cart
     if not lines or (ordered is not None and ordered != lines):
         return None
@@ -177,53 +182,55 @@ def _places(ordered: Lines | None, seen: int | None, cart: Cart) -> Cart | None:
 # --- Usernames -----------------------------------------------------------------------
 
 
-def _username(operation: Operation) -> Iterator[Timed]:
+def _username_steps(operation: Operation) -> Iterator[TimedStep]:
     """Yield a username's steps. Its state is ``()`` or (password, creation key)."""
     timed = partial(_timed, operation)
     password = operation.args["password"]
-    refused = operation.refused.code if operation.refused is not None else ""
-    done = operation.ending
+    error_code = operation.error.code if operation.error is not None else ""
+    outcome = operation.outcome
     if operation.call == "create_account":
-        mine = password, operation.key
-        if done == "ok":
-            yield timed(lambda state: mine if state in ((), mine) else None)
-        elif done == "unknown":
-            yield timed(lambda state: mine if state == () else None)
-        elif refused == "username_taken":
-            yield timed(lambda state: None if state in ((), mine) else state)
-    elif done == "ok":
+        account = password, operation.key
+        if outcome == "ok":
+            yield timed(lambda state: account if state in ((), account) else None)
+        elif outcome == "unknown":
+            yield timed(lambda state: account if state == () else None)
+        elif error_code == "username_taken":
+            yield timed(lambda state: None if state in ((), account) else state)
+    elif outcome == "ok":
         yield timed(lambda state: state if state and state[0] == password else None)
-    elif done == "refused" and refused == "unauthenticated":
+    elif outcome == "refused" and error_code == "unauthenticated":
         yield timed(lambda state: None if state and state[0] == password else state)
 
 
 # --- The inventory -------------------------------------------------------------------
 
 
-def _inventory(operation: Operation) -> Iterator[Timed]:
+def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
     timed = partial(_timed, operation)
-    done, args, call = operation.ending, operation.args, operation.call
-    if operation.again:
-        if call in STOCK_WRITES and done == "ok":
-            yield timed(_reads_inventory(operation.answer))
+    outcome, args, call = operation.outcome, operation.args, operation.call
+    if operation.is_repeat:
+        if call in STOCK_WRITES and outcome == "ok":
+            yield timed(_read_inventory_step(operation.response))
     elif call == "get_inventory":
-        if done == "ok":
-            yield timed(_reads_inventory(operation.answer))
+        if outcome == "ok":
+            yield timed(_read_inventory_step(operation.response))
     elif call == "checkout":
-        if done == "ok":
-            yield timed(sells(operation.answer))
-        elif done == "refused" and operation.refused is not None:
-            yield from map(timed, _refuses(operation.refused))
+        if outcome == "ok":
+            yield timed(sale_step(operation.response))
+        elif outcome == "refused" and operation.error is not None:
+            yield from map(timed, _rejected_checkout_steps(operation.error))
     elif call in STOCK_WRITES:
-        if done != "refused":
-            yield timed(partial(_changes, call, args))
-            if done == "ok":
-                yield timed(_reads_inventory(operation.answer))
-        elif operation.refused is not None:
-            yield timed(partial(_cannot, call, args, operation.refused.code))
+        if outcome != "refused":
+            yield timed(partial(_apply_stock_write, call, args))
+            if outcome == "ok":
+                yield timed(_read_inventory_step(operation.response))
+        elif operation.error is not None:
+            yield timed(
+                partial(_apply_rejected_stock_write, call, args, operation.error.code)
+            )
 
 
-def _staged(history: History) -> Mapping[str, list[dict[str, Any]]]:
+def _staged_items(history: OperationHistory) -> Mapping[str, list[dict[str, Any]]]:
     """Return the staged items of each catalogue import, by batch."""
     staged: dict[str, list[dict[str, Any]]] = defaultdict(list)
     for each in history.operations:
@@ -232,9 +239,9 @@ def _staged(history: History) -> Mapping[str, list[dict[str, Any]]]:
     return staged
 
 
-def _imports(
+def _import_steps(
     operation: Operation, staged: Mapping[str, list[dict[str, Any]]]
-) -> Iterator[Timed]:
+) -> Iterator[TimedStep]:
     """Yield the step that applies all items of a catalogue import atomically."""
     items = staged[operation.args["batch"]]
 
@@ -245,16 +252,18 @@ def _imports(
             found[each["item"]] = each["price"], each.get("stock", count)
         return tuple((item, *found[item]) for item in sorted(found))
 
-    if not operation.again and operation.ending != "refused":
+    if not operation.is_repeat and operation.outcome != "refused":
         yield _timed(operation, step)
 
 
-def _reads_inventory(answer: Any) -> Step:
-    seen = tuple((each["id"], each["price"], each["stock"]) for each in answer["items"])
+def _read_inventory_step(response: Any) -> Step:
+    seen = tuple(
+        (each["id"], each["price"], each["stock"]) for each in response["items"]
+    )
     return lambda stock: stock if stock == seen else None
 
 
-def sells(order: Any) -> Step:
+def sale_step(order: Any) -> Step:
     """Return a step that removes an order's lines from stock at the current prices."""
     wanted = {
         line["item"]: (line["quantity"], line["price"]) for line in order["lines"]
@@ -274,21 +283,22 @@ def sells(order: Any) -> Step:
     return step
 
 
-def returns(lines: Iterable[tuple[str, int]]) -> Step:
+def restock_step(lines: Iterable[tuple[str, int]]) -> Step:
     """Return a step that restocks an order's lines, skipping removed items."""
-    back = dict(lines)
+    quantities = dict(lines)
 
     def step(stock: Any) -> Any:
         return tuple(
-            (item, price, count + back.get(item, 0)) for item, price, count in stock
+            (item, price, count + quantities.get(item, 0))
+            for item, price, count in stock
         )
 
     return step
 
 
-def _refuses(refused: Any) -> Iterator[Step]:
-    if refused.code == "out_of_stock":
-        shortages = refused.details["shortages"]
+def _rejected_checkout_steps(error: Any) -> Iterator[Step]:
+    if error.code == "out_of_stock":
+        shortages = error.details["shortages"]
 
         def is_short(stock: Any) -> Any:
             counts = {item: count for item, _, count in stock}
@@ -299,8 +309,8 @@ def _refuses(refused: Any) -> Iterator[Step]:
             return stock if fits and shortages else None
 
         yield is_short
-    elif refused.code == "price_changed":
-        details = refused.details
+    elif error.code == "price_changed":
+        details = error.details
 
         def has_prices(stock: Any) -> Any:
             prices = {item: price for item, price, _ in stock}
@@ -313,7 +323,7 @@ def _refuses(refused: Any) -> Iterator[Step]:
         yield has_prices
 
 
-def _changes(call: str, args: dict[str, Any], stock: Stock) -> Stock | None:
+def _apply_stock_write(call: str, args: dict[str, Any], stock: Stock) -> Stock | None:
     items = {item: (price, count) for item, price, count in stock}
     item = args.get("item", "")
     match call:
@@ -334,11 +344,13 @@ def _changes(call: str, args: dict[str, Any], stock: Stock) -> Stock | None:
                 return None
             del items[item]
         case "reset_inventory":
-            return FRESH
+            return INITIAL_STOCK
     return tuple((each, *items[each]) for each in sorted(items))
 
 
-def _cannot(call: str, args: dict[str, Any], code: str, stock: Stock) -> Stock | None:
+def _apply_rejected_stock_write(
+    call: str, args: dict[str, Any], code: str, stock: Stock
+) -> Stock | None:
     counts = {item: count for item, _, count in stock}
     item = args.get("item", "")
     if code == "not_found":

@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import History, Operation
+    from cartnet.verification.workload.history import Operation, OperationHistory
 
-UNCHANGING: Final = (
+IMMUTABLE_FIELDS: Final = (
     "id",
     "lines",
     "total",
@@ -24,11 +24,11 @@ do not return it.
 """
 
 
-def unchanging(order: dict[str, Any]) -> dict[str, Any]:
-    return {name: order[name] for name in UNCHANGING if name in order}
+def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
+    return {name: order[name] for name in IMMUTABLE_FIELDS if name in order}
 
 
-def check(history: History, tally: Tally) -> None:
+def check(history: OperationHistory, tally: Tally) -> None:
     """Check each order list against earlier checkouts and earlier lists.
 
     A stale list may lack recent orders, but it must be sorted and agree on those it
@@ -38,7 +38,7 @@ def check(history: History, tally: Tally) -> None:
     """
     users: dict[str, list[Operation]] = defaultdict(list)
     for operation in history.operations:
-        if operation.ending == "ok" and operation.call in ("checkout", "list_orders"):
+        if operation.outcome == "ok" and operation.call in ("checkout", "list_orders"):
             users[operation.user].append(operation)
     for operations in users.values():
         _check_user(operations, tally)
@@ -60,34 +60,35 @@ def check_total(checkout: Operation, total: int, tally: Tally) -> None:
 
 def _check_user(operations: list[Operation], tally: Tally) -> None:
     checkouts: dict[str, Operation] = {}
-    moments: list[tuple[int, bool, Operation]] = []
+    timeline: list[tuple[int, bool, Operation]] = []
     for each in operations:
         if each.call == "list_orders":
-            moments.append((each.invoked, False, each))
-        elif not each.again:
-            checkouts[each.answer["id"]] = each
+            timeline.append((each.invoked, False, each))
+        elif not each.is_repeat:
+            checkouts[each.response["id"]] = each
         assert each.returned is not None
-        moments.append((each.returned, True, each))
+        timeline.append((each.returned, True, each))
     known: dict[str, Any] = {}
     placed: dict[str, Any] = {}
-    for _, ends, each in sorted(moments, key=lambda moment: moment[0]):
-        if not ends:
-            _check_whole(each, known, tally)
+    for _, is_return, each in sorted(timeline, key=lambda moment: moment[0]):
+        if not is_return:
+            _check_complete(each, known, tally)
             continue
         for order in _placed(each):
             tally.require(
                 "O1 O2 what was ordered never changes",
-                placed.setdefault(order["id"], unchanging(order)) == unchanging(order),
+                placed.setdefault(order["id"], immutable_fields(order))
+                == immutable_fields(order),
                 each,
                 ", but it was ",
                 placed[order["id"]],
             )
-            known[order["id"]] = _later(order, known.get(order["id"]))
+            known[order["id"]] = _newer(order, known.get(order["id"]))
         if each.call == "list_orders":
             _check_sequence(each, checkouts, tally)
 
 
-def _later(order: dict[str, Any], known: dict[str, Any] | None) -> dict[str, Any]:
+def _newer(order: dict[str, Any], known: dict[str, Any] | None) -> dict[str, Any]:
     """Return whichever of two views of an order has more changes."""
     if known is None or len(order.get("changes", [])) > len(known.get("changes", [])):
         return order
@@ -96,16 +97,16 @@ def _later(order: dict[str, Any], known: dict[str, Any] | None) -> dict[str, Any
 
 def _placed(operation: Operation) -> list[Any]:
     if operation.call == "checkout":
-        return [operation.answer]
-    rows = operation.answer["orders"]
+        return [operation.response]
+    rows = operation.response["orders"]
     return [order for order in rows if order["status"] != "pending"]
 
 
-def _check_whole(listed: Operation, known: dict[str, Any], tally: Tally) -> None:
+def _check_complete(listed: Operation, known: dict[str, Any], tally: Tally) -> None:
     """Check that a list has every order that was known before it was requested."""
-    if listed.stale or "before" in listed.args or listed.answer["next"] is not None:
+    if listed.stale or "before" in listed.args or listed.response["next"] is not None:
         return
-    missing = known.keys() - {order["id"] for order in listed.answer["orders"]}
+    missing = known.keys() - {order["id"] for order in listed.response["orders"]}
     tally.require(
         "O1 O5 a list has all orders that were known before it",
         not missing,
@@ -113,7 +114,7 @@ def _check_whole(listed: Operation, known: dict[str, Any], tally: Tally) -> None
         " lacks ",
         sorted(missing),
     )
-    for order in listed.answer["orders"]:
+    for order in listed.response["orders"]:
         before = known.get(order["id"], {}).get("changes", [])
         tally.require(
             "K4 O2 what has become of an order is not undone",
@@ -128,7 +129,7 @@ def _check_sequence(
     listed: Operation, checkouts: dict[str, Operation], tally: Tally
 ) -> None:
     """Check that a list has no duplicates and puts newer orders first."""
-    names = [order["id"] for order in listed.answer["orders"]]
+    names = [order["id"] for order in listed.response["orders"]]
     tally.require("O5 a list has each order once", len({*names}) == len(names), listed)
     above: Operation | None = None
     for checkout in (checkouts[name] for name in names if name in checkouts):

@@ -9,10 +9,10 @@ import msgspec
 if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient
     from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.history import History
+    from cartnet.verification.workload.history import OperationHistory
 
 
-class Page:
+class CartPage:
     """Watches one cart for as long as the session lasts.
 
     Each event is recorded as a stale read: after a reconnect the new replica may be
@@ -21,16 +21,16 @@ class Page:
     :ivar seen: the version and lines of the last cart received.
     """
 
-    def __init__(self, user: str, history: History, tally: Tally) -> None:
+    def __init__(self, user: str, history: OperationHistory, tally: Tally) -> None:
         self.user = user
         self.seen: tuple[int, list[tuple[str, int]]] | None = None
         self._history = history
         self._tally = tally
 
-    def follow(self, shard: GroupClient, session: str) -> None:
-        shard.watch("watch_cart", dict, self._event, session=session)
+    def subscribe(self, shard: GroupClient, session: str) -> None:
+        shard.watch("watch_cart", dict, self._on_event, session=session)
 
-    def _event(self, raw: msgspec.Raw) -> None:
+    def _on_event(self, raw: msgspec.Raw) -> None:
         event: dict[str, Any] = msgspec.json.decode(raw)
         self._tally.reached["a cart's feed spoke"] += 1
         if "version" not in event:
@@ -39,5 +39,5 @@ class Page:
         self.seen = event["version"], lines
         shown = self._history.begin(self.user, "watch_cart", {}, None, "a page")
         shown.stale = True
-        shown.answer = {**event, "stale": True}
+        shown.response = {**event, "stale": True}
         self._history.end(shown, "ok")

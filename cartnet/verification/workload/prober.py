@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.verification.workload.caller import Caller
+from cartnet.verification.workload.caller import WorkloadClient
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.verification.workload.operator import Operator
+    from cartnet.verification.workload.operator import InventoryOperator
 
 
-DECIDED: Final = frozenset({"conflict", "not_found"})
+COMMITTED_ERROR_CODES: Final = frozenset({"conflict", "not_found"})
 """Errors that the state machine returns, which prove that the write was committed."""
 
 
-class Prober(Caller):
+class Prober(WorkloadClient):
     """Creates accounts until one has landed on every shard, then changes stock.
 
     :ivar unproven: the groups that have not accepted a write yet.
@@ -26,35 +26,35 @@ class Prober(Caller):
     unproven: tuple[str, ...] = ()
     done = False
 
-    async def probe(self, shards: Iterable[str], operator: Operator) -> None:
+    async def probe(self, shards: Iterable[str], operator: InventoryOperator) -> None:
         self.unproven = ("lb", *shards, "it")
         await self._prove(operator)
         self.done = True
 
-    async def _prove(self, operator: Operator) -> None:
+    async def _prove(self, operator: InventoryOperator) -> None:
         number = 0
-        while len(self.unproven) > 1 and number < self.share.probes:
+        while len(self.unproven) > 1 and number < self.scope.probes:
             number += 1
             name = f"{self.name}{number}"
-            args = {"username": name, "password": self.share.password(name)}
-            made = await self.do(
+            args = {"username": name, "password": self.scope.password(name)}
+            created = await self.call(
                 name,
                 "create_account",
                 args,
-                key=self.key(),
+                key=self.new_key(),
                 anonymous=True,
-                insist=True,
+                keep_retrying=True,
             )
-            if made.ending != "ok":
+            if created.outcome != "ok":
                 return
-            self._proven("lb", made.answer["shard"])
+            self._mark_proven("lb", created.response["shard"])
         if operator.session is None:
-            await operator.log_in(insist=True)
-        item = self.share.items[0]
-        changed = await operator.change_stock(item, 1, insist=True)
-        refused = changed.refused if changed.ending == "refused" else None
-        if changed.ending == "ok" or (refused and refused.code in DECIDED):
-            self._proven("it")
+            await operator.log_in(keep_retrying=True)
+        item = self.scope.items[0]
+        changed = await operator.change_stock(item, 1, keep_retrying=True)
+        error = changed.error if changed.outcome == "refused" else None
+        if changed.outcome == "ok" or (error and error.code in COMMITTED_ERROR_CODES):
+            self._mark_proven("it")
 
-    def _proven(self, *groups: str) -> None:
+    def _mark_proven(self, *groups: str) -> None:
         self.unproven = tuple(each for each in self.unproven if each not in groups)

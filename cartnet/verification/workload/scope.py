@@ -8,12 +8,12 @@ from typing import Any, Final
 Stock = tuple[tuple[str, int, int], ...]
 """An (item, price, stock) tuple for each item, sorted by item."""
 
-FRESH: Final[Stock] = (("A", 100, 100), ("B", 250, 100), ("C", 999, 100))
+INITIAL_STOCK: Final[Stock] = (("A", 100, 100), ("B", 250, 100), ("C", 999, 100))
 """The inventory of a new or freshly reset shop."""
 
 
 @dataclass(frozen=True)
-class Share:
+class Scope:
     """The accounts and items that only this workload uses.
 
     :ivar prefix: the prefix of their names.
@@ -33,25 +33,25 @@ class Share:
     counted: frozenset[str] = frozenset()
     names: int = 12
     probes: int = 100
-    whole: bool = True
-    initial: Stock = FRESH
+    exclusive: bool = True
+    initial: Stock = INITIAL_STOCK
 
     @classmethod
-    def corner(cls, prefix: str, secret: str) -> Share:
+    def in_shared_shop(cls, prefix: str, secret: str) -> Scope:
         """Create a scope within a shop that other customers use at the same time."""
         items = tuple(f"{prefix}{letter}" for letter in "ABCD")
         counted = frozenset(items[:2])
-        return cls(prefix, secret, items, counted, 2, 12, whole=False, initial=())
+        return cls(prefix, secret, items, counted, 2, 12, exclusive=False, initial=())
 
-    def password(self, whose: str) -> str:
-        return f"password of {whose}{self.secret}"
+    def password(self, owner: str) -> str:
+        return f"password of {owner}{self.secret}"
 
-    def only(self, answer: Any) -> Any:
+    def filter_response(self, response: Any) -> Any:
         """Remove the items outside this scope from an inventory response."""
-        if self.whole or "revision" not in answer:
-            return answer
-        own = [each for each in answer["items"] if self.has(each["id"])]
-        return {**answer, "items": own}
+        if self.exclusive or "revision" not in response:
+            return response
+        own = [each for each in response["items"] if self.has_item(each["id"])]
+        return {**response, "items": own}
 
-    def has(self, item: str) -> bool:
-        return self.whole or item in self.items
+    def has_item(self, item: str) -> bool:
+        return self.exclusive or item in self.items

@@ -14,23 +14,23 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.client.watch import Watch
     from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.scope import Share
+    from cartnet.verification.workload.scope import Scope
 
 SILENCE_SECONDS_MAX = 2 * WATCH_KEEPALIVE_SECONDS + 2
 """The longest silence on a healthy feed, including a switch to another replica."""
 
-ATTENTION_SECONDS = 3.0
+SUBSCRIPTION_SECONDS = 3.0
 """The mean time that a roaming watcher stays subscribed, and stays away."""
 
 Table = dict[str, tuple[int, int]]
 """The price and stock of each item."""
 
 
-class Watcher:
+class InventoryWatcher:
     """Watches the inventory through the balancers, resuming after disconnects.
 
     :ivar states: the revision and the items in scope after each change.
@@ -38,59 +38,65 @@ class Watcher:
     :ivar stopping: set this to make :meth:`roam` stay subscribed from now on.
     """
 
-    def __init__(self, name: str, seams: Seams, tally: Tally, share: Share) -> None:
+    def __init__(
+        self, name: str, environment: Environment, tally: Tally, scope: Scope
+    ) -> None:
         self.name = name
-        self.share = share
+        self.scope = scope
         self.events = 0
         self.states: list[tuple[int, Table]] = []
         self._tally = tally
-        self._clock: IReactorTime = seams.clock
-        self._heard_at = 0.0
+        self._clock: IReactorTime = environment.clock
+        self._last_event_at = 0.0
         self._revision: int | None = None
         self._table: Table = {}
         self._client: GroupClient | None = None
         self._watch: Watch | None = None
-        self._returned: str | None = None
+        self._resume_reason: str | None = None
         self.stopping = False
 
-    def follow(self, client: GroupClient) -> None:
+    def subscribe(self, client: GroupClient) -> None:
         self._client = client
-        self._watch = client.watch("watch_inventory", self._resume, self._event)
+        self._watch = client.watch(
+            "watch_inventory", self._resume_arguments, self._on_event
+        )
 
     async def roam(self, random: Random) -> None:
         """Keep unsubscribing and resuming, sometimes from a revision in the future."""
         assert self._client is not None
         while not self.stopping:
-            await deferLater(self._clock, random.expovariate(1 / ATTENTION_SECONDS))
+            await deferLater(self._clock, random.expovariate(1 / SUBSCRIPTION_SECONDS))
             if self._revision is None:
                 continue
             assert self._watch is not None
             self._watch.stop()
-            await deferLater(self._clock, random.uniform(0, 2 * ATTENTION_SECONDS))
-            self._returned = "an absence"
+            await deferLater(self._clock, random.uniform(0, 2 * SUBSCRIPTION_SECONDS))
+            self._resume_reason = "an absence"
             if random.random() < 0.3:
                 self._revision += 1_000_000
-                self._returned = "a revision that is ahead"
-            self.follow(self._client)
+                self._resume_reason = "a revision that is ahead"
+            self.subscribe(self._client)
 
     @property
     def silent_seconds(self) -> float:
-        return self._clock.seconds() - self._heard_at
+        return self._clock.seconds() - self._last_event_at
 
-    def _resume(self) -> dict[str, Any]:
+    def _resume_arguments(self) -> dict[str, Any]:
         return {} if self._revision is None else {"from_revision": self._revision}
 
-    def _event(self, raw: msgspec.Raw) -> None:
+    def _on_event(self, raw: msgspec.Raw) -> None:
         event = msgspec.json.decode(raw)
         self.events += 1
-        self._heard_at = self._clock.seconds()
+        self._last_event_at = self._clock.seconds()
         revision = event["revision"]
         changed = bool(event["items"] or event["removed"])
         before = -1 if self._revision is None else self._revision
-        if self._returned is not None:
-            how = "begins anew" if event["full"] else "goes on"
-            self._tally.reached[f"F2 a feed {how} after {self._returned}"] += 1
-            self._returned = None
+        if self._resume_reason is not None:
+            behaviour = "begins anew" if event["full"] else "goes on"
+            self._tally.reached[
+                f"F2 a feed {behaviour} after {self._resume_reason}"
+            ] += 1
+            self._resume_reason = None
         if event["full"]:
             self._table = {}
         else:
@@ -112,7 +118,7 @@ class Watcher:
                 before,
             )
         for item in event["items"]:
-            if self.share.has(item["id"]):
+            if self.scope.has_item(item["id"]):
                 self._table[item["id"]] = item["price"], item["stock"]
         for item in event["removed"]:
             self._table.pop(item, None)

@@ -7,40 +7,40 @@ from typing import TYPE_CHECKING, Protocol
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
-from cartnet.verification.workload.bookkeeper import Bookkeeper
-from cartnet.verification.workload.caller import Means
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.device import Device
-from cartnet.verification.workload.history import History
+from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.merchant import Merchant
-from cartnet.verification.workload.operator import Operator
+from cartnet.verification.workload.operator import InventoryOperator
+from cartnet.verification.workload.order_reader import OrderFeedReader
 from cartnet.verification.workload.prober import Prober
-from cartnet.verification.workload.watcher import Watcher
+from cartnet.verification.workload.watcher import InventoryWatcher
 
 if TYPE_CHECKING:
     from collections.abc import Coroutine, Mapping, Sequence
     from random import Random
     from typing import Any
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.client.group import GroupClient
     from cartnet.verification.workload.findings import Tally
-    from cartnet.verification.workload.load_profile import Demand
+    from cartnet.verification.workload.load_profile import LoadProfile
 
 
-class Hosts(Protocol):
+class HostProvider(Protocol):
     """Provides a simulated or real host for each workload client."""
 
     def clients(self, host: str) -> Mapping[str, GroupClient]:
         """Return a client for each group, on the given host."""
 
-    def seams(self, host: str) -> Seams:
+    def environment(self, host: str) -> Environment:
         """Return the environment of the given host."""
 
     def random(self, purpose: str) -> Random:
         """Return the random stream for the given purpose."""
 
 
-class Crowd:
+class Workload:
     """Shoppers' devices, an operator, a prober and watchers, each on its own host.
 
     If the profile has ``terms``, there are also a merchant and an order feed reader.
@@ -54,78 +54,89 @@ class Crowd:
 
     def __init__(
         self,
-        hosts: Hosts,
-        demand: Demand,
+        hosts: HostProvider,
+        profile: LoadProfile,
         tally: Tally,
-        history: History | None = None,
+        history: OperationHistory | None = None,
     ) -> None:
         """:param history: the history to record operations in; by default a new one."""
-        self.share = share = demand.share
-        self.history = History() if history is None else history
+        self.scope = scope = profile.scope
+        self.history = OperationHistory() if history is None else history
         self.hosts: list[str] = []
         self.busy = 0
         self.failures: list[Failure] = []
-        self.wanted = share.items[1] if demand.sale else None
-        self._place = hosts
+        self.sale_item = scope.items[1] if profile.sale else None
+        self._host_provider = hosts
         self._tally = tally
-        self.devices = self._shoppers(demand)
-        means = self._means(self._host("operator"))
-        self.operator = Operator(means, demand, self.wanted)
-        means = self._means(self._host("prober"))
-        self.prober = Prober(f"{share.prefix}prober", means)
-        self.watchers: list[Watcher] = []
+        self.devices = self._shoppers(profile)
+        context = self._context(self._register_host("operator"))
+        self.operator = InventoryOperator(context, profile, self.sale_item)
+        context = self._context(self._register_host("prober"))
+        self.prober = Prober(f"{scope.prefix}prober", context)
+        self.watchers: list[InventoryWatcher] = []
         for number in range(2):
-            host = self._host(f"watcher{number}")
-            self.watchers.append(Watcher(host, hosts.seams(host), tally, share))
+            host = self._register_host(f"watcher{number}")
+            self.watchers.append(
+                InventoryWatcher(host, hosts.environment(host), tally, scope)
+            )
         self.merchant: Merchant | None = None
-        self.bookkeeper: Bookkeeper | None = None
-        if demand.terms is not None:
-            self.merchant = Merchant(self._means(self._host("merchant")), demand)
-            means = self._means(self._host("bookkeeper"))
-            self.bookkeeper = Bookkeeper(means, demand)
-        self._roaming = demand.roaming
-        self._steps = hosts.random("a watcher's steps")
+        self.order_reader: OrderFeedReader | None = None
+        if profile.terms is not None:
+            self.merchant = Merchant(
+                self._context(self._register_host("merchant")), profile
+            )
+            context = self._context(self._register_host("bookkeeper"))
+            self.order_reader = OrderFeedReader(context, profile)
+        self._roaming = profile.roaming
+        self._roaming_random = hosts.random("a watcher's steps")
 
-    def _shoppers(self, demand: Demand) -> list[Device]:
-        random = self._place.random("customers")
+    def _shoppers(self, profile: LoadProfile) -> list[Device]:
+        random = self._host_provider.random("customers")
         shoppers = []
-        for number in range(demand.users):
-            user = f"{self.share.prefix}user{number}"
+        for number in range(profile.users):
+            user = f"{self.scope.prefix}user{number}"
             devices = random.choice((1, 2))
             for each in range(devices):
-                host = self._host(f"{user}.{each}")
+                host = self._register_host(f"{user}.{each}")
                 shoppers.append(
-                    Device(self._means(host), user, each, devices, demand, self.wanted)
+                    Device(
+                        self._context(host),
+                        user,
+                        each,
+                        devices,
+                        profile,
+                        self.sale_item,
+                    )
                 )
         return shoppers
 
-    def _means(self, host: str) -> Means:
-        hosts = self._place
-        return Means(
+    def _context(self, host: str) -> ClientContext:
+        hosts = self._host_provider
+        return ClientContext(
             hosts.clients(host),
-            hosts.seams(host),
+            hosts.environment(host),
             hosts.random(f"{host} wishes"),
             self.history,
             self._tally,
-            self.share,
+            self.scope,
         )
 
     @property
-    def _callers(self) -> list[Device | Operator | Merchant | Bookkeeper]:
-        staff = (self.operator, self.merchant, self.bookkeeper)
+    def _callers(self) -> list[Device | InventoryOperator | Merchant | OrderFeedReader]:
+        staff = (self.operator, self.merchant, self.order_reader)
         return [*self.devices, *(each for each in staff if each is not None)]
 
-    def _host(self, name: str) -> str:
+    def _register_host(self, name: str) -> str:
         self.hosts.append(name)
         return name
 
-    def begin(self) -> None:
+    def start(self) -> None:
         for watcher in self.watchers:
-            watcher.follow(self._place.clients(watcher.name)["lb"])
+            watcher.subscribe(self._host_provider.clients(watcher.name)["lb"])
         if self._roaming:
-            self._follow(self.watchers[-1].roam(self._steps))
+            self._spawn(self.watchers[-1].roam(self._roaming_random))
         for caller in self._callers:
-            self._follow(caller.live())
+            self._spawn(caller.run())
 
     def stop(self) -> None:
         """Make every client stop after its current operation."""
@@ -134,31 +145,31 @@ class Crowd:
 
     def probe(self, shards: Sequence[str]) -> None:
         """Start sending a write to each group."""
-        self._follow(self.prober.probe(shards, self.operator))
+        self._spawn(self.prober.probe(shards, self.operator))
 
     def unproven(self) -> str | None:
         """Name the groups that have not accepted a probe write, or return None."""
         self.check()
         return ", ".join(self.prober.unproven) or None
 
-    def settle(self) -> None:
+    def resolve_unknown(self) -> None:
         """Retry operations with unknown outcomes, once the clients have stopped."""
         for caller in self._callers:
-            self._follow(caller.find_out())
+            self._spawn(caller.resolve_unknown())
 
     def sell_out(self) -> None:
         """End a flash sale by making every shopper buy until the stock is gone."""
         first = {device.user: device for device in reversed(self.devices)}
         for device in first.values():
-            assert self.wanted is not None
-            self._follow(device.sell_out(self.wanted))
+            assert self.sale_item is not None
+            self._spawn(device.sell_out(self.sale_item))
 
     def check(self) -> None:
         """Raise the first failure of a client task, if any."""
         for failure in self.failures:
             failure.raiseException()
 
-    def at_work(self) -> str | None:
+    def still_running(self) -> str | None:
         """Describe how many client tasks still run, or return None if none does.
 
         :raises Exception: the first failure of a client task.
@@ -166,7 +177,7 @@ class Crowd:
         self.check()
         return f"{self.busy} are at work" if self.busy else None
 
-    def _follow(self, work: Coroutine[Any, Any, None]) -> None:
+    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         def ended(result: Any) -> None:
             self.busy -= 1
             if isinstance(result, Failure):

@@ -6,25 +6,25 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, get_args
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
-from cartnet.base.quoting import shown
 from cartnet.shop.api.responses import ShopInfo
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
-from cartnet.shop.catalogue.spreadsheets.headers import columns_of
-from cartnet.shop.catalogue.spreadsheets.import_plan import Plan, plan
-from cartnet.shop.catalogue.spreadsheets.money import Whole
-from cartnet.shop.catalogue.spreadsheets.reader import Wishes
-from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, rows_of
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
+from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
+from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, export_csv
 from cartnet.shop.machines.results import (
     DescribedItem,
     DescribedItems,
     Imported,
     Staged,
 )
-from cartnet.web.files.retry import insist
+from cartnet.web.files.retry import call_with_retry
 from cartnet.web.files.workbook_process import read_catalogue
-from cartnet.web.http.requests import read_query, refuse_foreign
+from cartnet.web.http.requests import read_query, reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
@@ -33,83 +33,90 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.web.server import Request as HttpRequest
 
-    from cartnet.base.environment import Seams
-    from cartnet.web.http.requests import Calls
+    from cartnet.base.environment import Environment
+    from cartnet.web.http.requests import CallDispatcher
 
 T = TypeVar("T")
 
 PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
 
-_LAST: Final = "\U0010ffff"
+_AFTER_ALL_ITEMS: Final = "\U0010ffff"
 """Sorts after every item id, so listing the items after it returns an empty page."""
 
 
-class CatalogueFile:
+class CatalogueFileHandlers:
     """The HTTP handlers for catalogue import and export. Only staff may use them."""
 
-    def __init__(self, calls: Calls, seams: Seams) -> None:
+    def __init__(self, calls: CallDispatcher, environment: Environment) -> None:
         self._calls = calls
-        self._seams = seams
+        self._environment = environment
 
-    async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def import_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Import the uploaded file atomically and respond with a report."""
-        refuse_foreign(request)
+        reject_cross_origin(request)
         query = read_query(request, PARAMETERS)
-        wishes = _wishes(query)
+        options = _parse_options(query)
         name = query.get("name") or "the file"
-        check, replace = (_flag(query, each) for each in ("check", "replace"))
-        known = await self._items(request)
-        shop = await self._shop(request)
+        check, replace = (_parse_flag(query, each) for each in ("check", "replace"))
+        existing_items = await self._list_items(request)
+        shop = await self._get_shop(request)
         assert request.content is not None, "it has arrived"
         try:
-            wanted: Plan = await self._seams.in_thread(
+            import_plan: ImportPlan = await self._environment.in_thread(
                 _plan_import,
                 request.content.read(),
-                wishes,
-                known,
+                options,
+                existing_items,
                 shop.decimals,
                 shop.currency,
             )
-        except Unreadable as refused:
-            raise Refused("bad_request", f"{name}: {refused}") from None
-        if wanted.reading.errors.count:
-            report = wanted.report(name)
+        except UnreadableFile as error:
+            raise ApiError("bad_request", f"{name}: {error}") from None
+        if import_plan.parsed.errors.count:
+            report = import_plan.report(name)
             if check:
                 return respond(request, msgspec.json.encode(report))
-            wrong = wanted.reading.errors.first[0]
-            column = f", {wrong.column}" if wrong.column else ""
-            raise Refused(
+            first_error = import_plan.parsed.errors.first[0]
+            column = f", {first_error.column}" if first_error.column else ""
+            raise ApiError(
                 "bad_request",
-                f"{name}: row {wrong.row}{column}: {wrong.reason}",
+                f"{name}: row {first_error.row}{column}: {first_error.reason}",
                 {"report": msgspec.to_builtins(report)},
             )
-        outcome = await self._send(request, wanted, check=check, replace=replace)
-        report = wanted.report(name, outcome, imported=not check)
+        outcome = await self._stage_and_import(
+            request, import_plan, check=check, replace=replace
+        )
+        report = import_plan.report(name, outcome, imported=not check)
         return respond(request, msgspec.json.encode(report))
 
-    async def _send(
-        self, request: HttpRequest, wanted: Plan, *, check: bool, replace: bool
+    async def _stage_and_import(
+        self,
+        request: HttpRequest,
+        import_plan: ImportPlan,
+        *,
+        check: bool,
+        replace: bool,
     ) -> Imported:
-        batch = self._seams.token_bytes(16).hex()
+        batch = self._environment.token_bytes(16).hex()
         parts = 0
-        for parts, items in enumerate(wanted.parts(), 1):
+        for parts, items in enumerate(import_plan.batches(), 1):
             args = {"batch": batch, "part": parts - 1, "items": items}
-            await self._ask(request, "stage_items", args, Staged)
+            await self._call(request, "stage_items", args, Staged)
         # The shop's first import always removes the demo items.
-        replace = replace or wanted.is_first
+        replace = replace or import_plan.is_first
         args = {"batch": batch, "parts": parts, "replace": replace, "check": check}
-        return await self._ask(request, "import_items", args, Imported)
+        return await self._call(request, "import_items", args, Imported)
 
-    async def give(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def export_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with the catalogue as CSV, built completely before it is sent."""
-        refuse_foreign(request)
+        reject_cross_origin(request)
         query = read_query(request, ("separator", "decimal"))
         separator = _one_of("separator", query.get("separator", ","), SEPARATORS)
         decimal = _one_of("decimal", query.get("decimal", "."), DECIMALS)
-        items = await self._items(request)
-        shop = await self._shop(request)
-        data: bytes = await self._seams.in_thread(
-            rows_of, items, shop.decimals, separator, decimal
+        items = await self._list_items(request)
+        shop = await self._get_shop(request)
+        data: bytes = await self._environment.in_thread(
+            export_csv, items, shop.decimals, separator, decimal
         )
         headers = {
             "Content-Type": "text/csv; charset=utf-8",
@@ -117,16 +124,16 @@ class CatalogueFile:
         }
         return respond(request, data, headers=headers)
 
-    async def _shop(self, request: HttpRequest) -> ShopInfo:
-        return await self._ask(request, "get_shop", {}, ShopInfo)
+    async def _get_shop(self, request: HttpRequest) -> ShopInfo:
+        return await self._call(request, "get_shop", {}, ShopInfo)
 
-    async def _items(self, request: HttpRequest) -> list[DescribedItem]:
+    async def _list_items(self, request: HttpRequest) -> list[DescribedItem]:
         """Return all items. The call requires a staff session."""
         items: list[DescribedItem] = []
         after: str | None = None
         while True:
             args = {} if after is None else {"after": after}
-            page = await self._ask(
+            page = await self._call(
                 request, "list_items", args, DescribedItems, first=after is None
             )
             items += page.items
@@ -134,23 +141,23 @@ class CatalogueFile:
             if after is None:
                 return items
 
-    async def _ask(
+    async def _call(
         self,
         request: HttpRequest,
         call: str,
         args: Mapping[str, Any],
-        form: type[T],
+        response_type: type[T],
         *,
         first: bool = False,
     ) -> T:
-        answer = await insist(
-            self._calls, self._seams.clock, request, call, args, first=first
+        response = await call_with_retry(
+            self._calls, self._environment.clock, request, call, args, first=first
         )
-        return msgspec.json.decode(msgspec.json.encode(answer), type=form)
+        return msgspec.json.decode(msgspec.json.encode(response), type=response_type)
 
 
-async def confirm_staff(
-    calls: Calls, clock: IReactorTime, request: HttpRequest
+async def require_catalogue_permission(
+    calls: CallDispatcher, clock: IReactorTime, request: HttpRequest
 ) -> None:
     """Check that the request's user may change the catalogue.
 
@@ -159,43 +166,47 @@ async def confirm_staff(
     :raises Refused: ``unauthenticated``, ``forbidden``, or the error of an inventory
         that does not respond.
     """
-    await insist(calls, clock, request, "list_items", {"after": _LAST}, first=True)
+    await call_with_retry(
+        calls, clock, request, "list_items", {"after": _AFTER_ALL_ITEMS}, first=True
+    )
 
 
 def _plan_import(
     data: bytes,
-    wishes: Wishes,
-    known: list[DescribedItem],
+    options: ImportOptions,
+    existing_items: list[DescribedItem],
     decimals: int,
     currency: str | None,
-) -> Plan:
-    reading = read_catalogue(data, wishes, decimals, currency)
-    return plan(reading, known, wishes.stock, decimals)
+) -> ImportPlan:
+    reading = read_catalogue(data, options, decimals, currency)
+    return plan_import(reading, existing_items, options.stock, decimals)
 
 
-def _wishes(query: Mapping[str, str]) -> Wishes:
+def _parse_options(query: Mapping[str, str]) -> ImportOptions:
     stock = query.get("stock")
     prices: Any = None
     if "prices" in query:
-        prices = _one_of("prices", query["prices"], get_args(Whole))
+        prices = _one_of("prices", query["prices"], get_args(IntegerUnit))
     if stock is not None and not (stock.isdecimal() and int(stock[:12]) <= STOCK_MAX):
-        raise Refused(
+        raise ApiError(
             "bad_request",
-            f"stock must be an integer from 0 to {STOCK_MAX}, not {shown(stock)}",
+            f"stock must be an integer from 0 to {STOCK_MAX}, not {quote_value(stock)}",
         )
     try:
-        columns = columns_of(query["columns"]) if query.get("columns") else {}
-    except Unreadable as refused:
-        raise Refused("bad_request", str(refused)) from None
-    return Wishes(columns, None if stock is None else int(stock), prices)
+        columns = parse_column_map(query["columns"]) if query.get("columns") else {}
+    except UnreadableFile as error:
+        raise ApiError("bad_request", str(error)) from None
+    return ImportOptions(columns, None if stock is None else int(stock), prices)
 
 
-def _flag(query: Mapping[str, str], name: str) -> bool:
+def _parse_flag(query: Mapping[str, str], name: str) -> bool:
     return _one_of(name, query.get(name, "false"), ("true", "false")) == "true"
 
 
 def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
     if value not in choices:
-        right = " or ".join(shown(each) for each in choices)
-        raise Refused("bad_request", f"{name} must be {right}, not {shown(value)}")
+        expected = " or ".join(quote_value(each) for each in choices)
+        raise ApiError(
+            "bad_request", f"{name} must be {expected}, not {quote_value(value)}"
+        )
     return value

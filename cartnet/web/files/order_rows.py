@@ -15,9 +15,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import TYPE_CHECKING, Final
 
+from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.machines.results import Contact
-from cartnet.shop.pricing.currencies import Currency, written
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -32,7 +32,7 @@ COLUMNS: Final = (
     *("Paid", "Reference", "Refund", "Turnover", "Currency"),
 )
 
-_SIGNS: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
+_FORMULA_PREFIXES: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
 """The characters that can start a formula. Japanese Excel also accepts the full-width
 forms.
 """
@@ -42,7 +42,7 @@ _NUMBER: Final = re.compile(r"(?=.*\d)[\d\s.,:/()'%eE+-]+", re.DOTALL)
 
 
 @dataclass(frozen=True)
-class Form:
+class OrderCsvFormat:
     """The CSV conventions of the user's spreadsheet program.
 
     :ivar separator: the cell separator: a comma, a semicolon or a tab.
@@ -58,11 +58,11 @@ class Form:
     decimals: int = 2
     currency: str | None = None
 
-    def rows(self, orders: Iterable[Order], *, headed: bool = False) -> bytes:
+    def rows(self, orders: Iterable[Order], *, with_header: bool = False) -> bytes:
         """Return one row per order, after a header row if ``with_header`` is set."""
         text = io.StringIO()
         writer = csv.writer(text, delimiter=self.separator, lineterminator="\r\n")
-        if headed:
+        if with_header:
             text.write(BYTE_ORDER_MARK)
             writer.writerow(COLUMNS)
         writer.writerows(self._row(order) for order in orders)
@@ -78,7 +78,7 @@ class Form:
         def money(amount: int | None) -> str:
             if amount is None:
                 return ""
-            return written(amount, currency.decimals, self.decimal)
+            return format_amount(amount, currency.decimals, self.decimal)
 
         return (
             "" if order.number is None else str(order.number),
@@ -86,41 +86,41 @@ class Form:
             f"{placed:%H:%M}",
             order.status,
             order.delivery or "open",
-            "" if is_guest(order.user or "") else kept_text(order.user),
-            kept_text(contact.name),
-            kept_text(contact.email),
-            kept_text(contact.address),
-            kept_text(contact.phone),
-            kept_text(contact.note),
-            kept_text("; ".join(_counted(line) for line in order.lines)),
+            "" if is_guest(order.user or "") else escape_cell(order.user),
+            escape_cell(contact.name),
+            escape_cell(contact.email),
+            escape_cell(contact.address),
+            escape_cell(contact.phone),
+            escape_cell(contact.note),
+            escape_cell("; ".join(_format_line(line) for line in order.lines)),
             money(order.shipping),
             money(order.tax),
             money(order.total),
-            kept_text(order.tracking),
+            escape_cell(order.tracking),
             money(paid.amount if paid else None),
-            kept_text(paid.reference if paid else None),
+            escape_cell(paid.reference if paid else None),
             (paid.refund if paid else None) or "",
             money(0 if void else order.total),
             currency.code or "",
         )
 
 
-def _counted(line: ShownLine) -> str:
+def _format_line(line: ShownLine) -> str:
     return f"{line.quantity} \u00d7 {line.name} ({line.item})"
 
 
-def kept_text(typed: str | None) -> str:
+def escape_cell(value: str | None) -> str:
     """Escape user input so that a spreadsheet treats it as text.
 
     A leading apostrophe works in every spreadsheet program and keeps the text readable.
     """
-    text = (typed or "").replace("\r\n", "\n")
+    text = (value or "").replace("\r\n", "\n")
     visible = (
         each
         for each in text
         if not each.isspace() and unicodedata.category(each) != "Cf"
     )
-    begins = {text[:1], next(visible, "")}
-    if begins & _SIGNS or _NUMBER.fullmatch(text):
+    first_characters = {text[:1], next(visible, "")}
+    if first_characters & _FORMULA_PREFIXES or _NUMBER.fullmatch(text):
         return f"'{text}"
     return text

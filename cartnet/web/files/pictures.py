@@ -9,19 +9,19 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.web.files.catalogue import confirm_staff
-from cartnet.web.http.errors import Unfit
-from cartnet.web.http.requests import refuse_foreign
+from cartnet.base.errors import ApiError
+from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.http.errors import HttpStatusError
+from cartnet.web.http.requests import reject_cross_origin
 from cartnet.web.http.responses import respond
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
     from pathlib import Path
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.requests import Calls
+    from cartnet.web.http.requests import CallDispatcher
 
 TYPES: Final = {
     "png": "image/png",
@@ -31,7 +31,7 @@ TYPES: Final = {
     "avif": "image/avif",
 }
 
-_BEGINNINGS: Final = {
+_SIGNATURES: Final = {
     "png": re.compile(rb"\x89PNG\r\n\x1a\n"),
     "jpg": re.compile(rb"\xff\xd8\xff"),
     "webp": re.compile(rb"RIFF.{4}WEBP", re.DOTALL),
@@ -54,45 +54,52 @@ class Uploaded(msgspec.Struct):
     picture: str
 
 
-class Pictures:
+class PictureStore:
     """Stores pictures under their content hash, so duplicates are stored once.
 
     :param folder: the picture folder. Several consoles may share it.
     """
 
-    def __init__(self, calls: Calls, seams: Seams, folder: Path) -> None:
+    def __init__(
+        self, calls: CallDispatcher, environment: Environment, folder: Path
+    ) -> None:
         self._calls = calls
-        self._seams = seams
+        self._environment = environment
         self._folder = folder
 
-    async def take(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def upload(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Store the uploaded picture and respond with its name."""
-        refuse_foreign(request)
-        await confirm_staff(self._calls, self._seams.clock, request)
+        reject_cross_origin(request)
+        await require_catalogue_permission(
+            self._calls, self._environment.clock, request
+        )
         assert request.content is not None, "it has arrived"
         data = request.content.read()
         kind = next(
-            (each for each, begins in _BEGINNINGS.items() if begins.match(data)), None
+            (each for each, signature in _SIGNATURES.items() if signature.match(data)),
+            None,
         )
         if kind is None:
-            raise Unfit(415, "expected a picture: PNG, JPEG, WebP, GIF or AVIF")
+            raise HttpStatusError(
+                415, "expected a picture: PNG, JPEG, WebP, GIF or AVIF"
+            )
         name = f"{stem_of(data)}.{kind}"
         try:
-            await self._seams.in_thread(self._keep, name, data)
+            await self._environment.in_thread(self._write, name, data)
         except OSError as error:
-            raise Refused(
+            raise ApiError(
                 "unavailable",
                 f"the picture cannot be kept: {error.strerror or 'the disk fails'}",
             ) from None
         return respond(request, msgspec.json.encode(Uploaded(name)), 201)
 
-    def _keep(self, name: str, data: bytes) -> None:
+    def _write(self, name: str, data: bytes) -> None:
         """Write a picture atomically, so that a power cut leaves no partial file."""
         path = self._folder / name
         if path.exists():
             return
         self._folder.mkdir(parents=True, exist_ok=True)
-        part = path.with_suffix(f".{self._seams.token_bytes(8).hex()}")
+        part = path.with_suffix(f".{self._environment.token_bytes(8).hex()}")
         try:
             with part.open("wb") as file:
                 file.write(data)
@@ -102,16 +109,18 @@ class Pictures:
         finally:
             part.unlink(missing_ok=True)
 
-    async def give(self, request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
+    async def download(
+        self, request: HttpRequest, path_params: Mapping[str, str]
+    ) -> bytes:
         """Serve a picture. The name is validated so that no other file can be read."""
-        found = NAME.fullmatch(in_path["name"])
+        found = NAME.fullmatch(path_params["name"])
         try:
             if found is None:
                 raise FileNotFoundError
-            path = self._folder / in_path["name"]
-            data: bytes = await self._seams.in_thread(path.read_bytes)
+            path = self._folder / path_params["name"]
+            data: bytes = await self._environment.in_thread(path.read_bytes)
         except OSError:
-            raise Refused("not_found", "there is no such picture") from None
+            raise ApiError("not_found", "there is no such picture") from None
         headers = {
             "Content-Type": TYPES[found[1]],
             # The name is a content hash, so the content never changes.

@@ -6,12 +6,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import SHEET_PATIENCE_SECONDS, SHEET_RETRY_SECONDS
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import EXPORT_RETRY_SECONDS, EXPORT_TIMEOUT_SECONDS
 from cartnet.base.timeouts import pause
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.rate_limits import Continuing
-from cartnet.web.http.requests import Visitor, session_of
+from cartnet.shop.api.rate_limits import FollowUpCaller
+from cartnet.web.http.requests import HttpCaller, session_of
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -19,14 +19,14 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.web.server import Request as HttpRequest
 
-    from cartnet.web.http.requests import Calls
+    from cartnet.web.http.requests import CallDispatcher
 
-_PASSING: Final = ("unavailable", "overloaded", "timeout")
+_TRANSIENT_CODES: Final = ("unavailable", "overloaded", "timeout")
 """The error codes to retry. Every call made through this module is idempotent."""
 
 
-async def insist(
-    calls: Calls,
+async def call_with_retry(
+    calls: CallDispatcher,
     clock: IReactorTime,
     request: HttpRequest,
     call: str,
@@ -39,20 +39,20 @@ async def insist(
     :param first: false if this HTTP request has already made a call as staff. The call
         then does not count against the rate limit again.
     :raises Refused: the error is permanent, or persists after
-        ``SHEET_PATIENCE_SECONDS``.
+        ``EXPORT_TIMEOUT_SECONDS``.
     """
-    caller = Visitor(request) if first else Continuing(Visitor(request))
-    asked = Request(
+    caller = HttpCaller(request) if first else FollowUpCaller(HttpCaller(request))
+    call_request = Request(
         id=0,
         call=call,
         args=msgspec.Raw(msgspec.json.encode(args)),
         session=session_of(request),
     )
-    deadline = clock.seconds() + SHEET_PATIENCE_SECONDS
+    deadline = clock.seconds() + EXPORT_TIMEOUT_SECONDS
     while True:
         try:
-            return await calls.call(asked, caller)
-        except Refused as refused:
-            if refused.code not in _PASSING or clock.seconds() > deadline:
+            return await calls.call(call_request, caller)
+        except ApiError as error:
+            if error.code not in _TRANSIENT_CODES or clock.seconds() > deadline:
                 raise
-        await pause(clock, SHEET_RETRY_SECONDS)
+        await pause(clock, EXPORT_RETRY_SECONDS)

@@ -34,10 +34,10 @@ class FileRoute:
     path: str
     name: str
     summary: str
-    answer: Any = None
+    response_type: Any = None
     status: int = 200
     query: dict[str, dict[str, Any]] = field(default_factory=dict)
-    takes: tuple[str, ...] = ()
+    content_types: tuple[str, ...] = ()
     size: str = ""
 
 
@@ -72,7 +72,7 @@ FILE_ROUTES: Final = (
                 "description": "what a whole number in a column of prices means",
             },
         },
-        takes=("text/csv", _WORKBOOK, "application/octet-stream"),
+        content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
         size=f"at most {IMPORT_FILE_BYTES_MAX} bytes",
     ),
     FileRoute(
@@ -92,7 +92,7 @@ FILE_ROUTES: Final = (
         "Keep a picture for an item, told by its first bytes",
         Uploaded,
         201,
-        takes=tuple(TYPES.values()),
+        content_types=tuple(TYPES.values()),
         size=f"at most {UPLOADED_PICTURE_BYTES_MAX} bytes",
     ),
 )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
     HTTP_UPLOADS_MAX,
@@ -14,14 +14,14 @@ from cartnet.base.limits import (
     UPLOADED_PICTURE_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.web.files.catalogue import confirm_staff
-from cartnet.web.http.requests import Visitor, refuse_foreign, session_of
+from cartnet.web.files.catalogue import require_catalogue_permission
+from cartnet.web.http.requests import HttpCaller, reject_cross_origin, session_of
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.web.server import Request
 
-    from cartnet.web.http.requests import Calls
+    from cartnet.web.http.requests import CallDispatcher
 
 CATALOGUE: Final = "/api/v1/catalogue"
 PICTURES: Final = "/api/v1/pictures"
@@ -32,15 +32,15 @@ _BYTES_MAX: Final = {
 }
 
 
-class Uploads:
+class UploadLimiter:
     """Limits the size and number of the uploads held in memory."""
 
-    def __init__(self, calls: Calls, clock: IReactorTime) -> None:
+    def __init__(self, calls: CallDispatcher, clock: IReactorTime) -> None:
         self._calls = calls
         self._clock = clock
-        self._bringing: Counter[str] = Counter()
+        self._uploads_by_address: Counter[str] = Counter()
 
-    def admit(self, request: Request, method: bytes, path: bytes) -> int:
+    def body_limit(self, request: Request, method: bytes, path: bytes) -> int:
         """Return a request's body limit in bytes, before its body is read.
 
         :raises Refused: ``unauthenticated`` for an upload without a session token.
@@ -49,10 +49,10 @@ class Uploads:
         if allowed is None:
             return HTTP_BODY_BYTES_MAX
         if session_of(request) is None:
-            raise Refused("unauthenticated", "log in first: files are for the staff")
+            raise ApiError("unauthenticated", "log in first: files are for the staff")
         return allowed
 
-    async def seat(self, request: Request) -> None:
+    async def acquire_upload_slot(self, request: Request) -> None:
         """Check the user's permission and hold an upload slot until the request ends.
 
         :raises Refused: the errors of :func:`require_catalogue_permission`, or
@@ -60,20 +60,22 @@ class Uploads:
         """
         # Register first, because the connection may close while the session is checked.
         ended = request.notifyFinish().addErrback(lambda _: None)
-        refuse_foreign(request)
-        await confirm_staff(self._calls, self._clock, request)
-        address = Visitor(request).address
-        crowded = self._bringing[address] >= HTTP_UPLOADS_PER_ADDRESS_MAX
-        if self._bringing.total() >= HTTP_UPLOADS_MAX or (
-            crowded and not is_loopback(address)
+        reject_cross_origin(request)
+        await require_catalogue_permission(self._calls, self._clock, request)
+        address = HttpCaller(request).address
+        at_address_limit = (
+            self._uploads_by_address[address] >= HTTP_UPLOADS_PER_ADDRESS_MAX
+        )
+        if self._uploads_by_address.total() >= HTTP_UPLOADS_MAX or (
+            at_address_limit and not is_loopback(address)
         ):
-            raise Refused(
+            raise ApiError(
                 "overloaded", f"{HTTP_UPLOADS_MAX} files are being read here already"
             )
-        self._bringing[address] += 1
+        self._uploads_by_address[address] += 1
         ended.addCallback(lambda _: self._release(address))
 
     def _release(self, address: str) -> None:
-        self._bringing[address] -= 1
-        if not self._bringing[address]:
-            del self._bringing[address]
+        self._uploads_by_address[address] -= 1
+        if not self._uploads_by_address[address]:
+            del self._uploads_by_address[address]

@@ -18,8 +18,12 @@ from threading import Lock
 from typing import Final
 
 from cartnet.base.limits import WORKBOOK_SECONDS_MAX
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
-from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes, read
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.reader import (
+    ImportOptions,
+    ParsedFile,
+    read_file,
+)
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook
 
 WORKBOOK_MEMORY_BYTES_MAX: Final = 768 * 1024**2
@@ -35,8 +39,8 @@ _ONE_CHILD: Final = Lock()
 
 
 def read_catalogue(
-    data: bytes, wishes: Wishes, decimals: int, currency: str | None
-) -> Reading:
+    data: bytes, options: ImportOptions, decimals: int, currency: str | None
+) -> ParsedFile:
     """Read a whole file. This blocks, so a server calls it in a thread.
 
     :param decimals: the number of decimals in the shop's prices.
@@ -44,10 +48,10 @@ def read_catalogue(
     :raises Unreadable: the file is not a catalogue, or exceeds a limit.
     """
     if not is_workbook(data):
-        return read(data, wishes, decimals, currency)
-    answer = _run_child(pickle.dumps((data, wishes, decimals, currency)))
-    result: Reading | Unreadable = pickle.loads(answer)  # noqa: S301 (our own child)
-    if isinstance(result, Unreadable):
+        return read_file(data, options, decimals, currency)
+    output = _run_child(pickle.dumps((data, options, decimals, currency)))
+    result: ParsedFile | UnreadableFile = pickle.loads(output)  # noqa: S301 (our own child)
+    if isinstance(result, UnreadableFile):
         raise result
     return result
 
@@ -64,17 +68,17 @@ def _run_child(request: bytes) -> bytes:
                 timeout=WORKBOOK_SECONDS_MAX,
             )
     except subprocess.TimeoutExpired:
-        raise Unreadable("it takes too long to read: save it as CSV") from None
+        raise UnreadableFile("it takes too long to read: save it as CSV") from None
     if child.returncode == 0:
         return child.stdout
     if any(sign in child.stderr for sign in _OUT_OF_MEMORY):
-        raise Unreadable(
+        raise UnreadableFile(
             f"reading it needs more than {WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of"
             " memory: delete the cells outside the table, or save the table as CSV"
         )
     lines = child.stderr.decode(errors="replace").strip().splitlines()
     cause = lines[-1] if lines else f"exit status {child.returncode}"
-    raise Unreadable(f"the workbook reader failed ({cause!r}): save it as CSV")
+    raise UnreadableFile(f"the workbook reader failed ({cause!r}): save it as CSV")
 
 
 def _limit_memory() -> None:
@@ -88,15 +92,15 @@ def _limit_memory() -> None:
 
 def _child_main() -> None:
     _limit_memory()
-    result: Reading | Unreadable
+    result: ParsedFile | UnreadableFile
     try:
-        result = read(*pickle.load(sys.stdin.buffer))  # noqa: S301 (our own parent)
-    except Unreadable as refusal:
-        result = refusal
+        result = read_file(*pickle.load(sys.stdin.buffer))  # noqa: S301 (our own parent)
+    except UnreadableFile as error:
+        result = error
     else:
         # The parent needs no raw cells, and an iterator cannot be pickled.
-        result.table = replace(result.table, rows=iter(()))
-        result.head = replace(result.head, cells=())
+        result.sheet = replace(result.sheet, rows=iter(()))
+        result.header = replace(result.header, cells=())
     pickle.dump(result, sys.stdout.buffer)
 
 

@@ -13,26 +13,32 @@ from twisted.internet.defer import Deferred, succeed
 from twisted.python.failure import Failure
 from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
-    DEVICE_SECONDS_MAX,
+    DEVICE_COOKIE_SECONDS,
     HTTP_REQUESTS_MAX,
     OLD_SESSION_SECONDS_MAX,
     SESSION_SECONDS_MAX,
 )
-from cartnet.base.quoting import shown
-from cartnet.base.timeouts import within
+from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.responses import Session, Whoami
 from cartnet.web.files import upload_limits as uploads
-from cartnet.web.files.catalogue import CatalogueFile
-from cartnet.web.files.order_export import OrderSheet
-from cartnet.web.files.pictures import Pictures
-from cartnet.web.http.cookies import Cookie, cookie_name, session_in
-from cartnet.web.http.errors import Unfit, body_of, headers_of, status_of
+from cartnet.web.files.catalogue import CatalogueFileHandlers
+from cartnet.web.files.order_export import OrderExport
+from cartnet.web.files.pictures import PictureStore
+from cartnet.web.http.cookies import Cookie, cookie_name, session_from_cookies
+from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.openapi import document
-from cartnet.web.http.requests import Calls, Visitor, header, is_proxied, read_call
+from cartnet.web.http.requests import (
+    CallDispatcher,
+    HttpCaller,
+    header,
+    is_proxied,
+    read_call,
+)
 from cartnet.web.http.responses import respond
 from cartnet.web.http.routes import PREFIX, ROUTES
 from cartnet.web.pages.item_page import ItemPage
@@ -44,12 +50,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.web.resource import IResource
 
-    from cartnet.base.environment import Seams
-    from cartnet.config.shop import Shop
+    from cartnet.base.environment import Environment
+    from cartnet.config.shop import ShopConfig
     from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.http.routes import Route
-    from cartnet.web.monitoring.endpoints import Monitors
-    from cartnet.web.pages.static_files import File, Pages
+    from cartnet.web.http.routes import HttpRoute
+    from cartnet.web.monitoring.endpoints import MonitoringEndpoints
+    from cartnet.web.pages.static_files import StaticFile, StaticFiles
 
 PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
 NOT_FOUND: Final = "404.html"
@@ -58,7 +64,7 @@ FAVICON: Final = "icon.svg"
 _METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
 
 
-class Api:
+class HttpApp:
     """Routes HTTP requests to their handlers.
 
     :ivar resource: the resource for Twisted's site to render.
@@ -66,20 +72,20 @@ class Api:
 
     def __init__(
         self,
-        calls: Calls,
-        monitors: Monitors,
-        pages: Pages,
-        seams: Seams,
+        calls: CallDispatcher,
+        monitors: MonitoringEndpoints,
+        pages: StaticFiles,
+        environment: Environment,
         logger: Logger,
-        shop: Shop,
+        shop: ShopConfig,
         pictures: Path,
     ) -> None:
         """:param pictures: the folder that holds item pictures."""
-        self._in_hand: set[Deferred[bytes]] = set()
-        self._idle: list[Deferred[None]] = []
+        self._in_flight: set[Deferred[bytes]] = set()
+        self._idle_waiters: list[Deferred[None]] = []
         self._calls = calls
         self._pages = pages
-        self._clock = seams.clock
+        self._clock = environment.clock
         self._logger = logger
         self._openapi = {
             secure: msgspec.json.encode(document(secure=secure))
@@ -88,55 +94,57 @@ class Api:
         self._app = app = Klein()
         app.url_map.merge_slashes = False
         for route in ROUTES:
-            self._serve(route.method, f"{PREFIX}{route.path}", self._answering(route))
-        sheet = OrderSheet(calls, seams.clock, logger)
-        self._serve("GET", f"{PREFIX}/orders.csv", sheet.send)
-        catalogue = CatalogueFile(calls, seams)
-        self._serve("POST", uploads.CATALOGUE, catalogue.take)
-        self._serve("GET", f"{uploads.CATALOGUE}.csv", catalogue.give)
-        pictured = Pictures(calls, seams, pictures)
-        self._serve("POST", uploads.PICTURES, pictured.take)
-        self._serve("GET", "/pictures/{name}", pictured.give)
-        self._serve("GET", f"{PREFIX}/openapi.json", self._describe)
+            self._add_route(
+                route.method, f"{PREFIX}{route.path}", self._make_handler(route)
+            )
+        order_export = OrderExport(calls, environment.clock, logger)
+        self._add_route("GET", f"{PREFIX}/orders.csv", order_export.send)
+        catalogue = CatalogueFileHandlers(calls, environment)
+        self._add_route("POST", uploads.CATALOGUE, catalogue.import_file)
+        self._add_route("GET", f"{uploads.CATALOGUE}.csv", catalogue.export_file)
+        picture_store = PictureStore(calls, environment, pictures)
+        self._add_route("POST", uploads.PICTURES, picture_store.upload)
+        self._add_route("GET", "/pictures/{name}", picture_store.download)
+        self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
         for path in PAGES:
-            self._serve("GET", path, self._page)
+            self._add_route("GET", path, self._page)
         self._item_page = ItemPage(calls, pages, shop)
-        self._serve("GET", "/items/{item}", self._page_of_item)
-        self._serve("GET", "/operator/", self._to_operator)
-        self._serve("GET", "/static/{version}/{path:name}", self._asset)
-        self._serve("GET", "/favicon.ico", self._favicon)
-        self._serve("GET", "/healthz", monitors.healthz)
-        self._serve("GET", "/readyz", monitors.readyz)
-        self._serve("GET", "/metrics", monitors.metrics)
+        self._add_route("GET", "/items/{item}", self._serve_item_page)
+        self._add_route("GET", "/operator/", self._redirect_to_operator)
+        self._add_route("GET", "/static/{version}/{path:name}", self._asset)
+        self._add_route("GET", "/favicon.ico", self._favicon)
+        self._add_route("GET", "/healthz", monitors.healthz)
+        self._add_route("GET", "/readyz", monitors.readyz)
+        self._add_route("GET", "/metrics", monitors.metrics)
         app.handle_errors(HTTPException)(self._no_route)
         self.resource: IResource = app.resource()
 
-    def idle(self) -> Deferred[None]:
+    def when_idle(self) -> Deferred[None]:
         """Return a Deferred that fires when no request is in flight."""
-        if not self._in_hand:
+        if not self._in_flight:
             return succeed(None)
         idle: Deferred[None] = Deferred()
-        self._idle.append(idle)
+        self._idle_waiters.append(idle)
         return idle
 
     # --- Klein -----------------------------------------------------------------------
 
-    def _serve(
+    def _add_route(
         self,
         method: str,
         path: str,
-        answer: Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]],
+        handle: Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]],
     ) -> None:
         rule = re.sub(r"{(\w+:)?(\w+)}", r"<\1\2>", path)
 
-        def handler(request: HttpRequest, **in_path: str) -> Deferred[bytes]:
+        def handler(request: HttpRequest, **path_params: str) -> Deferred[bytes]:
             request.route = path
-            return self._finish(request, answer(request, in_path))
+            return self._run_uncancellable(request, handle(request, path_params))
 
         self._app.route(rule, methods=[method], endpoint=f"{method} {path}")(handler)
 
-    def _finish(
-        self, request: HttpRequest, answering: Awaitable[bytes]
+    def _run_uncancellable(
+        self, request: HttpRequest, handler: Awaitable[bytes]
     ) -> Deferred[bytes]:
         """Run a handler to completion, even if Klein cancels the request.
 
@@ -145,71 +153,71 @@ class Api:
         affect the handler.
         """
 
-        async def answered() -> bytes:
+        async def run() -> bytes:
             try:
-                return await answering
+                return await handler
             except Exception:
-                return self._refuse(request, Failure())
+                return self._respond_to_failure(request, Failure())
 
-        def done(body: bytes) -> None:
-            self._in_hand.discard(working)
-            if not answer.called:
-                answer.callback(body)
-            if not self._in_hand:
-                waiting, self._idle = self._idle, []
+        def on_done(body: bytes) -> None:
+            self._in_flight.discard(task)
+            if not response.called:
+                response.callback(body)
+            if not self._in_flight:
+                waiting, self._idle_waiters = self._idle_waiters, []
                 for idle in waiting:
                     idle.callback(None)
 
-        answer: Deferred[bytes] = Deferred()
-        working = Deferred.fromCoroutine(answered())
-        self._in_hand.add(working)
-        working.addCallback(done)
-        return answer
+        response: Deferred[bytes] = Deferred()
+        task = Deferred.fromCoroutine(run())
+        self._in_flight.add(task)
+        task.addCallback(on_done)
+        return response
 
     def _no_route(self, request: Any, failure: Failure) -> bytes:
         error = failure.value
-        path = shown(unquote(request.path.decode("latin-1")))
-        refused = Refused("not_found", f"there is nothing at {path}")
+        path = quote_value(unquote(request.path.decode("latin-1")))
+        api_error = ApiError("not_found", f"there is nothing at {path}")
         if isinstance(error, MethodNotAllowed):
             # A literal path may also match a pattern such as /inventory/{item}. Report
             # only the literal path's methods.
             methods = _METHODS.get(request.path) or error.valid_methods or ()
             allowed = ", ".join(sorted(methods))
-            refused = Unfit(
+            api_error = HttpStatusError(
                 405,
-                f"{path} takes {allowed}, not {shown(request.method)}",
+                f"{path} takes {allowed}, not {quote_value(request.method)}",
                 {"Allow": allowed},
             )
         elif not request.path.startswith(b"/api/"):
             page = self._pages.page(NOT_FOUND)
             if page is not None and "text/html" in (header(request, "Accept") or ""):
                 return self._not_found(request, page)
-        return _respond_refused(request, refused)
+        return _respond_with_error(request, api_error)
 
-    def _refuse(self, request: HttpRequest, failure: Failure) -> bytes:
+    def _respond_to_failure(self, request: HttpRequest, failure: Failure) -> bytes:
         """Respond with an error. The details of internal errors go only to the log."""
-        refused = failure.value
-        if not isinstance(refused, Refused):
+        error = failure.value
+        if not isinstance(error, ApiError):
             self._logger.failure(
                 "request {id} broke: {method} {route}",
                 failure,
                 id=request.id,
-                method=shown(request.method),
+                method=quote_value(request.method),
                 route=request.route,
             )
-            refused = Refused(
+            error = ApiError(
                 "internal", "something broke; the log has it by the request's id"
             )
-        elif refused.code == "internal":
+        elif error.code == "internal":
             self._logger.error(
-                "request {id}: {message}", id=request.id, message=refused.message
+                "request {id}: {message}", id=request.id, message=error.message
             )
-        return _respond_refused(request, refused)
+        return _respond_with_error(request, error)
 
     # --- The API ---------------------------------------------------------------------
 
-    def _answering(
-        self, route: Route
+    def _make_handler(
+        self, route: HttpRoute
     ) -> Callable[[HttpRequest, Mapping[str, str]], Awaitable[bytes]]:
         special = {
             "login": self._login,
@@ -218,80 +226,88 @@ class Api:
             "create_guest": self._create_guest,
         }.get(route.call.name)
 
-        async def answer(request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
-            if len(self._in_hand) >= HTTP_REQUESTS_MAX:
-                many = f"{HTTP_REQUESTS_MAX} requests are in hand here already"
-                raise Refused("overloaded", many)
-            asked = read_call(route, request, in_path)
+        async def handle(request: HttpRequest, path_params: Mapping[str, str]) -> bytes:
+            if len(self._in_flight) >= HTTP_REQUESTS_MAX:
+                message = f"{HTTP_REQUESTS_MAX} requests are in hand here already"
+                raise ApiError("overloaded", message)
+            call_request = read_call(route, request, path_params)
             if special is not None:
-                return await special(request, asked)
-            value = await self._calls.call(asked, Visitor(request))
-            body = b"" if route.call.answer is None else msgspec.json.encode(value)
+                return await special(request, call_request)
+            value = await self._calls.call(call_request, HttpCaller(request))
+            body = b"" if route.call.response is None else msgspec.json.encode(value)
             return respond(request, body, route.status)
 
-        return answer
+        return handle
 
-    async def _login(self, request: HttpRequest, asked: Request) -> bytes:
+    async def _login(self, request: HttpRequest, call_request: Request) -> bytes:
         cookies, secure = header(request, "Cookie"), request.isSecure()
-        before = asked.session or session_in(cookies, "device", secure=secure)
-        attempt = msgspec.structs.replace(asked, session=before)
-        visitor = Visitor(request)
-        if is_loopback(visitor.address) and is_proxied(request):
+        previous_session = call_request.session or session_from_cookies(
+            cookies, "device", secure=secure
+        )
+        attempt = msgspec.structs.replace(call_request, session=previous_session)
+        caller = HttpCaller(request)
+        if is_loopback(caller.address) and is_proxied(request):
             # Behind an untrusted local proxy all visitors share one address. Do not
             # limit by that address, or one password guesser would lock out everyone.
-            visitor.address = ""
-        value = await self._calls.call(attempt, visitor)
+            caller.address = ""
+        value = await self._calls.call(attempt, caller)
         body = msgspec.json.encode(value)
-        if asked.session is not None:
-            await self._end_session(request, asked.session)
+        if call_request.session is not None:
+            await self._end_session(request, call_request.session)
         token = msgspec.json.decode(body, type=Session).session
-        self._set_cookie(request, token, DEVICE_SECONDS_MAX, "device")
+        self._set_cookie(request, token, DEVICE_COOKIE_SECONDS, "device")
         self._set_cookie(request, token, SESSION_SECONDS_MAX)
         return respond(request, body)
 
-    async def _create_guest(self, request: HttpRequest, asked: Request) -> bytes:
-        body = msgspec.json.encode(await self._calls.call(asked, Visitor(request)))
+    async def _create_guest(self, request: HttpRequest, call_request: Request) -> bytes:
+        body = msgspec.json.encode(
+            await self._calls.call(call_request, HttpCaller(request))
+        )
         token = msgspec.json.decode(body, type=Session).session
         self._set_cookie(request, token, SESSION_SECONDS_MAX)
         return respond(request, body, 201)
 
     async def _end_session(self, request: HttpRequest, session: str) -> None:
         """Try briefly to log out the session that the new login replaces."""
-        ending = self._calls.call(
-            Request(id=0, call="logout", session=session), Visitor(request)
+        logout = self._calls.call(
+            Request(id=0, call="logout", session=session), HttpCaller(request)
         )
         try:
-            await within(self._clock, OLD_SESSION_SECONDS_MAX, ending, _too_long)
-        except Refused as refused:
+            await with_timeout(
+                self._clock, OLD_SESSION_SECONDS_MAX, logout, _timeout_error
+            )
+        except ApiError as error:
             self._logger.info(
                 "request {id}: the session before this login was not ended: {why}",
                 id=request.id,
-                why=refused.message,
+                why=error.message,
             )
 
-    async def _logout(self, request: HttpRequest, asked: Request) -> bytes:
+    async def _logout(self, request: HttpRequest, call_request: Request) -> bytes:
         try:
-            await self._calls.call(asked, Visitor(request))
-        except Refused as refused:
-            if refused.code == "unauthenticated":
-                self._end_cookie(request, asked)
+            await self._calls.call(call_request, HttpCaller(request))
+        except ApiError as error:
+            if error.code == "unauthenticated":
+                self._clear_cookie(request, call_request)
             raise
-        self._end_cookie(request, asked)
+        self._clear_cookie(request, call_request)
         return respond(request, b"", 204)
 
-    def _end_cookie(self, request: HttpRequest, asked: Request) -> None:
+    def _clear_cookie(self, request: HttpRequest, call_request: Request) -> None:
         """Clear the session cookie, unless it holds a different session."""
-        cookie = session_in(header(request, "Cookie"), secure=request.isSecure())
-        if cookie in (None, asked.session):
+        cookie = session_from_cookies(
+            header(request, "Cookie"), secure=request.isSecure()
+        )
+        if cookie in (None, call_request.session):
             self._set_cookie(request, "", 0)
 
-    async def _whoami(self, request: HttpRequest, asked: Request) -> bytes:
+    async def _whoami(self, request: HttpRequest, call_request: Request) -> bytes:
         value: object = Whoami(user=None)
-        if asked.session is not None:
+        if call_request.session is not None:
             try:
-                value = await self._calls.call(asked, Visitor(request))
-            except Refused as refused:
-                if refused.code != "unauthenticated":
+                value = await self._calls.call(call_request, HttpCaller(request))
+            except ApiError as error:
+                if error.code != "unauthenticated":
                     raise
         return respond(request, msgspec.json.encode(value))
 
@@ -313,7 +329,9 @@ class Api:
             sameSite="strict",
         )
 
-    async def _describe(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def _openapi_document(
+        self, request: HttpRequest, _: Mapping[str, str]
+    ) -> bytes:
         return respond(request, self._openapi[request.isSecure()])
 
     # --- Pages -----------------------------------------------------------------------
@@ -321,26 +339,30 @@ class Api:
     async def _page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         return self._file(request, self._pages.page(PAGES[request.route]))
 
-    async def _page_of_item(
-        self, request: HttpRequest, in_path: Mapping[str, str]
+    async def _serve_item_page(
+        self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> bytes:
-        status, headers, body = await self._item_page.answer(request, in_path)
+        status, headers, body = await self._item_page.render(request, path_params)
         return respond(request, body, status, headers)
 
-    async def _to_operator(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+    async def _redirect_to_operator(
+        self, request: HttpRequest, _: Mapping[str, str]
+    ) -> bytes:
         return respond(request, b"", 308, {"Location": "/operator"})
 
-    def _not_found(self, request: HttpRequest, page: File) -> bytes:
+    def _not_found(self, request: HttpRequest, page: StaticFile) -> bytes:
         """Respond with the HTML 404 page. Clients that do not accept HTML get JSON
         instead.
         """
-        _, headers, body = page.answer(header(request, "Accept-Encoding") or "", "")
+        _, headers, body = page.render(header(request, "Accept-Encoding") or "", "")
         headers |= {"Cache-Control": "no-store", "Vary": "Accept, Accept-Encoding"}
         return respond(request, body, 404, headers)
 
-    async def _asset(self, request: HttpRequest, in_path: Mapping[str, str]) -> bytes:
-        name = unquote(in_path["name"])
-        return self._file(request, self._pages.asset(in_path["version"], name))
+    async def _asset(
+        self, request: HttpRequest, path_params: Mapping[str, str]
+    ) -> bytes:
+        name = unquote(path_params["name"])
+        return self._file(request, self._pages.asset(path_params["version"], name))
 
     async def _favicon(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         icon = self._pages.asset(self._pages.version, FAVICON)
@@ -348,20 +370,20 @@ class Api:
             return respond(request, b"", 204)
         return self._file(request, icon)
 
-    def _file(self, request: HttpRequest, file: File | None) -> bytes:
+    def _file(self, request: HttpRequest, file: StaticFile | None) -> bytes:
         if file is None:
-            raise Refused("not_found", "there is no such page or file in this release")
-        status, headers, body = file.answer(
+            raise ApiError("not_found", "there is no such page or file in this release")
+        status, headers, body = file.render(
             header(request, "Accept-Encoding") or "",
             header(request, "If-None-Match") or "",
         )
         return respond(request, body, status, headers)
 
 
-def _too_long() -> Refused:
-    return Refused("timeout", "it takes too long")
+def _timeout_error() -> ApiError:
+    return ApiError("timeout", "it takes too long")
 
 
-def _respond_refused(request: HttpRequest, refused: Refused) -> bytes:
-    body = body_of(refused, request.id)
-    return respond(request, body, status_of(refused), headers_of(refused))
+def _respond_with_error(request: HttpRequest, error: ApiError) -> bytes:
+    body = body_of(error, request.id)
+    return respond(request, body, status_of(error), headers_of(error))

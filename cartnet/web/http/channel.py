@@ -13,7 +13,8 @@ from twisted.python.failure import Failure
 from twisted.web import http, server
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
     HTTP_HEAD_BYTES_MAX,
@@ -24,16 +25,15 @@ from cartnet.base.limits import (
     HTTP_STUCK_SECONDS_MAX,
     HTTP_UPLOAD_SECONDS_MAX,
 )
-from cartnet.base.quoting import shown
 from cartnet.web.http.errors import body_of, status_of
-from cartnet.web.http.responses import SECURITY_HEADERS, headers_for, raw_refusal
+from cartnet.web.http.responses import SECURITY_HEADERS, headers_for, raw_error_response
 from cartnet.web.monitoring.metrics import OTHER
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IAddress, IDelayedCall
     from twisted.web.resource import IResource
 
-    from cartnet.web.http.proxies import Proxies
+    from cartnet.web.http.proxies import TrustedProxies
 
 _METHOD: Final = re.compile(rb"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,32}")
 _FIRST_LINE: Final = re.compile(rb"[^ ]+ [^ ]+ (HTTP/[0-9][0-9.]{0,7})")
@@ -46,14 +46,14 @@ _ENCODINGS: Final = (b"chunked", b"identity")
 _ABSOLUTE: Final = re.compile(rb"https?://[^/?]*", re.IGNORECASE)
 
 
-class Requests(Protocol):
+class SiteServices(Protocol):
     """The services that the site provides to its requests."""
 
-    def admit(self, request: HttpRequest, method: bytes, path: bytes) -> int:
-        """Return the body limit in bytes, or raise ``Refused``."""
+    def body_limit(self, request: HttpRequest, method: bytes, path: bytes) -> int:
+        """Return the body limit in bytes, or raise ``ApiError``."""
 
-    async def seat(self, request: HttpRequest) -> None:
-        """Wait until the upload may be read, or raise ``Refused`` to reject it."""
+    async def acquire_upload_slot(self, request: HttpRequest) -> None:
+        """Wait until the upload may be read, or raise ``ApiError`` to reject it."""
 
     def new_id(self) -> str:
         """Generate a request id."""
@@ -62,10 +62,12 @@ class Requests(Protocol):
         """Return the current time of the reactor's clock."""
 
     @property
-    def proxies(self) -> Proxies:
+    def proxies(self) -> TrustedProxies:
         """The proxies whose ``X-Forwarded-*`` headers are trusted."""
 
-    def count(self, route: str, method: str, status: int, seconds: float) -> None:
+    def record_request(
+        self, route: str, method: str, status: int, seconds: float
+    ) -> None:
         """Record a finished request in the metrics."""
 
     def log_failure(self, request_id: str, failure: Failure) -> None:
@@ -79,64 +81,64 @@ class HttpRequest(server.Request):
     :ivar route: the path pattern that matched, such as ``/items/{item}``.
     """
 
-    channel: Channel
+    channel: HttpChannel
 
-    def __init__(self, channel: Channel, *args: Any, **named: Any) -> None:
-        super().__init__(channel, *args, **named)
-        self._requests: Requests = channel.site
+    def __init__(self, channel: HttpChannel, *args: Any, **kwargs: Any) -> None:
+        super().__init__(channel, *args, **kwargs)
+        self._services: SiteServices = channel.site
         self._peer = channel.getPeer()  # Not available after a disconnect.
-        self.id = self._requests.new_id()
+        self.id = self._services.new_id()
         self.route = OTHER
-        self.began = self._requests.seconds()
+        self.started_at = self._services.seconds()
         self._body_bytes = 0
         self._body_bytes_max = 0
 
     @override
     def isSecure(self) -> bool:
         """Return whether the client used HTTPS, directly or to a trusted proxy."""
-        proxies, headers = self._requests.proxies, self.requestHeaders
+        proxies, headers = self._services.proxies, self.requestHeaders
         return super().isSecure() or proxies.is_secure(self._peer, headers)
 
     @override
     def getClientAddress(self) -> IAddress:
         """Return the client's address, looking through trusted proxies."""
-        return self._requests.proxies.asker(self._peer, self.requestHeaders)
+        return self._services.proxies.client_address(self._peer, self.requestHeaders)
 
     @override
     def gotLength(self, length: int | None) -> None:
         # Buffer the body in memory: it is either small or one of a limited number of
         # uploads.
         self.content = BytesIO()
-        method, target = self.channel.asked_for
+        method, target = self.channel.request_line
         path = _ABSOLUTE.sub(b"", target.partition(b"?")[0], count=1)
         try:
-            self._body_bytes_max = self._requests.admit(self, method, path)
-        except Refused as refused:
-            self.channel.refuse(refused)
+            self._body_bytes_max = self._services.body_limit(self, method, path)
+        except ApiError as error:
+            self.channel.reject(error)
             return
         if length is not None and length > self._body_bytes_max:
-            self._refuse_body()
+            self._reject_large_body()
         elif length != 0 and self._body_bytes_max > HTTP_BODY_BYTES_MAX:
-            Deferred.fromCoroutine(self._wait_for_seat())
+            Deferred.fromCoroutine(self._wait_for_upload_slot())
 
-    async def _wait_for_seat(self) -> None:
-        channel, refusal = self.channel, None
-        channel.give_time()
-        channel.hold()
+    async def _wait_for_upload_slot(self) -> None:
+        channel, rejection = self.channel, None
+        channel.extend_timeout()
+        channel.pause_body()
         try:
-            await self._requests.seat(self)
-        except Refused as refused:
-            refusal = refused
+            await self._services.acquire_upload_slot(self)
+        except ApiError as error:
+            rejection = error
         except Exception:
-            refusal = self._broke(Failure())
+            rejection = self._internal_error(Failure())
         if not self._disconnected:
-            if refusal is not None:
-                channel.refuse(refusal)
-            channel.read_on()
+            if rejection is not None:
+                channel.reject(rejection)
+            channel.resume_body()
 
-    def _broke(self, reason: Failure) -> Refused:
-        self._requests.log_failure(self.id, reason)
-        return Refused(
+    def _internal_error(self, reason: Failure) -> ApiError:
+        self._services.log_failure(self.id, reason)
+        return ApiError(
             "internal", "something broke; the log has it by the request's id"
         )
 
@@ -144,13 +146,13 @@ class HttpRequest(server.Request):
     def handleContentChunk(self, data: bytes) -> None:
         self._body_bytes += len(data)
         if self._body_bytes > self._body_bytes_max:
-            self._refuse_body()
+            self._reject_large_body()
         else:
             super().handleContentChunk(data)
 
-    def _refuse_body(self) -> None:
-        self.channel.refuse(
-            Refused("too_large", f"a body may have {self._body_bytes_max} bytes")
+    def _reject_large_body(self) -> None:
+        self.channel.reject(
+            ApiError("too_large", f"a body may have {self._body_bytes_max} bytes")
         )
 
     @override
@@ -159,9 +161,9 @@ class HttpRequest(server.Request):
             self.setHeader(name, value)
         # Accept the absolute form of the request target (RFC 9112, 3.2.2).
         self.path = _ABSOLUTE.sub(b"", self.path, count=1) or b"/"
-        fault = self._fault()
-        if fault is not None:
-            self.channel.refuse(Refused("bad_request", fault))
+        problem = self._validation_error()
+        if problem is not None:
+            self.channel.reject(ApiError("bad_request", problem))
             return
         super().process()
 
@@ -170,7 +172,7 @@ class HttpRequest(server.Request):
         # Twisted lacks the reason phrases of newer status codes.
         super().setResponseCode(code, message or HTTPStatus(code).phrase.encode())
 
-    def _fault(self) -> str | None:
+    def _validation_error(self) -> str | None:
         """Return why Klein could not route this request, or None if it is valid."""
         hosts = self.requestHeaders.getRawHeaders(b"Host") or []
         if len(hosts) > 1 or (not hosts and self.clientproto == b"HTTP/1.1"):
@@ -194,9 +196,9 @@ class HttpRequest(server.Request):
 
     @override
     def processingFailed(self, reason: Failure) -> Failure:
-        refused = self._broke(reason)
-        body = body_of(refused, self.id)
-        self.setResponseCode(status_of(refused))
+        error = self._internal_error(reason)
+        body = body_of(error, self.id)
+        self.setResponseCode(status_of(error))
         self.setHeader("Content-Type", "application/json")
         self.setHeader("Content-Length", str(len(body)))
         self.write(body)
@@ -204,7 +206,7 @@ class HttpRequest(server.Request):
         return reason
 
 
-class Channel(http.HTTPChannel):
+class HttpChannel(http.HTTPChannel):
     """One HTTP connection, with limits on the size and duration of requests."""
 
     site: Any
@@ -215,71 +217,73 @@ class Channel(http.HTTPChannel):
 
     def __init__(self) -> None:
         super().__init__()
-        self._refused = False
-        self._held = False
+        self._rejected = False
+        self._body_paused = False
         self._line = b""
         self._timer: IDelayedCall | None = None
 
     # --- Input ---
 
     @property
-    def asked_for(self) -> tuple[bytes, bytes]:
+    def request_line(self) -> tuple[bytes, bytes]:
         """The method and target of the request whose headers were just received."""
         return self._command, self._path
 
-    def give_time(self) -> None:
+    def extend_timeout(self) -> None:
         """Extend the request's timeout, so that a file can arrive over a slow link."""
         self._set_timer(HTTP_UPLOAD_SECONDS_MAX)
 
-    def hold(self) -> None:
+    def pause_body(self) -> None:
         """Stop reading the request's body until :meth:`resume_body` is called."""
-        self._held = self.paused = True
+        self._body_paused = self.paused = True
         self._networkProducer.pauseProducing()
 
-    def read_on(self) -> None:
+    def resume_body(self) -> None:
         """Continue reading the body after :meth:`pause_body`."""
-        self._held = False
+        self._body_paused = False
         if not self._waitingForTransport:
             self.resumeProducing()
 
     @override
     def dataReceived(self, data: bytes) -> None:
-        if self._refused:
+        if self._rejected:
             return
         if self._timer is None and not self._handlingRequest:
             if data.startswith(_TLS):
-                fault = "TLS is not spoken here: the address is http://..."
-                self.refuse(Refused("bad_request", fault))
+                problem = "TLS is not spoken here: the address is http://..."
+                self.reject(ApiError("bad_request", problem))
                 return
             self._set_timer(HTTP_REQUEST_SECONDS_MAX)
         super().dataReceived(data)
 
     @override
     def lineReceived(self, line: bytes) -> None:
-        if not self._refused:
+        if not self._rejected:
             self._line = line
             super().lineReceived(line)
 
     @override
     def rawDataReceived(self, data: bytes) -> None:
-        if not self._refused:
+        if not self._rejected:
             super().rawDataReceived(data)
 
     @override
     def allContentReceived(self) -> None:
-        if not self._refused:
+        if not self._rejected:
             self._set_timer(None)
             super().allContentReceived()
 
     # --- Invalid requests ---
 
-    def refuse(self, refused: Refused) -> None:
+    def reject(self, error: ApiError) -> None:
         """Send an error at once, discard further input, and close the connection."""
-        if self._refused:
+        if self._rejected:
             return
-        self._refused = True
-        self.write(raw_refusal(refused, self.site.new_id(), secure=self.isSecure()))
-        self.site.count(OTHER, OTHER, status_of(refused), 0.0)
+        self._rejected = True
+        self.write(
+            raw_error_response(error, self.site.new_id(), secure=self.isSecure())
+        )
+        self.site.record_request(OTHER, OTHER, status_of(error), 0.0)
         # Delay the close. Closing with unread data sends a TCP reset, which can destroy
         # the response.
         self.setTimeout(None)
@@ -287,9 +291,9 @@ class Channel(http.HTTPChannel):
 
     @override
     def _respondToBadRequestAndDisconnect(self) -> None:
-        self.refuse(Refused("bad_request", self._what_is_wrong()))
+        self.reject(ApiError("bad_request", self._parse_error()))
 
-    def _what_is_wrong(self) -> str:
+    def _parse_error(self) -> str:
         """Explain why Twisted could not parse the request."""
         if not self.line_mode:
             return "the body's chunks are not as Transfer-Encoding: chunked has them"
@@ -304,26 +308,26 @@ class Channel(http.HTTPChannel):
 
     @override
     def _maybeChooseTransferDecoder(self, header: bytes, data: bytes) -> bool:
-        fault = None
+        problem = None
         if header in (b"Content-Length", b"Transfer-Encoding"):
             if header == b"Content-Length" and not data.isdigit():
-                fault = f"Content-Length must be a number, not {shown(data)}"
+                problem = f"Content-Length must be a number, not {quote_value(data)}"
             elif header != b"Content-Length" and data.lower() not in _ENCODINGS:
-                fault = f"Transfer-Encoding may be chunked, not {shown(data)}"
+                problem = f"Transfer-Encoding may be chunked, not {quote_value(data)}"
             elif self._transferDecoder is not None:
-                fault = (
+                problem = (
                     "a request has one Content-Length, or Transfer-Encoding: chunked"
                     " instead, not two of them"
                 )
-        if fault is not None:
-            self.refuse(Refused("bad_request", fault))
+        if problem is not None:
+            self.reject(ApiError("bad_request", problem))
         chosen: bool = super()._maybeChooseTransferDecoder(header, data)
         return chosen
 
     @override
     def lineLengthExceeded(self, line: bytes) -> None:
-        self.refuse(
-            Refused(
+        self.reject(
+            ApiError(
                 "bad_request",
                 f"a URL or a header may have {HTTP_LINE_BYTES_MAX} bytes",
             )
@@ -331,7 +335,7 @@ class Channel(http.HTTPChannel):
 
     @override
     def _send100Continue(self) -> None:
-        if not self._refused:
+        if not self._rejected:
             super()._send100Continue()
 
     # --- Backpressure ---
@@ -350,7 +354,7 @@ class Channel(http.HTTPChannel):
 
     @override
     def resumeProducing(self) -> None:
-        if self._held:
+        if self._body_paused:
             self._waitingForTransport = False
             return
         self.paused = False
@@ -361,11 +365,11 @@ class Channel(http.HTTPChannel):
     # --- Closing ---
 
     @property
-    def idle(self) -> bool:
+    def is_idle(self) -> bool:
         """Whether no request is being handled."""
         return not self._handlingRequest
 
-    def wind_up(self) -> None:
+    def close_when_idle(self) -> None:
         """Close the connection once the current request, if any, has its response."""
         if not self._handlingRequest:
             self.loseConnection()

@@ -1,4 +1,4 @@
-"""Session cookies and checks of the ``Origin`` and ``Host`` headers."""
+"""Session cookies and checks of the ``FirstVersionSource`` and ``Host`` headers."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ def cookie_name(cookie: Cookie = "session", *, secure: bool) -> str:
     return f"__Host-cartnet_{cookie}" if secure else f"cartnet_{cookie}"
 
 
-def is_foreign(origin: str | None, host: str | None, *, secure: bool) -> bool:
+def is_cross_origin(origin: str | None, host: str | None, *, secure: bool) -> bool:
     """Return whether a request comes from a page of another site.
 
-    API clients send no ``Origin`` header and are allowed. The origin ``null`` counts as
-    another site.
+    API clients send no ``FirstVersionSource`` header and are allowed. The origin
+    ``null`` counts as another site.
 
-    :param origin: the ``Origin`` header, if any.
+    :param origin: the ``FirstVersionSource`` header, if any.
     :param host: the ``Host`` header, which browsers do not let a page choose.
     """
     if origin is None:
@@ -41,13 +41,13 @@ def is_foreign(origin: str | None, host: str | None, *, secure: bool) -> bool:
     return not host or origin.lower().removesuffix(port) != own.removesuffix(port)
 
 
-def names_loopback(host: str | None) -> bool:
+def is_loopback_host(host: str | None) -> bool:
     """Return whether a ``Host`` header is ``localhost`` or a loopback address."""
     found = _HOST.fullmatch(host or "")
     return found is not None and is_loopback((found[1] or found[2]).lower())
 
 
-def session_in(
+def session_from_cookies(
     cookies: str | None, cookie: Cookie = "session", *, secure: bool
 ) -> str | None:
     """Extract a session token from a ``Cookie`` header, checking only its syntax."""

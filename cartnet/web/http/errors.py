@@ -8,7 +8,7 @@ from typing import Any, Final
 
 import msgspec
 
-from cartnet.base.errors import Code, Refused
+from cartnet.base.errors import ApiError, Code
 from cartnet.base.limits import HTTP_RETRY_AFTER_SECONDS
 
 STATUS_OF: Final[Mapping[Code, int]] = {
@@ -33,7 +33,7 @@ STATUS_OF: Final[Mapping[Code, int]] = {
 """The HTTP status of each error code. :class:`HttpStatusError` overrides it."""
 
 
-class Unfit(Refused):
+class HttpStatusError(ApiError):
     """A ``bad_request`` error with a more specific HTTP status than 400.
 
     :ivar status: the HTTP status, such as 405, 415 or 426.
@@ -48,27 +48,27 @@ class Unfit(Refused):
         self.headers = headers or {}
 
 
-def status_of(refused: Refused) -> int:
+def status_of(error: ApiError) -> int:
     """Return the HTTP status for an error."""
-    return refused.status if isinstance(refused, Unfit) else STATUS_OF[refused.code]
+    return error.status if isinstance(error, HttpStatusError) else STATUS_OF[error.code]
 
 
-def headers_of(refused: Refused) -> dict[str, str]:
+def headers_of(error: ApiError) -> dict[str, str]:
     """Return the response headers for an error, such as ``Retry-After``."""
-    headers = dict(refused.headers) if isinstance(refused, Unfit) else {}
-    status = status_of(refused)
+    headers = dict(error.headers) if isinstance(error, HttpStatusError) else {}
+    status = status_of(error)
     if status == 401:
         headers["WWW-Authenticate"] = "Bearer"
     if status in (429, 503):
-        seconds = refused.details.get("retry_after", HTTP_RETRY_AFTER_SECONDS)
+        seconds = error.details.get("retry_after", HTTP_RETRY_AFTER_SECONDS)
         headers["Retry-After"] = str(max(1, math.ceil(seconds)))
     return headers
 
 
-def body_of(refused: Refused, request_id: str) -> bytes:
+def body_of(api_error: ApiError, request_id: str) -> bytes:
     """Return an error's JSON body. Internal errors include the request id."""
-    details: dict[str, Any] = refused.details
-    if refused.code == "internal":
+    details: dict[str, Any] = api_error.details
+    if api_error.code == "internal":
         details = {**details, "request_id": request_id}
-    error = {"code": refused.code, "message": refused.message, "details": details}
-    return msgspec.json.encode({"error": error})
+    payload = {"code": api_error.code, "message": api_error.message, "details": details}
+    return msgspec.json.encode({"error": payload})

@@ -28,7 +28,7 @@ from cartnet.web.files.order_export import DECIMALS, FILTERS, SEPARATORS
 from cartnet.web.files.routes import FILE_ROUTES, FileRoute
 from cartnet.web.http.cookies import cookie_name
 from cartnet.web.http.errors import STATUS_OF
-from cartnet.web.http.routes import PREFIX, ROUTES, Route
+from cartnet.web.http.routes import PREFIX, ROUTES, HttpRoute
 
 _SCHEMAS: Final = "#/components/schemas/"
 
@@ -40,7 +40,7 @@ _PASSWORD: Final = {
     f" {PASSWORD_CHARACTERS_MAX} characters",
 }
 
-_FORMS: Final[dict[str, dict[str, Any]]] = {
+_SCHEMA_OVERRIDES: Final[dict[str, dict[str, Any]]] = {
     "username": {
         "type": "string",
         "pattern": rf"^[A-Za-z0-9._-]{{1,{USERNAME_CHARACTERS_MAX}}}$",
@@ -81,7 +81,7 @@ _RETRY_AFTER: Final = {
     "Retry-After": {"description": "seconds", "schema": {"type": "integer"}}
 }
 
-_ANY: Final[tuple[Code, ...]] = (
+_COMMON_ERRORS: Final[tuple[Code, ...]] = (
     "bad_request",
     "forbidden",
     "rate_limited",
@@ -123,25 +123,29 @@ class Error(msgspec.Struct):
 
 def document(*, secure: bool) -> dict[str, Any]:
     """Build the OpenAPI document. ``secure`` selects the cookie name for HTTPS."""
-    bodies = [route.call.arguments for route in ROUTES if route.in_body]
-    answers = [route.call.answer for route in ROUTES if route.call.answer is not None]
-    answers += [route.answer for route in FILE_ROUTES if route.answer is not None]
+    bodies = [route.call.arguments for route in ROUTES if route.body_fields]
+    response_types = [
+        route.call.response for route in ROUTES if route.call.response is not None
+    ]
+    response_types += [
+        route.response_type for route in FILE_ROUTES if route.response_type is not None
+    ]
     _, schemas = msgspec.json.schema_components(
-        [*answers, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
+        [*response_types, *bodies, Error], ref_template=f"{_SCHEMAS}{{name}}"
     )
     schemas = _with_published_names(schemas)
     paths: dict[str, dict[str, Any]] = {}
     for route in ROUTES:
         operation = _operation(route, schemas)
         paths.setdefault(f"{PREFIX}{route.path}", {})[route.method.lower()] = operation
-    paths[f"{PREFIX}/orders.csv"] = {"get": _sheet()}
+    paths[f"{PREFIX}/orders.csv"] = {"get": _order_export_operation()}
     for each in FILE_ROUTES:
-        paths[each.path] = {each.method: _file(each)}
-    paths[f"{PREFIX}/openapi.json"] = {"get": _self_description()}
+        paths[each.path] = {each.method: _file_operation(each)}
+    paths[f"{PREFIX}/openapi.json"] = {"get": _openapi_operation()}
     for body in bodies:
         schemas.pop(body.__name__, None)
     for schema in schemas.values():
-        _tidy(schema)
+        _normalise(schema)
     return {
         "openapi": "3.1.0",
         "info": {
@@ -181,39 +185,39 @@ def _with_published_names(schemas: dict[str, Any]) -> dict[str, Any]:
     return msgspec.json.decode(text, type=dict[str, Any])
 
 
-def _operation(route: Route, schemas: dict[str, Any]) -> dict[str, Any]:
-    forms = msgspec.json.schema_components(
+def _operation(route: HttpRoute, schemas: dict[str, Any]) -> dict[str, Any]:
+    components = msgspec.json.schema_components(
         [route.call.arguments], ref_template="{name}"
     )[1]
-    fields = _whole(forms[route.call.arguments.__name__], forms)
+    fields = _inline_refs(components[route.call.arguments.__name__], components)
     operation: dict[str, Any] = {
         "operationId": route.call.name,
-        "summary": route.call.does.partition(". ")[0],
-        "description": f"{route.call.does}.",
+        "summary": route.call.description.partition(". ")[0],
+        "description": f"{route.call.description}.",
         "tags": [route.path.split("/")[1]],
         "parameters": [
-            *(_parameter(n, "path", fields, a) for n, a in route.in_path.items()),
+            *(_parameter(n, "path", fields, a) for n, a in route.path_fields.items()),
             *(_parameter(name, "query", fields, name) for name in route.query),
         ],
         "responses": _responses(route),
     }
-    if route.call.reads:
+    if route.call.is_read:
         operation["parameters"].append(_STALE)
     if route.takes_key:
         operation["parameters"].append(_KEY)
-    if route.in_body:
+    if route.body_fields:
         operation["requestBody"] = _body(route, fields)
-    if route.call.asker != "anyone":
+    if route.call.access != "anyone":
         operation["security"] = [{"bearer": []}, {"cookie": []}]
     return operation
 
 
-def _sheet() -> dict[str, Any]:
+def _order_export_operation() -> dict[str, Any]:
     """Describe the order export, which takes the filters of ``find_orders``."""
     search = next(route for route in ROUTES if route.call.name == "find_orders")
     fields = msgspec.json.schema_components([search.call.arguments])[1]["FindOrders"]
     day = {"type": "string", "format": "date"}
-    own = {
+    extra_parameters = {
         "since": {**day, "description": "the first day, in the shop's time zone"},
         "until": {**day, "description": "the last day"},
         "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
@@ -229,7 +233,7 @@ def _sheet() -> dict[str, Any]:
             *(_parameter(name, "query", fields, name) for name in FILTERS),
             *(
                 {"name": name, "in": "query", "required": False, "schema": schema}
-                for name, schema in own.items()
+                for name, schema in extra_parameters.items()
             ),
         ],
         "responses": {**responses, "200": {**responses["200"], "content": text}},
@@ -237,15 +241,15 @@ def _sheet() -> dict[str, Any]:
     }
 
 
-def _file(route: FileRoute) -> dict[str, Any]:
+def _file_operation(route: FileRoute) -> dict[str, Any]:
     """Describe a route that accepts or returns a file."""
-    codes: set[Code] = {*_ANY, "unauthenticated"}
-    if route.takes:
+    codes: set[Code] = {*_COMMON_ERRORS, "unauthenticated"}
+    if route.content_types:
         codes |= {"too_large", "not_found", "conflict"}
     by_status: dict[int, list[str]] = {}
     for code in sorted(codes):
         by_status.setdefault(STATUS_OF[code], []).append(code)
-    if route.takes:
+    if route.content_types:
         by_status[415] = ["bad_request"]
     text = {"text/csv": {"schema": {"type": "string"}}}
     operation: dict[str, Any] = {
@@ -260,18 +264,20 @@ def _file(route: FileRoute) -> dict[str, Any]:
             str(route.status): {
                 "description": "done",
                 "headers": dict(_REQUEST_ID),
-                "content": _json(route.answer.__name__) if route.answer else text,
+                "content": _json(route.response_type.__name__)
+                if route.response_type
+                else text,
             },
             **{str(each): _error(each, by_status[each]) for each in sorted(by_status)},
         },
         "security": [{"bearer": []}, {"cookie": []}],
     }
-    if route.takes:
+    if route.content_types:
         binary = {"schema": {"type": "string", "format": "binary"}}
         operation["requestBody"] = {
             "required": True,
             "description": route.size,
-            "content": dict.fromkeys(route.takes, binary),
+            "content": dict.fromkeys(route.content_types, binary),
         }
     return operation
 
@@ -279,7 +285,7 @@ def _file(route: FileRoute) -> dict[str, Any]:
 def _parameter(
     name: str, place: str, fields: dict[str, Any], argument: str
 ) -> dict[str, Any]:
-    schema = _form(argument, fields)
+    schema = _field_schema(argument, fields)
     schema = schema.get("anyOf", [schema])[0]  # Drop the null alternative.
     return {
         "name": name,
@@ -289,30 +295,30 @@ def _parameter(
     }
 
 
-def _whole(schema: Any, forms: dict[str, Any]) -> Any:
+def _inline_refs(schema: Any, components: dict[str, Any]) -> Any:
     """Replace each ``$ref`` with the schema that it refers to."""
     if isinstance(schema, list):
-        return [_whole(each, forms) for each in schema]
+        return [_inline_refs(each, components) for each in schema]
     if not isinstance(schema, dict):
         return schema
     if "$ref" in schema:
-        found = {**forms[schema["$ref"]], **schema}
+        found = {**components[schema["$ref"]], **schema}
         del found["$ref"]
-        return _whole(found, forms)
-    return {name: _whole(each, forms) for name, each in schema.items()}
+        return _inline_refs(found, components)
+    return {name: _inline_refs(each, components) for name, each in schema.items()}
 
 
-def _form(name: str, fields: dict[str, Any]) -> dict[str, Any]:
-    schema = dict(_FORMS.get(name, fields["properties"][name]))
-    _tidy(schema)
+def _field_schema(name: str, fields: dict[str, Any]) -> dict[str, Any]:
+    schema = dict(_SCHEMA_OVERRIDES.get(name, fields["properties"][name]))
+    _normalise(schema)
     return schema
 
 
-def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
-    required = [name for name in fields["required"] if name in route.in_body]
+def _body(route: HttpRoute, fields: dict[str, Any]) -> dict[str, Any]:
+    required = [name for name in fields["required"] if name in route.body_fields]
     schema: dict[str, Any] = {
         "type": "object",
-        "properties": {name: _form(name, fields) for name in route.in_body},
+        "properties": {name: _field_schema(name, fields) for name in route.body_fields},
         "required": required,
         "additionalProperties": False,
     }
@@ -320,7 +326,7 @@ def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
         # Every field is optional, but at least one is required.
         schema["anyOf"] = [
             {"required": [name], "properties": {name: {"not": {"type": "null"}}}}
-            for name in route.in_body
+            for name in route.body_fields
         ]
     return {
         "required": bool(required) or "anyOf" in schema,
@@ -329,19 +335,19 @@ def _body(route: Route, fields: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def _responses(route: Route) -> dict[str, Any]:
+def _responses(route: HttpRoute) -> dict[str, Any]:
     success: dict[str, Any] = {"description": "done", "headers": dict(_REQUEST_ID)}
-    if route.call.answer is not None:
-        success["content"] = _json(route.call.answer.__name__)
+    if route.call.response is not None:
+        success["content"] = _json(route.call.response.__name__)
     if route.call.name in ("login", "logout"):
         success["headers"]["Set-Cookie"] = {"schema": {"type": "string"}}
-    codes = {*_ANY, *route.call.refusals}
-    if route.in_path:
+    codes = {*_COMMON_ERRORS, *route.call.errors}
+    if route.path_fields:
         # A parameter's value may turn the path into one that does not exist.
         codes.add("not_found")
     # A public call with an ``all`` argument requires a staff session when that argument
     # is set.
-    if route.call.asker != "anyone" or "all" in route.call.arguments.__struct_fields__:
+    if route.call.access != "anyone" or "all" in route.call.arguments.__struct_fields__:
         codes.add("unauthenticated")
     if route.is_write:
         codes.add("too_large")
@@ -369,7 +375,7 @@ def _json(schema: str) -> dict[str, Any]:
     return {"application/json": {"schema": {"$ref": f"{_SCHEMAS}{schema}"}}}
 
 
-def _self_description() -> dict[str, Any]:
+def _openapi_operation() -> dict[str, Any]:
     return {
         "operationId": "describe",
         "summary": "This description",
@@ -384,19 +390,19 @@ def _self_description() -> dict[str, Any]:
     }
 
 
-def _tidy(schema: Any) -> None:
+def _normalise(schema: Any) -> None:
     """Convert patterns to ECMAScript syntax and shorten descriptions, in place.
 
     Only the first paragraph of a description is kept.
     """
     if isinstance(schema, list):
         for each in schema:
-            _tidy(each)
+            _normalise(each)
     elif isinstance(schema, dict):
-        pattern, said = schema.get("pattern"), schema.get("description")
+        pattern, description = schema.get("pattern"), schema.get("description")
         if isinstance(pattern, str):
             schema["pattern"] = re.sub(r"^\\A(.*)\\Z$", r"^\1$", pattern)
-        if isinstance(said, str):
-            schema["description"] = re.sub(r"\s+", " ", said.split("\n\n")[0])
+        if isinstance(description, str):
+            schema["description"] = re.sub(r"\s+", " ", description.split("\n\n")[0])
         for each in schema.values():
-            _tidy(each)
+            _normalise(each)

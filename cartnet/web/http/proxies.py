@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from twisted.web.http_headers import Headers
 
 
-class Proxies:
+class TrustedProxies:
     """Reads ``X-Forwarded-*`` headers from trusted proxies and ignores all others.
 
     :param networks: the proxies' addresses, or networks such as ``10.0.0.0/8``.
@@ -23,18 +23,18 @@ class Proxies:
     def __init__(self, networks: Iterable[str] = ()) -> None:
         self._networks = tuple(ip_network(each) for each in networks)
 
-    def asker(self, peer: IAddress, headers: Headers) -> IAddress:
+    def client_address(self, peer: IAddress, headers: Headers) -> IAddress:
         """Return the nearest address in the chain that is not a trusted proxy."""
         nearest = getattr(peer, "host", "")
-        if not self.trust(nearest):
+        if not self.is_trusted(nearest):
             return peer
-        said = headers.getRawHeaders("X-Forwarded-For") or []
-        for each in reversed(",".join(said).split(",")):
+        values = headers.getRawHeaders("X-Forwarded-For") or []
+        for each in reversed(",".join(values).split(",")):
             try:
                 nearest = str(ip_address(each.strip()))
             except ValueError:
                 break  # Invalid entry: use the last valid address.
-            if not self.trust(nearest):
+            if not self.is_trusted(nearest):
                 break
         kind: Any = IPv6Address if ":" in nearest else IPv4Address
         address: IAddress = kind("TCP", nearest, 0)
@@ -42,12 +42,12 @@ class Proxies:
 
     def is_secure(self, peer: IAddress, headers: Headers) -> bool:
         """Return whether a trusted proxy reports that the client used HTTPS."""
-        if not self.trust(getattr(peer, "host", "")):
+        if not self.is_trusted(getattr(peer, "host", "")):
             return False
-        said = headers.getRawHeaders("X-Forwarded-Proto") or [""]
-        return said[-1].rpartition(",")[2].strip().lower() == "https"
+        values = headers.getRawHeaders("X-Forwarded-Proto") or [""]
+        return values[-1].rpartition(",")[2].strip().lower() == "https"
 
-    def trust(self, host: str) -> bool:
+    def is_trusted(self, host: str) -> bool:
         """Return whether ``host`` is a trusted proxy."""
         if not self._networks:
             return False

@@ -8,14 +8,14 @@ from urllib.parse import parse_qsl, unquote_to_bytes
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
 from cartnet.base.limits import INTEGER_MAX
-from cartnet.base.quoting import shown
 from cartnet.replication.rpc.requests import Request
-from cartnet.replication.rpc.strict_json import NotJson, read_exactly
+from cartnet.replication.rpc.strict_json import NotJson, parse_strictly
 from cartnet.shop.api.field_types import Key
-from cartnet.web.http.cookies import TOKEN, is_foreign, session_in
-from cartnet.web.http.errors import Unfit
+from cartnet.web.http.cookies import TOKEN, is_cross_origin, session_from_cookies
+from cartnet.web.http.errors import HttpStatusError
 
 if TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from twisted.web.server import Request as HttpRequest
 
     from cartnet.replication.replica.interfaces import Caller
-    from cartnet.web.http.routes import Route
+    from cartnet.web.http.routes import HttpRoute
 
 _JSON: Final = re.compile(r'application/json\s*(;\s*charset="?utf-8"?\s*)?', re.I)
 _BEARER: Final = re.compile(r"bearer +(\S+)", re.I)
@@ -34,14 +34,14 @@ _PROXIES: Final = re.compile(rb"forwarded|via|x-real-ip|x-forwarded-.*", re.IGNO
 _INTEGER: Final = re.compile(r"-?[0-9]{1,16}")
 
 
-class Calls(Protocol):
-    """The interface of :class:`cartnet.web.dispatcher.ConsoleCalls` used for HTTP."""
+class CallDispatcher(Protocol):
+    """The interface of :class:`cartnet.web.dispatcher.ConsoleDispatcher` used for HTTP."""
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Fire with the call's result, or fail with ``Refused``."""
+        """Fire with the call's result, or fail with ``ApiError``."""
 
 
-class Visitor:
+class HttpCaller:
     """The sender of an HTTP request, who is always an untrusted caller."""
 
     trusted = False
@@ -81,36 +81,38 @@ def session_of(request: HttpRequest) -> str | None:
     """
     token = bearer(request)
     if token is None:
-        return session_in(header(request, "Cookie"), secure=request.isSecure())
+        return session_from_cookies(
+            header(request, "Cookie"), secure=request.isSecure()
+        )
     return token if TOKEN.fullmatch(token) else None
 
 
-def refuse_foreign(request: HttpRequest) -> None:
+def reject_cross_origin(request: HttpRequest) -> None:
     """Raise ``forbidden`` if the request comes from a page of another site."""
-    if is_foreign(
+    if is_cross_origin(
         header(request, "Origin"), header(request, "Host"), secure=request.isSecure()
     ):
-        raise Refused("forbidden", "this request comes from another site's page")
+        raise ApiError("forbidden", "this request comes from another site's page")
 
 
 def read_call(
-    route: Route, request: HttpRequest, in_path: Mapping[str, str]
+    route: HttpRoute, request: HttpRequest, path_params: Mapping[str, str]
 ) -> Request:
     """Build the call for an HTTP request. Its arguments are validated later.
 
     :param path_params: the path's variable segments, percent-encoded.
     :raises Refused: ``forbidden`` for a cross-origin request, or ``bad_request``.
     """
-    refuse_foreign(request)
+    reject_cross_origin(request)
     args = {
-        argument: _decoded(name, in_path[name])
-        for name, argument in route.in_path.items()
+        argument: _decode_segment(name, path_params[name])
+        for name, argument in route.path_fields.items()
     }
     query = _read_query(route, request)
     stale = query.pop("stale", False)
     for name, value in (*query.items(), *_read_body(route, request).items()):
         if name in args:
-            raise Refused("bad_request", f"{name} stands in the path already")
+            raise ApiError("bad_request", f"{name} stands in the path already")
         args[name] = value
     return Request(
         id=0,
@@ -122,11 +124,11 @@ def read_call(
     )
 
 
-def _decoded(name: str, segment: str) -> str:
+def _decode_segment(name: str, segment: str) -> str:
     try:
         return unquote_to_bytes(segment).decode()
     except UnicodeDecodeError:
-        raise Refused("bad_request", f"{name} in the path is not UTF-8") from None
+        raise ApiError("bad_request", f"{name} in the path is not UTF-8") from None
 
 
 def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
@@ -136,72 +138,74 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
     """
     # Twisted's own parser drops parameters that have no "=".
     _, _, query = request.uri.decode("latin-1").partition("?")
-    read: dict[str, str] = {}
+    parameters: dict[str, str] = {}
     for name, value in parse_qsl(query, keep_blank_values=True):
         if name not in known:
-            takes = ", ".join(known) or "none"
-            raise Refused(
+            allowed = ", ".join(known) or "none"
+            raise ApiError(
                 "bad_request",
-                f"there is no query parameter {shown(name)} here; it takes: {takes}",
+                f"there is no query parameter {quote_value(name)} here; it takes: "
+                f"{allowed}",
             )
-        if name in read:
-            raise Refused("bad_request", f"{name} stands twice in the query")
-        read[name] = value
-    return read
+        if name in parameters:
+            raise ApiError("bad_request", f"{name} stands twice in the query")
+        parameters[name] = value
+    return parameters
 
 
-def _read_query(route: Route, request: HttpRequest) -> dict[str, Any]:
-    known = (*route.query, *(("stale",) if route.call.reads else ()))
-    read: dict[str, Any] = {}
+def _read_query(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
+    known = (*route.query, *(("stale",) if route.call.is_read else ()))
+    parameters: dict[str, Any] = {}
     for name, value in read_query(request, known).items():
-        read[name] = value
+        parameters[name] = value
         if name == "stale" or name in route.flags:
             if value not in ("true", "false"):
-                raise Refused(
-                    "bad_request", f"{name} must be true or false, not {shown(value)}"
+                raise ApiError(
+                    "bad_request",
+                    f"{name} must be true or false, not {quote_value(value)}",
                 )
-            read[name] = value == "true"
+            parameters[name] = value == "true"
         elif name in route.numbers and _INTEGER.fullmatch(value):
-            read[name] = int(value)
-    return read
+            parameters[name] = int(value)
+    return parameters
 
 
-def _read_body(route: Route, request: HttpRequest) -> dict[str, Any]:
+def _read_body(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
     assert request.content is not None, "it has arrived"
     body: bytes = request.content.read()
     if not body:
         return {}
     content_type = header(request, "Content-Type") or ""
     if not _JSON.fullmatch(content_type.strip()):
-        raise Unfit(
+        raise HttpStatusError(
             415,
             "a body must be JSON, with Content-Type: application/json, not"
-            f" {shown(content_type)}",
+            f" {quote_value(content_type)}",
         )
     try:
-        exact = read_exactly(body)
+        exact = parse_strictly(body)
     except NotJson as error:
-        raise Refused("bad_request", f"the body is not JSON: {error}") from None
+        raise ApiError("bad_request", f"the body is not JSON: {error}") from None
     if exact.fault is not None:
-        raise Refused("bad_request", exact.fault)
+        raise ApiError("bad_request", exact.fault)
     if not isinstance(exact.value, dict):
-        raise Refused(
-            "bad_request", f"the body must be an object, not {shown(exact.value)}"
+        raise ApiError(
+            "bad_request", f"the body must be an object, not {quote_value(exact.value)}"
         )
     if not route.is_write and exact.value:
-        raise Refused("bad_request", "a GET has no body")
-    return {name: _whole(value) for name, value in exact.value.items()}
+        raise ApiError("bad_request", "a GET has no body")
+    return {name: _floats_to_ints(value) for name, value in exact.value.items()}
 
 
-def _whole(value: Any) -> Any:
+def _floats_to_ints(value: Any) -> Any:
     """Convert floats such as 2.0 to integers, which JSON Schema considers equal."""
     match value:
         case float() if value.is_integer() and abs(value) <= INTEGER_MAX:
             return int(value)
         case list():
-            return [_whole(each) for each in value]
+            return [_floats_to_ints(each) for each in value]
         case dict():
-            return {name: _whole(each) for name, each in value.items()}
+            return {name: _floats_to_ints(each) for name, each in value.items()}
     return value
 
 
@@ -215,9 +219,9 @@ def _read_key(request: HttpRequest) -> str | None:
             raise msgspec.ValidationError
         msgspec.convert(key, Key)
     except msgspec.ValidationError:
-        raise Refused(
+        raise ApiError(
             "bad_request",
             "Idempotency-Key must be 1 to 64 printable ASCII characters, once, not"
-            f" {shown(key)}",
+            f" {quote_value(key)}",
         ) from None
     return key

@@ -12,7 +12,7 @@ from cartnet.web.http.errors import body_of, headers_of, status_of
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
 
-    from cartnet.base.errors import Refused
+    from cartnet.base.errors import ApiError
 
 SECURITY_HEADERS: Final = {
     "Server": "cartnet",
@@ -47,13 +47,13 @@ def headers_for(request_id: str, *, secure: bool) -> dict[str, str]:
     return headers
 
 
-def raw_refusal(refused: Refused, request_id: str, *, secure: bool) -> bytes:
+def raw_error_response(error: ApiError, request_id: str, *, secure: bool) -> bytes:
     """Serialise an error response for a connection that is about to be closed."""
-    body = body_of(refused, request_id)
-    status = HTTPStatus(status_of(refused))
+    body = body_of(error, request_id)
+    status = HTTPStatus(status_of(error))
     headers = {
         **headers_for(request_id, secure=secure),
-        **headers_of(refused),
+        **headers_of(error),
         "Date": http.datetimeToString().decode(),
         "Content-Type": "application/json",
         "Content-Length": str(len(body)),

@@ -19,7 +19,7 @@ PREFIX: Final = "/api/v1"
 _KEYLESS: Final = CONSOLE_CALLS.keys() | {"login", "logout"}
 
 
-class Route:
+class HttpRoute:
     """The mapping of one HTTP method and path to a call.
 
     :ivar path: the path after :data:`PREFIX`.
@@ -34,27 +34,27 @@ class Route:
     def __init__(self, call: Call, http: str) -> None:
         self.call = call
         self.method, path, *status = http.split()
-        self.status = int(status[0]) if status else 200 if call.answer else 204
+        self.status = int(status[0]) if status else 200 if call.response else 204
         self.path = re.sub(r"=\w+", "", path)
         placeholders = re.findall(r"{(\w+)=?(\w*)}", path)
-        self.in_path = {name: argument or name for name, argument in placeholders}
+        self.path_fields = {name: argument or name for name, argument in placeholders}
         self.is_write = self.method != "GET"
         self.takes_key = self.is_write and call.name not in _KEYLESS
-        elsewhere = {*self.in_path.values(), *TRUSTED_FIELDS}
+        excluded = {*self.path_fields.values(), *TRUSTED_FIELDS}
         fields = call.arguments.__struct_fields__
-        others = tuple(name for name in fields if name not in elsewhere)
-        self.in_body = others if self.is_write else ()
+        others = tuple(name for name in fields if name not in excluded)
+        self.body_fields = others if self.is_write else ()
         self.query = () if self.is_write else others
         self.flags = self._of_type(bool)
         self.numbers = self._of_type(int)
 
     def _of_type(self, kind: type) -> frozenset[str]:
-        forms = get_type_hints(self.call.arguments)
+        types = get_type_hints(self.call.arguments)
         return frozenset(
-            name for name in self.query if kind in (forms[name], *get_args(forms[name]))
+            name for name in self.query if kind in (types[name], *get_args(types[name]))
         )
 
 
 ROUTES: Final = tuple(
-    Route(call, call.http) for call in (CALLS | CONSOLE_CALLS).values() if call.http
+    HttpRoute(call, call.http) for call in (CALLS | CONSOLE_CALLS).values() if call.http
 )

@@ -17,25 +17,25 @@ from twisted.web.resource import Resource
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
     CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     DRAIN_SECONDS_MAX,
     HTTP_IDLE_SECONDS_MAX,
-    STRANGERS_WHEN_CROWDED,
+    UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
-from cartnet.base.timeouts import within
-from cartnet.config.shop import Shop
+from cartnet.base.timeouts import with_timeout
+from cartnet.config.shop import ShopConfig
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.web.files.upload_limits import Uploads
-from cartnet.web.http.app import Api
-from cartnet.web.http.channel import Channel, HttpRequest
-from cartnet.web.http.proxies import Proxies
+from cartnet.web.files.upload_limits import UploadLimiter
+from cartnet.web.http.app import HttpApp
+from cartnet.web.http.channel import HttpChannel, HttpRequest
+from cartnet.web.http.proxies import TrustedProxies
 from cartnet.web.http.responses import new_request_id
-from cartnet.web.monitoring.endpoints import Monitors
-from cartnet.web.pages.static_files import Pages
+from cartnet.web.monitoring.endpoints import MonitoringEndpoints
+from cartnet.web.pages.static_files import StaticFiles
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IAddress
@@ -43,41 +43,41 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
     from twisted.web.resource import IResource
 
-    from cartnet.base.environment import Seams
-    from cartnet.web.http.requests import Calls
-    from cartnet.web.monitoring.endpoints import Reporter
-    from cartnet.web.monitoring.metrics import Meters
+    from cartnet.base.environment import Environment
+    from cartnet.web.http.requests import CallDispatcher
+    from cartnet.web.monitoring.endpoints import ReportSource
+    from cartnet.web.monitoring.metrics import ConsoleMetrics
 
 
-class _Site(server.Site):
+class _TwistedSite(server.Site):
     """Twisted's site without its access log and that log's once-a-second timer."""
 
-    protocol: Any = Channel
+    protocol: Any = HttpChannel
     noisy = False
 
     def __init__(
         self,
         resource: IResource,
-        seams: Seams,
-        meters: Meters,
+        environment: Environment,
+        metrics: ConsoleMetrics,
         logger: Logger,
-        proxies: Proxies,
-        uploads: Uploads,
+        proxies: TrustedProxies,
+        uploads: UploadLimiter,
     ) -> None:
         super().__init__(
             resource,
             requestFactory=HttpRequest,
             timeout=HTTP_IDLE_SECONDS_MAX,
-            reactor=seams.clock,
+            reactor=environment.clock,
             parsePOSTFormSubmission=False,
         )
         self.proxies = proxies
-        self.count = meters.requested
-        self.seconds = seams.clock.seconds
-        self._token_bytes = seams.token_bytes
+        self.record_request = metrics.record_request
+        self.seconds = environment.clock.seconds
+        self._token_bytes = environment.token_bytes
         self._logger = logger
-        self.admit = uploads.admit
-        self.seat = uploads.seat
+        self.body_limit = uploads.body_limit
+        self.acquire_upload_slot = uploads.acquire_upload_slot
 
     def new_id(self) -> str:
         return new_request_id(self._token_bytes)
@@ -98,8 +98,8 @@ class _Site(server.Site):
         """Record a finished request in the metrics instead of an access log."""
         assert isinstance(request, HttpRequest), "they are all made here"
         method = request.method.decode("latin-1")
-        seconds = self.seconds() - request.began
-        self.count(request.route, method, request.code, seconds)
+        seconds = self.seconds() - request.started_at
+        self.record_request(request.route, method, request.code, seconds)
 
 
 class _Root(Resource):
@@ -125,46 +125,46 @@ class _Root(Resource):
         return self._rest
 
 
-class _Connection(ProtocolWrapper):
+class _TrackedConnection(ProtocolWrapper):
     """Tracks one connection, including after it is upgraded to a WebSocket.
 
     :ivar host: the peer's address.
     :ivar aborted: the connection was aborted, but ``connectionLost`` is still to come.
     """
 
-    factory: Site
+    factory: ConsoleSite
     host = ""
-    ended = False
+    aborted = False
 
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         super().connectionLost(reason)
-        self.factory.left(self)
+        self.factory.on_connection_lost(self)
 
 
 @implementer(IProtocolNegotiationFactory)
-class Site(WrappingFactory):
+class ConsoleSite(WrappingFactory):
     """The factory for the console's port, which limits the number of connections.
 
     :ivar monitors: the handlers of the health and metrics endpoints.
     """
 
-    protocol = _Connection
+    protocol = _TrackedConnection
     noisy = False
 
     def __init__(
         self,
-        calls: Calls,
+        calls: CallDispatcher,
         sockets: IResource,
-        reporter: Reporter,
-        meters: Meters,
-        seams: Seams,
+        reporter: ReportSource,
+        metrics: ConsoleMetrics,
+        environment: Environment,
         logger: Logger,
         folder: Path,
         metrics_token: str | None = None,
-        shop: Shop | None = None,
+        shop: ShopConfig | None = None,
         pictures: Path = Path("pictures"),
-        proxies: Proxies | None = None,
+        proxies: TrustedProxies | None = None,
     ) -> None:
         """:param sockets: the resource that serves ``/ws``.
         :param reporter: the source of cluster reports.
@@ -174,24 +174,26 @@ class Site(WrappingFactory):
         :param pictures: the folder that holds item pictures.
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         """
-        self._proxies = proxies = proxies or Proxies()
-        self._clock = seams.clock
-        self._crowded = seams.crowded
-        self.monitors = Monitors(reporter, meters, metrics_token)
-        self._api = Api(
+        self._proxies = proxies = proxies or TrustedProxies()
+        self._clock = environment.clock
+        self._crowded = environment.is_low_on_descriptors
+        self.monitors = MonitoringEndpoints(reporter, metrics, metrics_token)
+        self._api = HttpApp(
             calls,
             self.monitors,
-            Pages(folder, shop),
-            seams,
+            StaticFiles(folder, shop),
+            environment,
             logger,
-            shop or Shop(),
+            shop or ShopConfig(),
             pictures,
         )
         self._by_address: Counter[str] = Counter()
-        self._all_gone: Deferred[None] | None = None
+        self._all_closed: Deferred[None] | None = None
         root = _Root(sockets, self._api.resource)
-        uploads = Uploads(calls, seams.clock)
-        super().__init__(_Site(root, seams, meters, logger, proxies, uploads))
+        uploads = UploadLimiter(calls, environment.clock)
+        super().__init__(
+            _TwistedSite(root, environment, metrics, logger, proxies, uploads)
+        )
 
     def acceptableProtocols(self) -> list[bytes]:  # noqa: N802 # Twisted's name
         """Offer only HTTP/1.1 by ALPN, since :class:`HttpChannel` lacks HTTP/2.
@@ -203,11 +205,11 @@ class Site(WrappingFactory):
     @override
     def buildProtocol(self, addr: IAddress | None) -> Any:
         host = getattr(addr, "host", "")
-        crowded = self._by_address[host] >= CONNECTIONS_PER_ADDRESS_MAX
+        at_address_limit = self._by_address[host] >= CONNECTIONS_PER_ADDRESS_MAX
         if len(self.protocols) >= CONNECTIONS_MAX:
             return None
-        spared = is_loopback(host) or self._proxies.trust(host)
-        if host and crowded and not spared:
+        is_exempt = is_loopback(host) or self._proxies.is_trusted(host)
+        if host and at_address_limit and not is_exempt:
             return None
         if not self._make_room():
             return None
@@ -221,23 +223,26 @@ class Site(WrappingFactory):
 
         Return whether a new connection can be accepted.
         """
-        if len(self.protocols) < STRANGERS_WHEN_CROWDED or not self._crowded():
+        if (
+            len(self.protocols) < UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX
+            or not self._crowded()
+        ):
             return True
-        for connection in self._http():
-            if connection.wrappedProtocol.idle and not connection.ended:
-                connection.ended = True
+        for connection in self._http_connections():
+            if connection.wrappedProtocol.is_idle and not connection.closed:
+                connection.closed = True
                 connection.abortConnection()
                 return True
         return False
 
-    def left(self, connection: _Connection) -> None:
+    def on_connection_lost(self, connection: _TrackedConnection) -> None:
         """Update the connection counts after a connection has closed."""
         self._by_address[connection.host] -= 1
         if not self._by_address[connection.host]:
             del self._by_address[connection.host]
-        if self._all_gone is not None and not self._http():
-            gone, self._all_gone = self._all_gone, None
-            gone.callback(None)
+        if self._all_closed is not None and not self._http_connections():
+            closed, self._all_closed = self._all_closed, None
+            closed.callback(None)
 
     async def stop(self) -> None:
         """Finish the requests in flight, then close every HTTP connection.
@@ -245,29 +250,29 @@ class Site(WrappingFactory):
         The caller must have stopped listening. WebSockets are closed separately.
         """
         self.monitors.stopping = True
-        for connection in self._http():
-            connection.wrappedProtocol.wind_up()
-        await self._wait(DRAIN_SECONDS_MAX, self._api.idle())
-        for connection in self._http():
+        for connection in self._http_connections():
+            connection.wrappedProtocol.close_when_idle()
+        await self._wait(DRAIN_SECONDS_MAX, self._api.when_idle())
+        for connection in self._http_connections():
             connection.loseConnection()
-        if self._http():
-            self._all_gone = Deferred()
-            await self._wait(CLOSE_SECONDS_MAX, self._all_gone)
-        for connection in self._http():
+        if self._http_connections():
+            self._all_closed = Deferred()
+            await self._wait(CLOSE_SECONDS_MAX, self._all_closed)
+        for connection in self._http_connections():
             connection.abortConnection()
 
-    def _http(self) -> list[Any]:
+    def _http_connections(self) -> list[Any]:
         """Return the connections that have not been upgraded to WebSockets."""
         return [
             connection
             for connection in self.protocols
-            if isinstance(connection.wrappedProtocol, Channel)
+            if isinstance(connection.wrappedProtocol, HttpChannel)
         ]
 
-    async def _wait(self, seconds: float, waited: Deferred[None]) -> None:
-        with contextlib.suppress(Refused):
-            await within(self._clock, seconds, waited, _too_long)
+    async def _wait(self, seconds: float, deferred: Deferred[None]) -> None:
+        with contextlib.suppress(ApiError):
+            await with_timeout(self._clock, seconds, deferred, _timeout_error)
 
 
-def _too_long() -> Refused:
-    return Refused("timeout", "it took too long")
+def _timeout_error() -> ApiError:
+    return ApiError("timeout", "it took too long")

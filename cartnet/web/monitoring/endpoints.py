@@ -7,10 +7,10 @@ from typing import TYPE_CHECKING, Final, Protocol
 
 import msgspec
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.address import is_loopback
-from cartnet.web.http.cookies import names_loopback
-from cartnet.web.http.requests import Visitor, bearer, header, is_proxied
+from cartnet.web.http.cookies import is_loopback_host
+from cartnet.web.http.requests import HttpCaller, bearer, header, is_proxied
 from cartnet.web.http.responses import respond
 from cartnet.web.monitoring.metrics import CONTENT_TYPE
 
@@ -18,24 +18,24 @@ if TYPE_CHECKING:
     from collections.abc import Awaitable, Mapping
 
     from cartnet.web.http.channel import HttpRequest
-    from cartnet.web.monitoring.metrics import Meters
-    from cartnet.web.monitoring.report import ClusterReport, Silence
+    from cartnet.web.monitoring.metrics import ConsoleMetrics
+    from cartnet.web.monitoring.report import ClusterReport, OutageCause
 
 
-_SILENCES: Final[dict[Silence, str]] = {
+_OUTAGE_TEXTS: Final[dict[OutageCause, str]] = {
     "no leader": "without a leader",
     "out of reach": "with a leader that cannot be reached from here",
     "stopped": "stopped until an operator has repaired them",
 }
 
 
-class Reporter(Protocol):
+class ReportSource(Protocol):
     """The interface of ``ClusterObserver`` that the endpoints use."""
 
     def report(self) -> Awaitable[ClusterReport]: ...
 
 
-class Monitors:
+class MonitoringEndpoints:
     """The handlers of ``/healthz``, ``/readyz`` and ``/metrics``.
 
     :ivar stopping: the process is shutting down, so ``/readyz`` fails.
@@ -43,48 +43,59 @@ class Monitors:
     """
 
     def __init__(
-        self, reporter: Reporter, meters: Meters, metrics_token: str | None
+        self, reporter: ReportSource, metrics: ConsoleMetrics, metrics_token: str | None
     ) -> None:
         self.stopping = False
         self.metrics_token = metrics_token
         self._reporter = reporter
-        self._meters = meters
+        self._metrics = metrics
 
     async def healthz(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         return respond(request, msgspec.json.encode({"status": "ok"}))
 
     async def readyz(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         if self.stopping:
-            raise Refused("unavailable", "this console is stopping")
+            raise ApiError("unavailable", "this console is stopping")
         report = await self._reporter.report()
-        silent = {group.name: group.silence for group in report.groups if group.silence}
-        if silent or report.not_ready:
-            told = [
+        unavailable = {
+            group.name: group.silence for group in report.groups if group.silence
+        }
+        if unavailable or report.not_ready:
+            messages = [
                 f"{text}: {', '.join(names)}"
-                for silence, text in _SILENCES.items()
-                if (names := [name for name in silent if silent[name] == silence])
+                for cause, text in _OUTAGE_TEXTS.items()
+                if (
+                    names := [
+                        name for name in unavailable if unavailable[name] == cause
+                    ]
+                )
             ]
-            details: dict[str, object] = {"groups": [*silent], "causes": silent}
+            details: dict[str, object] = {
+                "groups": [*unavailable],
+                "causes": unavailable,
+            }
             if report.not_ready:
                 details["reasons"] = report.not_ready
-            raise Refused("unavailable", "; ".join([*told, *report.not_ready]), details)
+            raise ApiError(
+                "unavailable", "; ".join([*messages, *report.not_ready]), details
+            )
         return respond(request, msgspec.json.encode({"status": "ready"}))
 
     async def metrics(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
-        if not _is_here(request):
+        if not _is_local(request):
             token, given = self.metrics_token, bearer(request) or ""
             if token is None or not compare_digest(given.encode(), token.encode()):
-                raise Refused(
+                raise ApiError(
                     "unauthenticated",
                     "metrics are for this machine, asked by a Host of 127.0.0.1 or"
                     " localhost and through no proxy; else they need the"
                     " configuration's metrics_token, as Authorization: Bearer",
                 )
-        body = self._meters.exposition(await self._reporter.report())
+        body = self._metrics.exposition(await self._reporter.report())
         return respond(request, body, 200, {"Content-Type": CONTENT_TYPE})
 
 
-def _is_here(request: HttpRequest) -> bool:
+def _is_local(request: HttpRequest) -> bool:
     """Return whether the request comes directly from a program on this machine.
 
     A loopback address is not enough. A local browser uses one for any site whose name
@@ -92,7 +103,7 @@ def _is_here(request: HttpRequest) -> bool:
     proxy uses one for remote visitors.
     """
     return (
-        is_loopback(Visitor(request).address)
-        and names_loopback(header(request, "Host"))
+        is_loopback(HttpCaller(request).address)
+        and is_loopback_host(header(request, "Host"))
         and not is_proxied(request)
     )

@@ -17,26 +17,28 @@ from cartnet.web.monitoring.report import GroupReport, ReplicaReport
 if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.replica.status import Status
-    from cartnet.web.monitoring.report import Digests, Quorum, Silence
+    from cartnet.web.monitoring.report import DigestResult, OutageCause, Quorum
 
 
-class Groups:
+class GroupSummariser:
     """Builds group reports from successive polls of the replicas."""
 
     def __init__(self, groups: Iterable[Group]) -> None:
         groups = [*groups]
-        self._groups = [(group, _Pace(), _Equality()) for group in groups]
+        self._groups = [(group, _CommitRate(), _DigestComparison()) for group in groups]
         # With PostgreSQL there are only balancers, and one is enough for a quorum.
-        self._alone = all(group.kind == "balancer" for group in groups)
+        self._balancers_only = all(group.kind == "balancer" for group in groups)
 
-    def renew(self, topology: Topology) -> None:
+    def update_members(self, topology: Topology) -> None:
         """Update each group's members from ``topology``."""
         self._groups = [
-            (topology.group(group.name), pace, equality)
-            for group, pace, equality in self._groups
+            (topology.group(group.name), commit_rate, comparison)
+            for group, commit_rate, comparison in self._groups
         ]
 
-    def look(self, statuses: Iterable[Status], now: float) -> tuple[GroupReport, ...]:
+    def summarise(
+        self, statuses: Iterable[Status], now: float
+    ) -> tuple[GroupReport, ...]:
         """Return a report for each group, given the statuses of all replicas.
 
         :param now: the time in seconds, on a clock that is the same for every call.
@@ -45,33 +47,35 @@ class Groups:
         for status in statuses:
             members.setdefault(status.group, []).append(status)
         return tuple(
-            _put_together(
+            _summarise_group(
                 group,
-                1 if self._alone else len(group.voters) // 2 + 1,
+                1 if self._balancers_only else len(group.voters) // 2 + 1,
                 members.get(group.name, []),
                 now,
-                pace,
-                equality,
+                commit_rate,
+                comparison,
             )
-            for group, pace, equality in self._groups
+            for group, commit_rate, comparison in self._groups
         )
 
 
-def _put_together(
+def _summarise_group(
     group: Group,
     majority: int,
     statuses: Sequence[Status],
     now: float,
-    pace: _Pace,
-    equality: _Equality,
+    commit_rate: _CommitRate,
+    comparison: _DigestComparison,
 ) -> GroupReport:
     alive = [status for status in statuses if status.state == "alive"]
     leader = next((each for each in alive if each.role == "leader"), None)
-    name, term = _office(statuses, alive, leader)
-    commit = max([status.commit for status in alive], default=pace.last)
+    name, term = _leader_and_term(statuses, alive, leader)
+    commit = max([status.commit for status in alive], default=commit_rate.last)
     # Learners do not count towards the majority.
-    counting = sum(one.role != "learner" and one.name in group.voters for one in alive)
-    digests, digest_index = equality.look(alive, majority)
+    live_voter_count = sum(
+        one.role != "learner" and one.name in group.voters for one in alive
+    )
+    digests, digest_index = comparison.compare(alive, majority)
     version = _version(alive)
     return GroupReport(
         name=group.name,
@@ -79,26 +83,28 @@ def _put_together(
         leader=name,
         term=term,
         members=group.names,
-        alive=counting,
+        alive=live_voter_count,
         majority=majority,
-        quorum=_quorum(counting, majority, len(group.voters)),
+        quorum=_quorum(live_voter_count, majority, len(group.voters)),
         commit=commit,
-        writes_per_second=pace.look(commit, now),
+        writes_per_second=commit_rate.update(commit, now),
         write_p50_ms=leader.write_p50_ms if leader else None,
         write_p99_ms=leader.write_p99_ms if leader else None,
         digests=digests,
         digest_index=digest_index,
         version=version,
-        awaited={} if version == versions.NEWEST else _awaited(group, alive, leader),
-        silence=_silence(alive, leader, name),
+        awaited={}
+        if version == versions.NEWEST
+        else _upgrade_blockers(group, alive, leader),
+        silence=_outage_cause(alive, leader, name),
         ahead_seconds=leader.ahead_seconds if leader else 0,
         learners=group.learners,
     )
 
 
-def _silence(
+def _outage_cause(
     alive: Sequence[Status], leader: Status | None, name: str | None
-) -> Silence | None:
+) -> OutageCause | None:
     """Return why the group cannot serve this console's calls, or None if it can.
 
     :param name: the leader's name, even if it is known only from other replicas.
@@ -115,11 +121,11 @@ def _silence(
 def _version(alive: Sequence[Status]) -> int | None:
     """Return the group's format version: the highest that a voter has reached."""
     # A learner's file may not reflect what the group has decided.
-    told = [each.version for each in alive if each.role != "learner"]
-    return max(told, default=None)
+    reported = [each.version for each in alive if each.role != "learner"]
+    return max(reported, default=None)
 
 
-def _awaited(
+def _upgrade_blockers(
     group: Group, alive: Sequence[Status], leader: Status | None
 ) -> dict[str, str]:
     """Return the members that block an upgrade, each with the reason."""
@@ -135,17 +141,17 @@ def _awaited(
     return {name: awaited[name] for name in group.names if name in awaited}
 
 
-def _office(
+def _leader_and_term(
     statuses: Sequence[Status], alive: Sequence[Status], leader: Status | None
 ) -> tuple[str | None, int]:
     """Return the leader and term, using followers' statuses if necessary."""
     if leader is not None:
         return leader.name, leader.term
     unreachable = [each.name for each in statuses if each.state == "unreachable"]
-    hearing = [each for each in alive if each.leader in unreachable]
-    if hearing:
+    followers = [each for each in alive if each.leader in unreachable]
+    if followers:
         # The group has a leader, but this console cannot reach it.
-        latest = max(hearing, key=lambda each: each.term)
+        latest = max(followers, key=lambda each: each.term)
         return latest.leader, latest.term
     return None, max([each.term for each in alive], default=0)
 
@@ -194,7 +200,7 @@ def reasons_not_ready(replicas: Sequence[ReplicaReport]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(reasons))
 
 
-class _Pace:
+class _CommitRate:
     """Measures how fast a commit index grows.
 
     :ivar last: the most recent commit index.
@@ -204,7 +210,7 @@ class _Pace:
         self.last = 0
         self._seen: deque[tuple[float, int]] = deque()
 
-    def look(self, commit: int, now: float) -> float:
+    def update(self, commit: int, now: float) -> float:
         """Record a commit index and return the recent rate in entries per second."""
         if not self.last or not 0 <= commit - self.last < REVISIONS_BEHIND_MAX:
             # Restart the measurement on the first sample, or if the index went back or
@@ -220,23 +226,25 @@ class _Pace:
         return round((latest - before) / (until - since), 1) if until > since else 0.0
 
 
-class _Equality:
+class _DigestComparison:
     """Compares the table digests of a group's live replicas (S4)."""
 
     def __init__(self) -> None:
         # For each replica: its uptime, and its most recent digests by log index.
         self._seen: dict[str, tuple[float, dict[int, str]]] = {}
 
-    def look(self, alive: Sequence[Status], majority: int) -> tuple[Digests, int]:
+    def compare(
+        self, alive: Sequence[Status], majority: int
+    ) -> tuple[DigestResult, int]:
         """Compare digests taken at the same index; return the result and that index.
 
         ``equal`` requires a majority to agree, and ``differ`` any two replicas to
         disagree. A replica's digests are dropped when it dies, because it may restart
         with different tables.
         """
-        former, self._seen = self._seen, {}
+        previous, self._seen = self._seen, {}
         for status in alive:
-            uptime, digests = former.get(status.name, (0.0, {}))
+            uptime, digests = previous.get(status.name, (0.0, {}))
             if status.uptime_seconds < uptime:
                 digests = {}
             if status.digest is not None:

@@ -23,7 +23,7 @@ from cartnet.base.limits import (
     HISTORY_SAMPLES_MAX,
 )
 from cartnet.base.logs.log_file import LogFile
-from cartnet.web.monitoring.report import Event, Past, Sample
+from cartnet.web.monitoring.report import Event, HistoryReport, Sample
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-class History:
+class ConsoleHistory:
     """The stored charts and timeline of one console."""
 
     def __init__(
@@ -53,21 +53,21 @@ class History:
         )
         self._stock = stock
         self._closed = False
-        self._looks: list[dict[str, float]] = []
-        self._began = self._looked_at = float("-inf")
+        self._pending_values: list[dict[str, float]] = []
+        self._sample_started_at = self._last_report_at = float("-inf")
 
-    def looked(self, report: ClusterReport) -> None:
+    def add_report(self, report: ClusterReport) -> None:
         """Record a report. The reports of one minute are merged into one sample."""
-        if not 0 <= report.at - self._looked_at < HISTORY_SAMPLE_SECONDS:
+        if not 0 <= report.at - self._last_report_at < HISTORY_SAMPLE_SECONDS:
             # This is the first report, or the clock jumped. Start a new sample.
             self._write_sample()
-            self._began = report.at
-        self._looked_at = report.at
-        self._looks.append(_values(report))
-        if report.at - self._began >= HISTORY_SAMPLE_SECONDS:
+            self._sample_started_at = report.at
+        self._last_report_at = report.at
+        self._pending_values.append(_values(report))
+        if report.at - self._sample_started_at >= HISTORY_SAMPLE_SECONDS:
             self._write_sample()
 
-    def happened(self, event: Event) -> None:
+    def add_event(self, event: Event) -> None:
         """Store an event. It supersedes any earlier record with the same id."""
         if not self._closed:  # An operator's action may finish after shutdown.
             _append(self._events, event)
@@ -88,7 +88,7 @@ class History:
                 break
         return [found[each] for each in sorted(found)]
 
-    def read(self, now: float, seconds: int) -> Past:
+    def read(self, now: float, seconds: int) -> HistoryReport:
         """Read the history of the ``seconds`` before ``now``. This is thread-safe."""
         since, step = now - seconds, seconds / HISTORY_SAMPLES_MAX
         newest = _newest_first(self._samples, Sample)
@@ -96,13 +96,17 @@ class History:
         found = sorted((s for s in within if s.at < now), key=lambda each: each.at)
         samples = []
         for _, group in groupby(found, lambda each: max(each.at - since, 0) // step):
-            some = list(group)
-            values = _merged(each.values for each in some)
-            samples.append(Sample(some[0].at, some[-1].until, values, some[-1].stock))
-        return Past(samples, [each for each in self.events() if each.at >= since])
+            bucket = list(group)
+            values = _merge(each.values for each in bucket)
+            samples.append(
+                Sample(bucket[0].at, bucket[-1].until, values, bucket[-1].stock)
+            )
+        return HistoryReport(
+            samples, [each for each in self.events() if each.at >= since]
+        )
 
     def _write_sample(self) -> None:
-        if not self._looks:
+        if not self._pending_values:
             return
         stock = self._stock()
         lowest = heapq.nsmallest(
@@ -111,9 +115,14 @@ class History:
         kept = {item: stock[item] for item in lowest}
         if stock:
             kept[""] = sum(stock.values())
-        sample = Sample(self._began, self._looked_at, _merged(self._looks), kept)
+        sample = Sample(
+            self._sample_started_at,
+            self._last_report_at,
+            _merge(self._pending_values),
+            kept,
+        )
         _append(self._samples, sample)
-        self._began, self._looks = self._looked_at, []
+        self._sample_started_at, self._pending_values = self._last_report_at, []
 
 
 def _values(report: ClusterReport) -> dict[str, float]:
@@ -132,11 +141,11 @@ def _values(report: ClusterReport) -> dict[str, float]:
     return {name: value for name, value in values.items() if value is not None}
 
 
-def _merged(looks: Iterable[Mapping[str, float]]) -> dict[str, float]:
+def _merge(readings: Iterable[Mapping[str, float]]) -> dict[str, float]:
     """Average each series, except p99 latency and lag, which take the maximum."""
     seen = defaultdict(list)
-    for look in looks:
-        for name, value in look.items():
+    for reading in readings:
+        for name, value in reading.items():
             seen[name].append(value)
     return {
         name: max(each) if name.startswith(("p99", "lag")) else round(fmean(each), 3)

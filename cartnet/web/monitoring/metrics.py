@@ -17,7 +17,7 @@ from prometheus_client.core import GaugeMetricFamily
 
 from cartnet.shop.api.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
-from cartnet.web.monitoring.report import Silence
+from cartnet.web.monitoring.report import OutageCause
 
 if TYPE_CHECKING:
     from prometheus_client.core import Metric
@@ -38,7 +38,7 @@ _SECONDS: Final = (
 )
 
 
-class Meters:
+class ConsoleMetrics:
     """Counts HTTP requests and calls, and renders all metrics."""
 
     def __init__(self) -> None:
@@ -77,48 +77,50 @@ class Meters:
             ("group",),
             registry=registry,
         )
-        self._counted: Collection[int] = ()
+        self._counted_elections: Collection[int] = ()
 
-    def requested(self, route: str, method: str, status: int, seconds: float) -> None:
+    def record_request(
+        self, route: str, method: str, status: int, seconds: float
+    ) -> None:
         """Record a finished HTTP request. ``route`` is its path pattern."""
         method = method if method in _METHODS else OTHER
         self._requests.labels(route, method, str(status)).inc()
         self._request_seconds.labels(route, method).observe(seconds)
 
-    def answered(self, call: str, seconds: float, code: Code | None) -> None:
+    def record_call(self, call: str, seconds: float, code: Code | None) -> None:
         """Record a finished call. ``code`` is None if it succeeded."""
-        known = call if call in CALLS or call in CONSOLE_CALLS else OTHER
-        self._calls.labels(known, code or "ok").inc()
-        self._call_seconds.labels(known).observe(seconds)
+        label = call if call in CALLS or call in CONSOLE_CALLS else OTHER
+        self._calls.labels(label, code or "ok").inc()
+        self._call_seconds.labels(label).observe(seconds)
 
     def exposition(self, report: ClusterReport) -> bytes:
         """Render all metrics in Prometheus' text format."""
         elections = {each.id: each for each in report.timeline if each.kind == "leader"}
         for event in elections.values():
-            if event.id not in self._counted:
+            if event.id not in self._counted_elections:
                 self._elections.labels(event.group).inc()
         # Track ids rather than a position, because an older event can later become an
         # election. The timeline's size bounds this set.
-        self._counted = elections.keys()
-        of_report = CollectorRegistry()
-        of_report.register(_Reported(report))
-        return generate_latest(self._registry) + generate_latest(of_report)
+        self._counted_elections = elections.keys()
+        report_registry = CollectorRegistry()
+        report_registry.register(_ReportCollector(report))
+        return generate_latest(self._registry) + generate_latest(report_registry)
 
 
-class _Reported:
+class _ReportCollector:
     """A Prometheus collector for the gauges derived from a cluster report."""
 
     def __init__(self, report: ClusterReport) -> None:
         self._report = report
 
     def collect(self) -> Iterable[Metric]:
-        yield from self._of_groups()
-        yield from self._of_replicas()
-        yield from self._of_console()
-        yield from self._of_backups()
-        yield from self._of_certificates()
+        yield from self._group_gauges()
+        yield from self._replica_gauges()
+        yield from self._console_gauges()
+        yield from self._backup_gauges()
+        yield from self._certificate_gauges()
 
-    def _of_groups(self) -> Iterable[Metric]:
+    def _group_gauges(self) -> Iterable[Metric]:
         groups = self._report.groups
         for name, text, field in (
             ("commit_index", "The highest index committed.", "commit"),
@@ -145,11 +147,11 @@ class _Reported:
             labels=["group", "cause"],
         )
         for group in groups:
-            for cause in get_args(Silence):
+            for cause in get_args(OutageCause):
                 silent.add_metric([group.name, cause], group.silence == cause)
         yield silent
 
-    def _of_replicas(self) -> Iterable[Metric]:
+    def _replica_gauges(self) -> Iterable[Metric]:
         replicas = self._report.replicas
         up = GaugeMetricFamily(
             "cartnet_replica_alive", "1: it answers.", labels=["group", "replica"]
@@ -188,7 +190,7 @@ class _Reported:
                     gauge.add_metric([replica.group, replica.name], value)
             yield gauge
 
-    def _of_console(self) -> Iterable[Metric]:
+    def _console_gauges(self) -> Iterable[Metric]:
         load = self._report.load
         yield GaugeMetricFamily(
             "cartnet_websockets", "WebSockets open.", value=load.websockets
@@ -205,7 +207,7 @@ class _Reported:
             conserved.add_metric([], self._report.conservation.conserved)
         yield conserved
 
-    def _of_backups(self) -> Iterable[Metric]:
+    def _backup_gauges(self) -> Iterable[Metric]:
         backups = self._report.backups
         if backups is None:
             return
@@ -225,7 +227,7 @@ class _Reported:
         ):
             yield GaugeMetricFamily(f"cartnet_backup_{name}", text, value=value)
 
-    def _of_certificates(self) -> Iterable[Metric]:
+    def _certificate_gauges(self) -> Iterable[Metric]:
         expiry = GaugeMetricFamily(
             "cartnet_certificate_expiry_timestamp_seconds",
             "When the certificate expires, in Unix seconds.",

@@ -8,36 +8,40 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet.defer import Deferred
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    OBSERVE_PATIENCE_SECONDS,
     OBSERVE_SECONDS,
+    OBSERVE_TIMEOUT_SECONDS,
     OBSERVE_UNWATCHED_SECONDS,
 )
 from cartnet.replication.replica.status import Status, not_alive
-from cartnet.supervisor.cluster import with_one_leader
-from cartnet.web.monitoring.groups import Groups, reasons_not_ready, replica_reports
+from cartnet.supervisor.cluster import demote_stale_leaders
+from cartnet.web.monitoring.groups import (
+    GroupSummariser,
+    reasons_not_ready,
+    replica_reports,
+)
+from cartnet.web.monitoring.maintenance import merge_backups, merge_certificates
 from cartnet.web.monitoring.report import ClusterReport, Conservation
-from cartnet.web.monitoring.stock_check import ConservationLight
+from cartnet.web.monitoring.stock_check import ConservationPoller
 from cartnet.web.monitoring.timeline import Timeline
-from cartnet.web.monitoring.upkeep import merge_backups, merge_certificates
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
-    from cartnet.base.environment import Seams
+    from cartnet.base.environment import Environment
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.supervisor.cluster import Cluster
     from cartnet.supervisor.health import ProcessHealth
-    from cartnet.web.monitoring.load import Load
+    from cartnet.web.monitoring.load import LoadMeter
     from cartnet.web.monitoring.report import EventKind
 
 _encode = msgspec.json.Encoder().encode
 
 
-class Observer:
+class ClusterObserver:
     """Maintains the current cluster report and the timeline.
 
     Each poll queries the replicas independently. A slow replica keeps its previous
@@ -47,187 +51,202 @@ class Observer:
     def __init__(
         self,
         cluster: Cluster,
-        load: Load,
-        seams: Seams,
+        load: LoadMeter,
+        environment: Environment,
         logger: Logger,
         timeline: Timeline | None = None,
-        looked: Callable[[ClusterReport], None] = lambda _: None,
+        on_report: Callable[[ClusterReport], None] = lambda _: None,
         health: ProcessHealth | None = None,
     ) -> None:
         """:param health: this process's own health, needed because it may run no
         replica.
         """
         self._health = health
-        self._looked = looked
+        self._on_report = on_report
         self._cluster = cluster
         self._load = load
-        self._clock: IReactorTime = seams.clock
-        self._wall = seams.wall
+        self._clock: IReactorTime = environment.clock
+        self._wall = environment.wall
         self._logger = logger
-        self._groups = Groups(
+        self._groups = GroupSummariser(
             [group for group in cluster.topology.groups if group.members]
         )
-        self._timeline = timeline or Timeline(seams.wall)
-        self._light = ConservationLight(cluster.inventory, seams.clock, logger)
-        self._known: dict[str, Status] = {}
+        self._timeline = timeline or Timeline(environment.wall)
+        self._stock_check = ConservationPoller(
+            cluster.inventory, environment.clock, logger
+        )
+        self._statuses: dict[str, Status] = {}
         # Dicts serve as insertion-ordered sets.
-        self._asked: dict[str, None] = {}
-        self._watchers: dict[_Watcher, None] = {}
+        self._outstanding: dict[str, None] = {}
+        self._subscriptions: dict[_ReportSubscription, None] = {}
         # Callers waiting for the next poll, and callers waiting for the current one.
-        self._waiting: list[Deferred[None]] = []
-        self._served: list[Deferred[None]] = []
-        self._again = False
+        self._next_poll_waiters: list[Deferred[None]] = []
+        self._current_poll_waiters: list[Deferred[None]] = []
+        self._poll_again = False
         self._report: ClusterReport | None = None
-        self._looked_at = float("-inf")
-        self._next_look: IDelayedCall | None = None
-        self._patience: IDelayedCall | None = None
+        self._polled_at = float("-inf")
+        self._poll_timer: IDelayedCall | None = None
+        self._poll_timeout: IDelayedCall | None = None
         self._stopped = False
 
     def start(self) -> None:
         """Start polling."""
-        self._look()
+        self._poll()
 
     def stop(self) -> None:
         """Stop polling, drop the subscribers and fail the waiting callers."""
         self._stopped = True
-        for timer in (self._next_look, self._patience):
+        for timer in (self._poll_timer, self._poll_timeout):
             if timer is not None and timer.active():
                 timer.cancel()
-        self._patience = None
-        self._watchers.clear()
-        waiting, self._waiting, self._served = self._waiting + self._served, [], []
+        self._poll_timeout = None
+        self._subscriptions.clear()
+        waiting, self._next_poll_waiters, self._current_poll_waiters = (
+            self._next_poll_waiters + self._current_poll_waiters,
+            [],
+            [],
+        )
         for each in waiting:
-            each.errback(Refused("unavailable", "this console is stopping"))
+            each.errback(ApiError("unavailable", "this console is stopping"))
 
     async def report(self) -> ClusterReport:
         """Return a current report with the most recent timeline events.
 
         :raises Refused: ``unavailable`` if the console is stopping.
         """
-        await self._light.renewed()
-        if self._clock.seconds() - self._looked_at >= OBSERVE_SECONDS:
-            looked: Deferred[None] = Deferred()
-            self._waiting.append(looked)
-            self._look_soon()
-            await looked
-        return self._since(0)
+        await self._stock_check.refresh_and_wait()
+        if self._clock.seconds() - self._polled_at >= OBSERVE_SECONDS:
+            polled: Deferred[None] = Deferred()
+            self._next_poll_waiters.append(polled)
+            self._poll_soon()
+            await polled
+        return self._report_since(0)
 
-    def noted(
+    def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
         """Record an action of the user ``by`` on the timeline, and poll at once."""
-        self._timeline.noted(kind, group, replica, text, by)
-        self._looked_at = float("-inf")
-        self._look_soon()
+        self._timeline.record_action(kind, group, replica, text, by)
+        self._polled_at = float("-inf")
+        self._poll_soon()
 
-    def subscribe(self, sink: Sink) -> _Watcher:
+    def subscribe(self, sink: Sink) -> _ReportSubscription:
         """Start sending reports to ``sink``."""
-        watcher = _Watcher(self, sink)
+        subscription = _ReportSubscription(self, sink)
         if not self._stopped:
-            self._watchers[watcher] = None
-            self._look_soon()
-        return watcher
+            self._subscriptions[subscription] = None
+            self._poll_soon()
+        return subscription
 
-    def unsubscribe(self, watcher: _Watcher) -> None:
+    def unsubscribe(self, subscription: _ReportSubscription) -> None:
         """Stop sending reports to a subscriber."""
-        self._watchers.pop(watcher, None)
+        self._subscriptions.pop(subscription, None)
 
-    def send(self, watchers: Sequence[_Watcher]) -> None:
+    def send(self, subscriptions: Sequence[_ReportSubscription]) -> None:
         """Send the latest report to the writable subscribers. Slow ones skip it."""
         if self._report is None:
             return
         events: dict[int, bytes] = {}
-        for watcher in watchers:
-            if not watcher.sink.writable:
+        for subscription in subscriptions:
+            if not subscription.sink.writable:
                 continue
-            event = events.get(watcher.position)
+            event = events.get(subscription.position)
             if event is None:
-                event = _encode(self._since(watcher.position))
-                events[watcher.position] = event
-            watcher.position = self._timeline.position
-            watcher.sink.send(event)
+                event = _encode(self._report_since(subscription.position))
+                events[subscription.position] = event
+            subscription.position = self._timeline.position
+            subscription.sink.send(event)
 
     # --- Polling ---
 
-    def _look_soon(self) -> None:
+    def _poll_soon(self) -> None:
         """Poll now, or right after the current poll, whose results may be outdated."""
-        if self._patience is not None:
-            self._again = True
+        if self._poll_timeout is not None:
+            self._poll_again = True
         elif not self._stopped:
-            self._look()
+            self._poll()
 
-    def _look(self) -> None:
+    def _poll(self) -> None:
         """Request the status of every replica that has no request outstanding."""
-        watched = bool(self._watchers)
-        if self._next_look is not None and self._next_look.active():
-            self._next_look.cancel()
-        seconds = OBSERVE_SECONDS if watched else OBSERVE_UNWATCHED_SECONDS
-        self._next_look = self._clock.callLater(seconds, self._look)
-        self._served, self._waiting = self._waiting, []
-        self._again = False
-        if watched:
-            self._light.ask()
+        has_subscribers = bool(self._subscriptions)
+        if self._poll_timer is not None and self._poll_timer.active():
+            self._poll_timer.cancel()
+        seconds = OBSERVE_SECONDS if has_subscribers else OBSERVE_UNWATCHED_SECONDS
+        self._poll_timer = self._clock.callLater(seconds, self._poll)
+        self._current_poll_waiters, self._next_poll_waiters = (
+            self._next_poll_waiters,
+            [],
+        )
+        self._poll_again = False
+        if has_subscribers:
+            self._stock_check.refresh()
         for name in self._cluster.topology.names:
-            if name not in self._asked:
-                self._ask(name)
-        if self._asked:
-            self._patience = self._clock.callLater(OBSERVE_PATIENCE_SECONDS, self._seen)
+            if name not in self._outstanding:
+                self._request_status(name)
+        if self._outstanding:
+            self._poll_timeout = self._clock.callLater(
+                OBSERVE_TIMEOUT_SECONDS, self._finish_poll
+            )
         else:
-            self._seen()
+            self._finish_poll()
 
-    def _ask(self, name: str) -> None:
-        self._asked[name] = None
-        asking = Deferred.fromCoroutine(self._cluster.statuses([name]))
-        asking.addCallbacks(self._answered, self._unanswered, errbackArgs=(name,))
-        asking.addErrback(lambda failure: self._logger.failure("a look broke", failure))
+    def _request_status(self, name: str) -> None:
+        self._outstanding[name] = None
+        pending = Deferred.fromCoroutine(self._cluster.statuses([name]))
+        pending.addCallbacks(
+            self._on_status, self._on_status_failure, errbackArgs=(name,)
+        )
+        pending.addErrback(
+            lambda failure: self._logger.failure("a look broke", failure)
+        )
 
-    def _answered(self, statuses: list[Status]) -> None:
+    def _on_status(self, statuses: list[Status]) -> None:
         (status,) = statuses
-        self._known[status.name] = status
-        self._heard(status.name)
+        self._statuses[status.name] = status
+        self._on_request_done(status.name)
 
-    def _unanswered(self, failure: Failure, name: str) -> None:
+    def _on_status_failure(self, failure: Failure, name: str) -> None:
         self._logger.failure("{name} could not be looked at", failure, name=name)
-        self._heard(name)
+        self._on_request_done(name)
 
-    def _heard(self, name: str) -> None:
-        del self._asked[name]
-        if not self._asked and self._patience is not None:
-            self._patience.cancel()
-            self._seen()
+    def _on_request_done(self, name: str) -> None:
+        del self._outstanding[name]
+        if not self._outstanding and self._poll_timeout is not None:
+            self._poll_timeout.cancel()
+            self._finish_poll()
 
-    def _seen(self) -> None:
+    def _finish_poll(self) -> None:
         """Publish a report once all replicas have responded or timed out."""
-        self._patience = None
+        self._poll_timeout = None
         if self._stopped:
             return
-        self._looked_at = self._clock.seconds()
-        self._report = self._put_together()
-        self._looked(self._report)
-        served, self._served = self._served, []
-        for each in served:
+        self._polled_at = self._clock.seconds()
+        self._report = self._build_report()
+        self._on_report(self._report)
+        waiters, self._current_poll_waiters = self._current_poll_waiters, []
+        for each in waiters:
             each.callback(None)
-        self.send(list(self._watchers))
-        if self._again:
-            self._look()
+        self.send(list(self._subscriptions))
+        if self._poll_again:
+            self._poll()
 
-    def _put_together(self) -> ClusterReport:
+    def _build_report(self) -> ClusterReport:
         topology = self._cluster.topology
-        self._groups.renew(topology)
-        for removed in self._known.keys() - topology.names:
-            del self._known[removed]
-        known = with_one_leader(list(self._known.values()))
-        groups = self._groups.look(known, self._clock.seconds())
+        self._groups.update_members(topology)
+        for removed in self._statuses.keys() - topology.names:
+            del self._statuses[removed]
+        known = demote_stale_leaders(list(self._statuses.values()))
+        groups = self._groups.summarise(known, self._clock.seconds())
         for group in groups:
-            if (seats := self._cluster.seats(group.name)) is not None:
-                self._timeline.seated(group.name, seats)
-        self._timeline.look(known, groups)
+            if (members := self._cluster.seats(group.name)) is not None:
+                self._timeline.observe_members(group.name, members)
+        self._timeline.observe(known, groups)
         found = {status.name: status for status in known}
         statuses = [
             found.get(name) or not_alive(topology, name, "unreachable")
             for name in topology.names
         ]
-        replicas = replica_reports(statuses, groups, self._cluster.here)
+        replicas = replica_reports(statuses, groups, self._cluster.local_names)
         not_ready = reasons_not_ready(replicas)
         backups = [(each.name, each.backups) for each in statuses]
         certificates = [one for each in statuses for one in each.certificates]
@@ -250,7 +269,7 @@ class Observer:
             certificates=merge_certificates(certificates),
         )
 
-    def _since(self, position: int) -> ClusterReport:
+    def _report_since(self, position: int) -> ClusterReport:
         """Return the latest report with only the timeline events after ``position``."""
         assert self._report is not None, "there was a look"
         inventory = self._cluster.topology.inventory.name
@@ -258,18 +277,20 @@ class Observer:
         return msgspec.structs.replace(
             self._report,
             # Without an inventory leader, the last result may be outdated.
-            conservation=self._light.last if leaders.get(inventory) else Conservation(),
+            conservation=self._stock_check.last
+            if leaders.get(inventory)
+            else Conservation(),
             timeline=self._timeline.since(position),
         )
 
 
-class _Watcher:
+class _ReportSubscription:
     """One subscription to cluster reports.
 
     :ivar position: the timeline position up to which events have been sent.
     """
 
-    def __init__(self, observer: Observer, sink: Sink) -> None:
+    def __init__(self, observer: ClusterObserver, sink: Sink) -> None:
         self.sink = sink
         self.position = 0
         self._observer = observer

@@ -9,8 +9,8 @@ import msgspec
 from cartnet.replication.replica.status import CertificateStatus, Status
 
 Quorum = Literal["full", "reduced", "lost"]
-Digests = Literal["equal", "unknown", "differ"]
-Silence = Literal["no leader", "out of reach", "stopped"]
+DigestResult = Literal["equal", "unknown", "differ"]
+OutageCause = Literal["no leader", "out of reach", "stopped"]
 EventKind = Literal[
     "leader",
     "no_leader",
@@ -65,11 +65,11 @@ class GroupReport(msgspec.Struct, frozen=True):
     writes_per_second: float
     write_p50_ms: float | None
     write_p99_ms: float | None
-    digests: Digests
+    digests: DigestResult
     digest_index: int
     version: int | None
     awaited: dict[str, str]
-    silence: Silence | None = None
+    silence: OutageCause | None = None
     ahead_seconds: int = 0
     learners: tuple[str, ...] = ()
 
@@ -195,7 +195,7 @@ class Sample(msgspec.Struct, frozen=True):
     stock: dict[str, int]
 
 
-class Past(msgspec.Struct, frozen=True):
+class HistoryReport(msgspec.Struct, frozen=True):
     """A console's stored samples and events for a period, oldest first."""
 
     samples: list[Sample]

@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet import defer
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import CONSERVATION_SECONDS, OBSERVE_PATIENCE_SECONDS
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS, STOCK_CHECK_SECONDS
 from cartnet.web.monitoring.report import Conservation
 
 if TYPE_CHECKING:
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import GroupCalls
 
 
-class ConservationLight:
+class ConservationPoller:
     """Caches the conservation result and keeps at most one request in flight.
 
     :ivar last: the latest result. Its ``conserved`` is None if the request failed.
@@ -31,43 +31,43 @@ class ConservationLight:
         self._inventory = inventory
         self._clock = clock
         self._logger = logger
-        self._asked_at = float("-inf")
-        self._asking = False
+        self._requested_at = float("-inf")
+        self._in_flight = False
         self._waiting: list[defer.Deferred[None]] = []
 
-    def ask(self) -> None:
+    def refresh(self) -> None:
         """Request a new result, unless one is pending or was requested recently."""
         now = self._clock.seconds()
-        if self._asking or now - self._asked_at < CONSERVATION_SECONDS:
+        if self._in_flight or now - self._requested_at < STOCK_CHECK_SECONDS:
             return
-        self._asked_at = now
-        self._asking = True
-        asking = defer.Deferred.fromCoroutine(self._ask())
-        asking.addErrback(
+        self._requested_at = now
+        self._in_flight = True
+        pending = defer.Deferred.fromCoroutine(self._fetch())
+        pending.addErrback(
             lambda failure: self._logger.failure("no word of the stock", failure)
         )
-        asking.addCallback(self._answered)
+        pending.addCallback(self._on_fetched)
 
-    async def renewed(self) -> None:
+    async def refresh_and_wait(self) -> None:
         """Refresh the result if it is due, and wait briefly for the response."""
-        self.ask()
-        if self._asking:
-            answered: defer.Deferred[None] = defer.Deferred()
-            self._waiting.append(answered)
-            answered.addTimeout(OBSERVE_PATIENCE_SECONDS, self._clock)
-            answered.addErrback(lambda failure: failure.trap(defer.TimeoutError))
-            await answered
+        self.refresh()
+        if self._in_flight:
+            fetched: defer.Deferred[None] = defer.Deferred()
+            self._waiting.append(fetched)
+            fetched.addTimeout(OBSERVE_TIMEOUT_SECONDS, self._clock)
+            fetched.addErrback(lambda failure: failure.trap(defer.TimeoutError))
+            await fetched
 
-    async def _ask(self) -> None:
+    async def _fetch(self) -> None:
         try:
-            answer = await self._inventory.call("conservation", {}, resend=True)
-        except Refused:
+            response = await self._inventory.call("conservation", {}, resend=True)
+        except ApiError:
             self.last = Conservation()
         else:
-            self.last = msgspec.json.decode(answer, type=Conservation)
+            self.last = msgspec.json.decode(response, type=Conservation)
 
-    def _answered(self, _: object) -> None:
-        self._asking = False
+    def _on_fetched(self, _: object) -> None:
+        self._in_flight = False
         waiting, self._waiting = self._waiting, []
         for each in waiting:
             if not each.called:

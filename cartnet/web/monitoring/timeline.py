@@ -8,18 +8,18 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.limits import (
-    DONE_SECONDS_MAX,
+    ATTRIBUTION_SECONDS_MAX,
     TIMELINE_EVENTS_MAX,
     TIMELINE_SHOWN_FIRST,
 )
 from cartnet.web.monitoring.report import Event
 
 if TYPE_CHECKING:
-    from cartnet.replication.cluster.membership_view import Seats
+    from cartnet.replication.cluster.membership_view import MembershipReport
     from cartnet.replication.replica.status import State, Status
     from cartnet.web.monitoring.report import EventKind, GroupReport
 
-_SEEN_AS: Final[Mapping[EventKind, EventKind]] = {
+_OBSERVED_AS: Final[Mapping[EventKind, EventKind]] = {
     "isolated": "unreachable",
     "healed": "recovered",
     "transferred": "leader",
@@ -27,12 +27,12 @@ _SEEN_AS: Final[Mapping[EventKind, EventKind]] = {
 """Maps an operator's action to the event that polling observes, where the two differ.
 """
 
-_BECAME: Final[Mapping[State, tuple[EventKind, str]]] = {
+_DOWN_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
     "dead": ("died", "died"),
     "paused": ("paused", "is paused"),
     "unreachable": ("unreachable", "cannot be reached"),
 }
-_AGAIN: Final[Mapping[State, tuple[EventKind, str]]] = {
+_RECOVERY_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
     "dead": ("started", "was started"),
     "paused": ("resumed", "goes on"),
     "unreachable": ("recovered", "can be reached again"),
@@ -53,27 +53,27 @@ class Timeline:
     def __init__(
         self,
         wall: Callable[[], float],
-        kept: Sequence[Event] = (),
-        happened: Callable[[Event], None] = lambda _: None,
+        stored_events: Sequence[Event] = (),
+        on_event: Callable[[Event], None] = lambda _: None,
     ) -> None:
         """:param wall: returns the time in Unix seconds.
         :param stored_events: the events from before this start, oldest first.
         :param on_event: called with each new or updated event.
         """
-        self.position = self._last_id = kept[-1].id if kept else 0
+        self.position = self._last_id = stored_events[-1].id if stored_events else 0
         self._wall = wall
-        self._happened = happened
+        self._on_event = on_event
         # The events by id, each with the position of its last change.
         self._events = {
-            each.id: (each.id, each) for each in kept[-TIMELINE_EVENTS_MAX:]
+            each.id: (each.id, each) for each in stored_events[-TIMELINE_EVENTS_MAX:]
         }
-        self._before: dict[str, Status] = {}
-        self._offices: dict[str, tuple[str | None, int]] = {}
+        self._previous_statuses: dict[str, Status] = {}
+        self._leaders: dict[str, tuple[str | None, int]] = {}
         self._versions: dict[str, int] = {}
-        self._seats: dict[str, Seats] = {}
+        self._members: dict[str, MembershipReport] = {}
         # Operator actions whose effect no poll has observed yet, by replica and
         # expected event kind.
-        self._unseen: dict[tuple[str | None, EventKind], Event] = {}
+        self._unobserved_actions: dict[tuple[str | None, EventKind], Event] = {}
 
     def since(self, position: int) -> tuple[Event, ...]:
         """Return the events that were added or updated after ``position``.
@@ -85,27 +85,29 @@ class Timeline:
 
     # --- Observed changes ---
 
-    def look(self, statuses: Iterable[Status], groups: Iterable[GroupReport]) -> None:
+    def observe(
+        self, statuses: Iterable[Status], groups: Iterable[GroupReport]
+    ) -> None:
         """Add events for the changes since the previous poll.
 
         A replica or group that is seen for the first time produces no event.
         """
         for status in statuses:
-            before = self._before.get(status.name)
-            self._before[status.name] = status
+            before = self._previous_statuses.get(status.name)
+            self._previous_statuses[status.name] = status
             if before is not None:
                 self._compare(before, status)
         for group in groups:
-            before_office = self._offices.get(group.name)
-            office = (group.leader, group.term if group.leader else 0)
-            self._offices[group.name] = office
-            if before_office is not None and before_office != office:
-                self._office(group, *before_office)
-            self._version(group)
+            previous_leadership = self._leaders.get(group.name)
+            leadership = (group.leader, group.term if group.leader else 0)
+            self._leaders[group.name] = leadership
+            if previous_leadership is not None and previous_leadership != leadership:
+                self._on_leader_change(group, *previous_leadership)
+            self._check_version(group)
 
-    def seated(self, group: str, now: Seats) -> None:
+    def observe_members(self, group: str, now: MembershipReport) -> None:
         """Add events for membership changes in a group's log."""
-        before, self._seats[group] = self._seats.get(group, now), now
+        before, self._members[group] = self._members.get(group, now), now
         for name in before.members | now.members:
             if name not in now.members:
                 self._add("members", group, name, 0, f"{name} was removed from {group}")
@@ -120,24 +122,28 @@ class Timeline:
             # It may have died and restarted between two polls.
             restarted = now.uptime_seconds < before.uptime_seconds
             if now.state == "alive" and restarted:
-                self._seen("started", now.group, now.name, "was started again", 0)
+                self._add_observed(
+                    "started", now.group, now.name, "was started again", 0
+                )
             return
-        kind, text = _BECAME.get(now.state) or _AGAIN[before.state]
-        self._seen(kind, now.group, now.name, text, before.term or now.term)
+        kind, text = _DOWN_EVENTS.get(now.state) or _RECOVERY_EVENTS[before.state]
+        self._add_observed(kind, now.group, now.name, text, before.term or now.term)
 
-    def _office(self, group: GroupReport, before: str | None, term: int) -> None:
+    def _on_leader_change(
+        self, group: GroupReport, before: str | None, term: int
+    ) -> None:
         if (group.term if group.leader else term) == 0:
             # Term 0 means PostgreSQL, where a gateway counts as leader while the
             # database responds.
-            self._database(group, before)
+            self._on_database_change(group, before)
         elif group.leader is None:
             text = f"{group.name} has no leader"
             self._add("no_leader", group.name, None, group.term, text)
         else:
             text = f"leads {group.name} in term {group.term}"
-            self._seen("leader", group.name, group.leader, text, group.term)
+            self._add_observed("leader", group.name, group.leader, text, group.term)
 
-    def _database(self, group: GroupReport, before: str | None) -> None:
+    def _on_database_change(self, group: GroupReport, before: str | None) -> None:
         if before is None:
             text = "the database answers"
             self._add("recovered", group.name, None, 0, text)
@@ -145,7 +151,7 @@ class Timeline:
             text = "the database does not answer"
             self._add("unreachable", group.name, None, 0, text)
 
-    def _version(self, group: GroupReport) -> None:
+    def _check_version(self, group: GroupReport) -> None:
         # Wait for a leader. Until then, the reporting replicas may be lagging, or may
         # be about to bootstrap a group whose first leader upgrades it at once.
         if group.leader is None or group.version is None:
@@ -156,35 +162,42 @@ class Timeline:
             text = f"{group.name} speaks version {group.version} now"
             self._add("upgraded", group.name, None, group.term, text)
 
-    def _seen(
+    def _add_observed(
         self, kind: EventKind, group: str, replica: str, text: str, term: int
     ) -> None:
-        done = self._unseen.pop((replica, kind), None)
-        if done is None or self._wall() - done.at > DONE_SECONDS_MAX:
+        action = self._unobserved_actions.pop((replica, kind), None)
+        if action is None or self._wall() - action.at > ATTRIBUTION_SECONDS_MAX:
             self._add(kind, group, replica, term, f"{replica} {text}")
         elif kind == "leader":
-            self._change(done, kind=kind, term=term, text=_led(done.text, group, term))
+            self._update(
+                action,
+                kind=kind,
+                term=term,
+                text=_with_leader_text(action.text, group, term),
+            )
 
     # --- Operator actions ---
 
-    def noted(
+    def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
         """Record a user's action, merging it with the event that polling observes."""
-        seen_as = _SEEN_AS.get(kind, kind)
-        seen = self._newest(seen_as, replica)
-        if seen is None:
+        observed_as = _OBSERVED_AS.get(kind, kind)
+        observed = self._newest(observed_as, replica)
+        if observed is None:
             event = self._add(kind, group, replica, 0, text, by)
-            self._unseen[replica, seen_as] = event
-        elif seen_as == "leader":
-            self._change(seen, text=_led(text, group, seen.term), by=by)
+            self._unobserved_actions[replica, observed_as] = event
+        elif observed_as == "leader":
+            self._update(
+                observed, text=_with_leader_text(text, group, observed.term), by=by
+            )
         else:
-            self._change(seen, kind=kind, text=text, by=by)
+            self._update(observed, kind=kind, text=text, by=by)
 
     def _newest(self, kind: EventKind, replica: str | None) -> Event | None:
         """Return the newest matching event, if it is recent and has no user yet."""
         for _, event in reversed(self._events.values()):
-            if self._wall() - event.at > DONE_SECONDS_MAX:
+            if self._wall() - event.at > ATTRIBUTION_SECONDS_MAX:
                 return None
             if (event.kind, event.replica) == (kind, replica):
                 return event if event.by is None else None
@@ -203,20 +216,20 @@ class Timeline:
     ) -> Event:
         self._last_id += 1
         event = Event(self._last_id, self._wall(), kind, group, replica, term, text, by)
-        self._keep(event)
+        self._store(event)
         if len(self._events) > TIMELINE_EVENTS_MAX:
             del self._events[next(iter(self._events))]
         return event
 
-    def _change(self, event: Event, **changes: object) -> None:
+    def _update(self, event: Event, **changes: object) -> None:
         if event.id in self._events:
-            self._keep(msgspec.structs.replace(event, **changes))
+            self._store(msgspec.structs.replace(event, **changes))
 
-    def _keep(self, event: Event) -> None:
+    def _store(self, event: Event) -> None:
         self.position += 1
         self._events[event.id] = self.position, event
-        self._happened(event)
+        self._on_event(event)
 
 
-def _led(text: str, group: str, term: int) -> str:
+def _with_leader_text(text: str, group: str, term: int) -> str:
     return f"{text}, which leads {group} in term {term}"

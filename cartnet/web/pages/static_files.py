@@ -14,7 +14,7 @@ from html import escape
 from pathlib import Path
 from typing import Final
 
-from cartnet.config.shop import Shop
+from cartnet.config.shop import ShopConfig
 
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""
@@ -36,13 +36,13 @@ SHOP: Final = "index.html"
 """The file name of the shop's page."""
 
 _TITLE: Final = re.compile(rb"<title>.*</title>")
-_FOR_EVER: Final = "public, max-age=31536000, immutable"
-_ASK_FIRST: Final = "no-cache"
+_CACHE_FOREVER: Final = "public, max-age=31536000, immutable"
+_REVALIDATE: Final = "no-cache"
 _GZIP_REFUSED: Final = re.compile(r";\s*q=0(\.0*)?$")
 
 
 @dataclass(frozen=True)
-class File:
+class StaticFile:
     """One file, ready to be served.
 
     :ivar zipped: the gzip-compressed body, or None if that would not be smaller.
@@ -51,10 +51,10 @@ class File:
     body: bytes
     zipped: bytes | None
     headers: dict[str, str]
-    tag: str
+    etag: str
 
     @classmethod
-    def of(cls, name: str, body: bytes, cache_control: str) -> File:
+    def build(cls, name: str, body: bytes, cache_control: str) -> StaticFile:
         zipped = gzip.compress(body, mtime=0)
         headers = {
             "Content-Type": TYPES.get(Path(name).suffix, "application/octet-stream"),
@@ -64,28 +64,30 @@ class File:
         smaller = zipped if len(zipped) < len(body) else None
         return cls(body, smaller, headers, sha256(body).hexdigest()[:32])
 
-    def answer(
+    def render(
         self, accept_encoding: str, if_none_match: str
     ) -> tuple[int, dict[str, str], bytes]:
         """Return the status, headers and body for a request with these headers."""
-        zipped = self.zipped if _takes_gzip(accept_encoding) else None
-        tag = f'"{self.tag}"' if zipped is None else f'"{self.tag}-gzip"'
+        zipped = self.zipped if _accepts_gzip(accept_encoding) else None
+        tag = f'"{self.etag}"' if zipped is None else f'"{self.etag}-gzip"'
         headers = {**self.headers, "ETag": tag}
-        known = [each.strip().removeprefix("W/") for each in if_none_match.split(",")]
-        if tag in known or "*" in known:
+        cached_tags = [
+            each.strip().removeprefix("W/") for each in if_none_match.split(",")
+        ]
+        if tag in cached_tags or "*" in cached_tags:
             return 304, headers, b""
         if zipped is None:
             return 200, headers, self.body
         return 200, {**headers, "Content-Encoding": "gzip"}, zipped
 
 
-class Pages:
+class StaticFiles:
     """The files of a folder: ``*.html`` files are pages, and the rest are assets.
 
     :ivar version: the hash of all assets.
     """
 
-    def __init__(self, folder: Path, shop: Shop | None = None) -> None:
+    def __init__(self, folder: Path, shop: ShopConfig | None = None) -> None:
         """:param shop: supplies the shop's name and currency for the pages."""
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
@@ -98,45 +100,50 @@ class Pages:
         for name in assets:
             digest.update(sha256(name.encode()).digest() + sha256(found[name]).digest())
         self.version = digest.hexdigest()[:16]
-        self._assets = {name: File.of(name, found[name], _FOR_EVER) for name in assets}
-        here = f"{STATIC}{self.version}/".encode()
-        shop = shop or Shop()
+        self._assets = {
+            name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
+        }
+        versioned_prefix = f"{STATIC}{self.version}/".encode()
+        shop = shop or ShopConfig()
         self._texts = {
-            name: _named(found[name].replace(STATIC.encode(), here), shop)
+            name: _insert_shop_settings(
+                found[name].replace(STATIC.encode(), versioned_prefix), shop
+            )
             for name in pages
         }
         self._pages = {
-            name: File.of(name, self._texts[name], _ASK_FIRST) for name in pages
+            name: StaticFile.build(name, self._texts[name], _REVALIDATE)
+            for name in pages
         }
 
-    def page(self, name: str) -> File | None:
+    def page(self, name: str) -> StaticFile | None:
         """Return a page, such as ``index.html``."""
         return self._pages.get(name)
 
-    def titled(self, title: str, tags: str) -> File:
+    def shop_page_with_title(self, title: str, tags: str) -> StaticFile:
         """Return the shop's page with a different title, followed by ``tags``."""
         head = f"<title>{escape(title)}</title>\n{tags}".encode()
         text = _TITLE.sub(lambda _: head, self._texts[SHOP], count=1)
-        return File.of(SHOP, text, _ASK_FIRST)
+        return StaticFile.build(SHOP, text, _REVALIDATE)
 
-    def asset(self, version: str, name: str) -> File | None:
+    def asset(self, version: str, name: str) -> StaticFile | None:
         """Return an asset such as ``css/base.css``, if ``version`` is current."""
         return self._assets.get(name) if version == self.version else None
 
 
-def _named(page: bytes, shop: Shop) -> bytes:
+def _insert_shop_settings(page: bytes, shop: ShopConfig) -> bytes:
     """Insert the shop's name and currency, which scripts need at start-up."""
     name = escape(shop.name)
-    about = f'data-shop="{name}"'
+    attributes = f'data-shop="{name}"'
     if shop.decimals is not None:  # Otherwise the scripts fetch the value.
-        about += f' data-decimals="{shop.decimals}"'
+        attributes += f' data-decimals="{shop.decimals}"'
     if shop.currency is not None:
-        about += f' data-currency="{shop.currency}"'
-    page = page.replace(b"<html ", f"<html {about} ".encode(), 1)
+        attributes += f' data-currency="{shop.currency}"'
+    page = page.replace(b"<html ", f"<html {attributes} ".encode(), 1)
     return _TITLE.sub(lambda found: found[0].replace(b"cartnet", name.encode()), page)
 
 
-def _takes_gzip(accept_encoding: str) -> bool:
+def _accepts_gzip(accept_encoding: str) -> bool:
     for each in accept_encoding.split(","):
         name = each.partition(";")[0].strip().lower()
         if name in ("gzip", "*"):

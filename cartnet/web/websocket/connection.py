@@ -15,7 +15,7 @@ from twisted.protocols.tls import TLSMemoryBIOProtocol
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
     IDLE_SECONDS_MAX,
@@ -26,43 +26,47 @@ from cartnet.base.limits import (
     WEBSOCKET_PING_SECONDS,
     WEBSOCKET_PONG_SECONDS_MAX,
 )
-from cartnet.replication.replica.request_dispatcher import Bounds, Service, Serving
-from cartnet.web.http.cookies import session_in
-from cartnet.web.http.errors import Unfit
-from cartnet.web.http.responses import raw_refusal
+from cartnet.replication.replica.request_dispatcher import (
+    ConnectionLimits,
+    RequestDispatcher,
+    RequestService,
+)
+from cartnet.web.http.cookies import session_from_cookies
+from cartnet.web.http.errors import HttpStatusError
+from cartnet.web.http.responses import raw_error_response
 
 if TYPE_CHECKING:
     from autobahn.websocket.types import ConnectionRequest
     from twisted.python.failure import Failure
 
-TEXT_ALONE: Final = 1003
+UNSUPPORTED_DATA: Final = 1003
 LOGGED_OUT: Final = 4401
 IDLE: Final = 4408
 """WebSocket close codes (RFC 6455, 7.4). Those from 4000 up are cartnet's own."""
 
-_BOUNDS: Final = Bounds(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
+_BOUNDS: Final = ConnectionLimits(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
 
-_OF_A_SESSION: Final = frozenset({"watch_cart", "watch_cluster"})
+_SESSION_WATCHES: Final = frozenset({"watch_cart", "watch_cluster"})
 """The watches that end when the session that started them ends."""
 
 
-class Owner(Service, Protocol):
+class SocketOwner(RequestService, Protocol):
     """The interface of ``WebSocketServer`` that a connection uses."""
 
     unread_bytes: int
 
-    def came(self, socket: Socket) -> None: ...
+    def on_socket_opened(self, socket: WebSocketConnection) -> None: ...
 
-    def left(self, socket: Socket) -> None: ...
+    def on_socket_closed(self, socket: WebSocketConnection) -> None: ...
 
     def new_id(self) -> str: ...
 
-    def refused(self, who: str, reason: str) -> None: ...
+    def log_rejection(self, address: str, reason: str) -> None: ...
 
-    def is_too_much(self, unread_bytes: int) -> bool: ...
+    def exceeds_buffer_limit(self, unread_bytes: int) -> bool: ...
 
 
-class _Errors:
+class _ErrorOnlyLogger:
     """A logger for Autobahn that passes only errors. Bad client input is logged
     separately.
     """
@@ -76,37 +80,38 @@ class _Errors:
 
 
 @implementer(IPushProducer)
-class Socket(WebSocketServerProtocol):
+class WebSocketConnection(WebSocketServerProtocol):
     """One WebSocket connection.
 
-    It implements :class:`cartnet.replication.replica.request_dispatcher.Line`.
+    It implements
+    :class:`cartnet.replication.replica.request_dispatcher.RequestConnection`.
 
     :ivar address: the client's host.
     :ivar unread_bytes: the bytes written since the client stopped reading.
     """
 
     trusted = False
-    supervises = False
-    log = _Errors()
+    is_supervisor = False
+    log = _ErrorOnlyLogger()
 
-    def __init__(self, sockets: Owner, address: str, is_secure: bool) -> None:
+    def __init__(self, server: SocketOwner, address: str, is_secure: bool) -> None:
         super().__init__()
         self.address = address
         self._is_secure = is_secure
         self.unread_bytes = 0
-        self._sockets = sockets
-        self._serving = Serving(sockets, self, _BOUNDS)
+        self._server = server
+        self._dispatcher = RequestDispatcher(server, self, _BOUNDS)
         # Received messages that wait for the client to read, or for earlier requests to
         # finish.
-        self._held: deque[bytes] = deque()
-        self._holding = False
-        self._taking = False
+        self._queued: deque[bytes] = deque()
+        self._reading_paused = False
+        self._dispatching = False
         self._paused = False
         self._pinged = False
         self._unanswered_ping: bytes | None = None
         # When the incomplete message started, or when reading last resumed.
-        self._begun_at: float | None = None
-        self._heard_at = self._asked_at = sockets.clock.seconds()
+        self._message_started_at: float | None = None
+        self._last_data_at = self._last_request_at = server.clock.seconds()
         self._closing_since: float | None = None
 
     @property
@@ -118,10 +123,10 @@ class Socket(WebSocketServerProtocol):
     @property
     def session(self) -> str | None:
         """The session of the last login on this socket, or else the cookie's."""
-        return self._serving.session
+        return self._dispatcher.session
 
     @property
-    def is_live(self) -> bool:
+    def is_connected(self) -> bool:
         return bool(self.state == self.STATE_OPEN)
 
     # --- Interface for the request dispatcher ---
@@ -129,15 +134,15 @@ class Socket(WebSocketServerProtocol):
     @property
     def writable(self) -> bool:
         """Whether the socket is open and the client keeps up with reading."""
-        return self.is_live and not self._paused
+        return self.is_connected and not self._paused
 
     def write(self, line: bytes) -> None:
         """Send a message. A client that falls too far behind is disconnected."""
-        if self.is_live:
+        if self.is_connected:
             self._say(line)
-        if self._held:
+        if self._queued:
             # This response may have made room for a queued request.
-            self._take_held()
+            self._dispatch_queued()
 
     def _say(self, line: bytes) -> None:
         if len(line) <= WEBSOCKET_FRAME_BYTES_MAX:
@@ -156,12 +161,12 @@ class Socket(WebSocketServerProtocol):
             self.endMessage()
         if self._paused:
             self.unread_bytes += len(line)
-            self._sockets.unread_bytes += len(line)
-            if self._sockets.is_too_much(self.unread_bytes):
-                self._sockets.refused(self.address, "it does not read its answers")
+            self._server.unread_bytes += len(line)
+            if self._server.exceeds_buffer_limit(self.unread_bytes):
+                self._server.log_rejection(self.address, "it does not read its answers")
                 self.abort()
 
-    def idle(self) -> None:
+    def on_idle(self) -> None:
         """Do nothing: a WebSocket stays open when no request is in flight."""
 
     def abort(self) -> None:
@@ -186,13 +191,13 @@ class Socket(WebSocketServerProtocol):
         self._stream.unregisterProducer()
         self._stream.registerProducer(self, True)
         super().connectionMade()
-        self._sockets.came(self)
+        self._server.on_socket_opened(self)
 
     @override
     def onConnect(self, request: ConnectionRequest) -> None:
         """Take the session from the cookie of an already admitted client."""
         cookies = request.headers.get("cookie")
-        self._serving.session = session_in(cookies, secure=self._is_secure)
+        self._dispatcher.session = session_from_cookies(cookies, secure=self._is_secure)
 
     @override
     def sendHttpErrorResponse(
@@ -202,82 +207,90 @@ class Socket(WebSocketServerProtocol):
         responseHeaders: list[tuple[str, str]] | None = None,
     ) -> None:
         """Reject an invalid handshake (RFC 6455, 4.2.1) with a JSON error."""
-        self._sockets.refused(self.address, reason)
-        refused = Unfit(code, reason, dict(responseHeaders or []))
-        refusal = raw_refusal(refused, self._sockets.new_id(), secure=self._is_secure)
-        self.sendData(refusal)
+        self._server.log_rejection(self.address, reason)
+        error = HttpStatusError(code, reason, dict(responseHeaders or []))
+        response = raw_error_response(
+            error, self._server.new_id(), secure=self._is_secure
+        )
+        self.sendData(response)
 
     @override
     def _fail_connection(self, code: int = 1001, reason: str = "going away") -> None:
         """Log an invalid frame, then let Autobahn close the connection."""
-        self._sockets.refused(self.address, reason)
+        self._server.log_rejection(self.address, reason)
         super()._fail_connection(code, reason)
 
     def close(self, code: int, reason: str) -> None:
         """Start the closing handshake. Messages already written are sent first."""
-        if self.is_live:
+        if self.is_connected:
             self._end()
             self.sendCloseFrame(code, reason.encode())
 
-    def logged_out(self, session: str) -> None:
+    def on_logout(self, session: str) -> None:
         """Close the socket if it uses ``session``; otherwise end that session's
         watches.
 
         The socket that sent the logout stays open without a session.
         """
-        leaving = any(
-            in_hand.request.call == "logout" and in_hand.request.session == session
-            for in_hand in self._serving.in_hand.values()
+        sent_logout = any(
+            in_flight.request.call == "logout" and in_flight.request.session == session
+            for in_flight in self._dispatcher.in_flight.values()
         )
-        if session == self.session and not leaving:
+        if session == self.session and not sent_logout:
             self.close(LOGGED_OUT, "logged out")
             return
-        self._serving.end_watches(
-            lambda begun: begun.session == session and begun.call in _OF_A_SESSION,
-            Refused("unauthenticated", "the session has ended: log in"),
+        self._dispatcher.end_watches(
+            lambda request: (
+                request.session == session and request.call in _SESSION_WATCHES
+            ),
+            ApiError("unauthenticated", "the session has ended: log in"),
         )
 
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         super().connectionLost(reason)
         self._end()
-        self._sockets.left(self)
+        self._server.on_socket_closed(self)
 
     def _end(self) -> None:
-        self._held.clear()
-        self._serving.end()
-        self._sockets.unread_bytes -= self.unread_bytes
+        self._queued.clear()
+        self._dispatcher.end()
+        self._server.unread_bytes -= self.unread_bytes
         self.unread_bytes = 0
 
     def sweep(self, now: float) -> None:
         """Ping a silent client, and enforce the connection's timeouts."""
-        if not self.is_live:
+        if not self.is_connected:
             if self._closing_since is None:
                 self._closing_since = now
             elif now - self._closing_since > CLOSE_SECONDS_MAX:
                 self.abort()
             return
-        self._serving.expire(now)
-        silent = now - self._heard_at
-        if silent > WEBSOCKET_PING_SECONDS + WEBSOCKET_PONG_SECONDS_MAX:
-            self._sockets.refused(self.address, "it gives no sign of life")
+        self._dispatcher.expire(now)
+        silent_seconds = now - self._last_data_at
+        if silent_seconds > WEBSOCKET_PING_SECONDS + WEBSOCKET_PONG_SECONDS_MAX:
+            self._server.log_rejection(self.address, "it gives no sign of life")
             self.abort()
-        elif silent > WEBSOCKET_PING_SECONDS and not self._pinged:
+        elif silent_seconds > WEBSOCKET_PING_SECONDS and not self._pinged:
             self._pinged = True
             self.sendPing()
-        elif self._begun_at is not None and (
-            now - self._begun_at > UNFINISHED_LINE_SECONDS_MAX and not self._holding
+        elif self._message_started_at is not None and (
+            now - self._message_started_at > UNFINISHED_LINE_SECONDS_MAX
+            and not self._reading_paused
         ):
-            self._sockets.refused(self.address, "its message does not end")
+            self._server.log_rejection(self.address, "its message does not end")
             self.abort()
-        elif now - self._asked_at > IDLE_SECONDS_MAX and not self._serving.busy:
+        elif (
+            now - self._last_request_at > IDLE_SECONDS_MAX
+            and not self._dispatcher.is_busy
+        ):
             self.close(IDLE, "nothing was asked for a long time")
 
     # --- Input ---
 
     @override
     def dataReceived(self, data: bytes) -> None:
-        self._heard_at = self._sockets.clock.seconds()
+        self._last_data_at = self._server.clock.seconds()
         self._pinged = False
         super().dataReceived(data)
 
@@ -292,39 +305,39 @@ class Socket(WebSocketServerProtocol):
     @override
     def onMessageBegin(self, isBinary: bool) -> None:
         super().onMessageBegin(isBinary)
-        self._begun_at = self._heard_at
+        self._message_started_at = self._last_data_at
 
     @override
     def onMessage(self, payload: bytes, isBinary: bool) -> None:
-        self._begun_at = None
-        if not self.is_live:
+        self._message_started_at = None
+        if not self.is_connected:
             return
         if isBinary:
-            self.close(TEXT_ALONE, "messages are text")
+            self.close(UNSUPPORTED_DATA, "messages are text")
         else:
-            self._asked_at = self._heard_at
-            self._held.append(payload)
-            self._take_held()
+            self._last_request_at = self._last_data_at
+            self._queued.append(payload)
+            self._dispatch_queued()
 
-    def _take_held(self) -> None:
+    def _dispatch_queued(self) -> None:
         """Dispatch queued messages while there is room, and pause reading if any
         remain.
         """
-        if self._taking:
+        if self._dispatching:
             return  # An immediate response re-enters this method.
-        self._taking = True
+        self._dispatching = True
         try:
-            while self._held and not (self._paused or self._serving.full):
-                self._serving.take(self._held.popleft())
+            while self._queued and not (self._paused or self._dispatcher.is_full):
+                self._dispatcher.handle_line(self._queued.popleft())
         finally:
-            self._taking = False
-        if self.is_live and self._holding is not bool(self._held):
-            self._holding = not self._holding
-            if self._holding:
+            self._dispatching = False
+        if self.is_connected and self._reading_paused is not bool(self._queued):
+            self._reading_paused = not self._reading_paused
+            if self._reading_paused:
                 self._stream.pauseProducing()
             else:
-                if self._begun_at is not None:
-                    self._begun_at = self._sockets.clock.seconds()
+                if self._message_started_at is not None:
+                    self._message_started_at = self._server.clock.seconds()
                 self._stream.resumeProducing()
 
     # --- IPushProducer: backpressure ---
@@ -336,13 +349,13 @@ class Socket(WebSocketServerProtocol):
     def resumeProducing(self) -> None:  # noqa: N802 # Twisted's name
         """Resume dispatching now that the output buffer has drained."""
         self._paused = False
-        self._sockets.unread_bytes -= self.unread_bytes
+        self._server.unread_bytes -= self.unread_bytes
         self.unread_bytes = 0
         ping, self._unanswered_ping = self._unanswered_ping, None
         if ping is not None:
             self.onPing(ping)
-        self._serving.wake()
-        self._take_held()
+        self._dispatcher.wake()
+        self._dispatch_queued()
 
     def stopProducing(self) -> None:  # noqa: N802 # Twisted's name
         """Do nothing, because :meth:`connectionLost` follows."""

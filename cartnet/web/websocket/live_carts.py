@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING
 import msgspec
 from twisted.internet import defer
 
-from cartnet.base.errors import Refused
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.base.errors import ApiError
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.catalogue.cache import STALE_EVENTS_MAX
 
 if TYPE_CHECKING:
@@ -16,27 +16,27 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.replication.client.interfaces import Client, Following
+    from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.api.request_context import Asked
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.api.responses import PricedCart
     from cartnet.shop.api.router import Router
-    from cartnet.shop.catalogue.cache import Catalogue
+    from cartnet.shop.catalogue.cache import CatalogueCache
 
 _encode = msgspec.json.Encoder().encode
 
 
-class _Event(msgspec.Struct):
+class _CartEventHeader(msgspec.Struct):
     """The header of a shard's cart event. Without a version it has no cart."""
 
     version: int | None = None
     stale: bool = False
 
 
-_decode = msgspec.json.Decoder(_Event).decode
+_decode = msgspec.json.Decoder(_CartEventHeader).decode
 
 
-class Carts:
+class LiveCarts:
     """Manages the cart subscriptions of one console.
 
     They keep working while the inventory is down, with the last known names and prices
@@ -44,7 +44,7 @@ class Carts:
     """
 
     def __init__(
-        self, router: Router, catalogue: Catalogue, clock: IReactorTime
+        self, router: Router, catalogue: CatalogueCache, clock: IReactorTime
     ) -> None:
         """:param router: finds the shard of a session."""
         self._router = router
@@ -54,34 +54,34 @@ class Carts:
         self._live: dict[_LiveCart, None] = {}
         self._unlisten: Callable[[], object] | None = None
         # Each item's name and price, to detect the catalogue changes that affect carts.
-        self._tags: dict[str, tuple[str, int]] = {}
+        self._names_and_prices: dict[str, tuple[str, int]] = {}
         self._revision: int | None = None
 
-    async def watch(self, asked: Asked) -> Watching:
+    async def watch(self, context: RequestContext) -> WatchResult:
         """Start watching the session's cart and wait for its first event.
 
         :raises Refused: ``unauthenticated``; ``forbidden`` for the operator, who has no
             cart; ``unavailable`` if the shard does not respond in time.
         """
-        session = asked.request.session
-        shard = self._router.shard_of(asked.request)
+        session = context.request.session
+        shard = self._router.shard_of(context.request)
         assert session is not None, "a shard's is one"
-        live = _LiveCart(self, self._router.priced, shard, session)
+        live = _LiveCart(self, self._router.price_cart, shard, session)
         self._live[live] = None
         if self._unlisten is None:
-            self._unlisten = self._catalogue.listen(self._changed)
-        seconds = max(0.0, asked.deadline - self._clock.seconds())
+            self._unlisten = self._catalogue.listen(self._on_catalogue_change)
+        seconds = max(0.0, context.deadline - self._clock.seconds())
         try:
             await live.first.addTimeout(seconds, self._clock)
         except defer.TimeoutError:
             live.cancel()
-            raise Refused("unavailable", "the cart is not to be had now") from None
+            raise ApiError("unavailable", "the cart is not to be had now") from None
         except BaseException:
             live.cancel()
             raise
         # If the client is still connected, it subscribes before this timer fires.
-        self._clock.callLater(0, live.end_unwanted)
-        return Watching(live.subscribe)
+        self._clock.callLater(0, live.cancel_if_unsubscribed)
+        return WatchResult(live.subscribe)
 
     def stop(self) -> None:
         """Cancel all subscriptions."""
@@ -95,20 +95,20 @@ class Carts:
             self._unlisten = None
             self._revision = None
 
-    def _changed(self) -> None:
+    def _on_catalogue_change(self) -> None:
         """Resend the carts if a name or price changed. Stock changes are ignored."""
         changes = self._catalogue.changes(self._revision, hidden=False)
         self._revision = changes.revision
         if changes.full:
-            self._tags.clear()
-        concerned = changes.full
+            self._names_and_prices.clear()
+        affects_carts = changes.full
         for item in changes.items:
-            tag = item.name, item.price
-            concerned |= self._tags.get(item.id) != tag
-            self._tags[item.id] = tag
-        for gone in changes.removed:
-            concerned |= self._tags.pop(gone, None) is not None
-        if concerned:
+            name_and_price = item.name, item.price
+            affects_carts |= self._names_and_prices.get(item.id) != name_and_price
+            self._names_and_prices[item.id] = name_and_price
+        for removed_id in changes.removed:
+            affects_carts |= self._names_and_prices.pop(removed_id, None) is not None
+        if affects_carts:
             for live in list(self._live):
                 live.wake()
 
@@ -121,7 +121,7 @@ class _LiveCart:
 
     def __init__(
         self,
-        carts: Carts,
+        carts: LiveCarts,
         priced: Callable[[msgspec.Raw], PricedCart],
         shard: Client,
         session: str,
@@ -134,8 +134,8 @@ class _LiveCart:
         self._version = -1
         self._sent = b""
         self._stale_events = 0
-        self._watch: Following = shard.watch(
-            "watch_cart", dict, self._event, session=session, on_end=self._end
+        self._watch: WatchHandle = shard.watch(
+            "watch_cart", dict, self._on_event, session=session, on_end=self._on_error
         )
 
     def subscribe(self, sink: Sink) -> _LiveCart:
@@ -158,18 +158,18 @@ class _LiveCart:
         self._sink = None
         self._carts.forget(self)
 
-    def end_unwanted(self) -> None:
+    def cancel_if_unsubscribed(self) -> None:
         """Cancel the watch if the client left before it subscribed."""
         if self._sink is None:
             self.cancel()
 
-    def _event(self, raw: msgspec.Raw) -> None:
+    def _on_event(self, raw: msgspec.Raw) -> None:
         event = _decode(raw)
         self._stale_events = self._stale_events + 1 if event.stale else 0
         if self._stale_events >= STALE_EVENTS_MAX:
             # This replica may be partitioned from its group, so switch to another.
             self._stale_events = 0
-            self._watch.leave()
+            self._watch.fail_over()
         # A replica may lag, so never go back to an older version of the cart.
         if event.version is None or event.version < self._version:
             return
@@ -179,10 +179,10 @@ class _LiveCart:
             self.first.callback(None)
         self.wake()
 
-    def _end(self, refused: Refused) -> None:
+    def _on_error(self, error: ApiError) -> None:
         sink = self._sink
         self.cancel()
         if not self.first.called:
-            self.first.errback(refused)
+            self.first.errback(error)
         elif sink is not None:
-            sink.end(refused)
+            sink.end(error)

@@ -35,19 +35,19 @@ def event(log_format: str, **fields: object) -> LogEvent:
 
 
 class FormatTests(SynchronousTestCase):
-    def test_line(self) -> None:
+    def test_line_has_time_level_replica_term_and_message(self) -> None:
         line = format_line(event("leads {group}", group="s1"), "s1r0", 3)
 
         self.assertEqual(
             line, "2025-11-22T14:13:07.250Z info     s1r0 term=3 leads s1\n"
         )
 
-    def test_process(self) -> None:
+    def test_process_line_has_no_term(self) -> None:
         line = format_line(event("serving"), "cartnet", None)
 
         self.assertEqual(line, "2025-11-22T14:13:07.250Z info     cartnet serving\n")
 
-    def test_escapes(self) -> None:
+    def test_control_characters_are_escaped(self) -> None:
         line = format_line(event("{x}", x="a\nb\r\x1b[2J\x9b\u202e\u2028\\n"), "r", 1)
 
         self.assertTrue(
@@ -62,7 +62,7 @@ class FormatTests(SynchronousTestCase):
         self.assertTrue(line[:-1].isprintable())
         self.assertEqual(line[-1], "\n")
 
-    def test_long_message(self) -> None:
+    def test_long_message_is_truncated(self) -> None:
         text = "x" * (LOG_MESSAGE_CHARACTERS_MAX + 5)
 
         line = format_line(event("{x}", x=text), "r", 1)
@@ -101,7 +101,7 @@ class LogsTests(SynchronousTestCase):
             self.assertRegex(line, r"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z ")
         return [re.sub(r"^\S+ (\S+) +", r"\1 ", line) for line in text.splitlines()]
 
-    def test_private(self) -> None:
+    def test_folder_and_files_are_private(self) -> None:
         self.logs.replica_logger("s1r0", lambda: 1).info("x")
 
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
@@ -110,7 +110,7 @@ class LogsTests(SynchronousTestCase):
             {0o600},
         )
 
-    def test_own_file(self) -> None:
+    def test_replica_logs_to_its_own_file_and_the_process_file(self) -> None:
         term = [1]
         self.logs.replica_logger("s1r0", lambda: term[0]).info("a {x}", x=1)
         self.logs.replica_logger("s1r1", lambda: 7).warn("b")
@@ -132,7 +132,7 @@ class LogsTests(SynchronousTestCase):
             ],
         )
 
-    def test_failures(self) -> None:
+    def test_failure_is_logged_with_its_traceback(self) -> None:
         log = self.logs.replica_logger("it0", lambda: 1)
 
         with log.failuresHandled("applying"):
@@ -142,7 +142,7 @@ class LogsTests(SynchronousTestCase):
         self.assertIn("critical it0 term=1 applying\n    Traceback", text)
         self.assertIn("    builtins.ValueError: broken\n", text)
 
-    def test_noise(self) -> None:
+    def test_debug_and_factory_messages_are_omitted(self) -> None:
         log = self.logs.replica_logger("it0", lambda: 1)
 
         log.debug("x")
@@ -151,26 +151,26 @@ class LogsTests(SynchronousTestCase):
         self.assertEqual(self.lines("it0"), [])
         self.assertEqual(self.lines("cartnet"), [])
 
-    def test_everyone_hears_a_replica(self) -> None:
-        heard: list[LogEvent] = []
-        globalLogPublisher.addObserver(heard.append)
-        self.addCleanup(globalLogPublisher.removeObserver, heard.append)
+    def test_replica_events_reach_the_global_publisher(self) -> None:
+        events: list[LogEvent] = []
+        globalLogPublisher.addObserver(events.append)
+        self.addCleanup(globalLogPublisher.removeObserver, events.append)
         logs = Logs(self.folder)
         self.addCleanup(logs.close)
 
         logs.replica_logger("lb0", lambda: 1).info("hello")
 
-        self.assertIn("hello", [each["log_format"] for each in heard])
+        self.assertIn("hello", [each["log_format"] for each in events])
 
-    def test_folder_that_cannot_be_made(self) -> None:
+    def test_unusable_folder_raises_at_once(self) -> None:
         with self.assertRaises(OSError):
             Logs(self.folder / "cartnet.log" / "logs")
 
 
 class LoggedServiceTests(SynchronousTestCase):
-    def test_application(self) -> None:
-        heard: list[LogEvent] = []
-        publisher = LogPublisher(heard.append)
+    def test_application_logs_to_the_given_observer(self) -> None:
+        events: list[LogEvent] = []
+        publisher = LogPublisher(events.append)
         application = Application("x")
         inner = Service()
 

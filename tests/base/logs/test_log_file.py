@@ -22,18 +22,18 @@ class LogFileTests(SynchronousTestCase):
         self.addCleanup(file.close)
         return file
 
-    def test_only_for_its_owner(self) -> None:
+    def test_only_the_owner_can_read_it(self) -> None:
         self.open()
 
         self.assertEqual(stat.S_IMODE(self.path.stat().st_mode), 0o600)
 
-    def test_goes_on(self) -> None:
+    def test_reopened_file_is_appended_to(self) -> None:
         self.open().write("a\n")
         self.open().write("b\n")
 
         self.assertEqual(self.path.read_text(), "a\nb\n")
 
-    def test_bounded(self) -> None:
+    def test_full_file_is_rotated_and_oldest_deleted(self) -> None:
         file = self.open(bytes_max=10)
 
         for number in range(20):
@@ -45,7 +45,7 @@ class LogFileTests(SynchronousTestCase):
         self.assertEqual(self.path.read_text(), "line 0019\n")
         self.assertEqual((self.folder / "x.log.3").read_text(), "line 0016\n")
 
-    def test_two_processes(self) -> None:
+    def test_two_writers_lose_no_lines_during_rotation(self) -> None:
         one, other = self.open(bytes_max=40), self.open(bytes_max=40)
 
         for number in range(4):
@@ -58,7 +58,7 @@ class LogFileTests(SynchronousTestCase):
             [f"{who} {number:04}" for who in ("one", "oth") for number in range(4)],
         )
 
-    def test_renamed_and_deleted(self) -> None:
+    def test_renamed_or_deleted_file_is_recreated(self) -> None:
         file = self.open()
         file.write("a\n")
         old = self.path.rename(self.folder / "old")
@@ -90,7 +90,7 @@ class LogFileTests(SynchronousTestCase):
             self.path.read_text(), "... 2 events before this one were lost\nd\n"
         )
 
-    def test_tail(self) -> None:
+    def test_tail_returns_whole_lines_within_the_limits(self) -> None:
         file = self.open(bytes_max=2 * LOG_TAIL_BYTES_MAX)
         self.assertEqual(tail(self.path, 3), [])
         file.write("one\ntwo\n")

@@ -16,26 +16,26 @@ from twisted.logger import Logger, capturedLogs, formatEvent
 from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     ADMIN_COMMAND_SECONDS_MAX,
     ADMIN_CONNECTIONS_MAX,
     ADMIN_FAILURE_SECONDS,
-    ADMIN_FAILURES_FREE,
+    ADMIN_FAILURES_BEFORE_DELAY,
     ADMIN_LINE_BYTES_MAX,
     ADMIN_LINES_WAITING_MAX,
     ADMIN_UNFINISHED_SECONDS_MAX,
     CLOSE_SECONDS_MAX,
     IDLE_SECONDS_MAX,
-    STRANGERS_LINES_PER_MINUTE_MAX,
+    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
 )
 from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
-from cartnet.shop.api.admin_commands import VERBS
+from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 GREETING = "cartnet 0.6.0, cluster demo: 6 replicas here; help lists the commands\n> "
 LOOPBACK = IPv4Address("TCP", "127.0.0.1", 40_000)
-ELSEWHERE = IPv4Address("TCP", "192.0.2.7", 40_000)
+REMOTE = IPv4Address("TCP", "192.0.2.7", 40_000)
 
 
 class AdminTests(SynchronousTestCase):
@@ -51,18 +51,18 @@ class AdminTests(SynchronousTestCase):
         self.process = Process(self.world, self.clock, *names)
         self.successResultOf(self.process.start())
         self.ports = Ports(self.process)
-        self.left = 0
+        self.exit_count = 0
         self.factory = AdminFactory(
             self.clock,
             cluster_of(self.clock, self.process, self.ports),
             self.password,
-            self.leave,
+            self.on_exit,
             Logger(),
         )
         self.connect()
 
-    def leave(self) -> None:
-        self.left += 1
+    def on_exit(self) -> None:
+        self.exit_count += 1
 
     def connect(self) -> None:
         protocol = self.factory.buildProtocol(self.address)
@@ -73,19 +73,19 @@ class AdminTests(SynchronousTestCase):
         self.assertEqual(self.read(), GREETING)
 
     def read(self) -> str:
-        said: str = self.transport.value().decode()
+        output: str = self.transport.value().decode()
         self.transport.clear()
-        return said
+        return output
 
-    def say(self, data: bytes) -> str:
+    def send(self, data: bytes) -> str:
         self.protocol.dataReceived(data)
         return self.read()
 
     def type(self, command: str) -> str:
         """Send a command and return its reply, without the prompt that follows."""
-        said = self.say(command.encode() + b"\n")
-        self.assertTrue(said.endswith("> "), said)
-        return said.removesuffix("> ")
+        output = self.send(command.encode() + b"\n")
+        self.assertTrue(output.endswith("> "), output)
+        return output.removesuffix("> ")
 
     def json(self, command: str) -> Any:
         return json.loads(self.type(f"json {command}"))
@@ -225,7 +225,7 @@ class StockCommands(AdminTests):
         self.assertEqual(self.type("stock A"), "A  50\n")
         self.assertEqual(self.type("stock Z"), "error: no item is called Z\n")
 
-    def test_stock_out_of_form(self) -> None:
+    def test_invalid_stock_is_rejected(self) -> None:
         """A stock that is not an integer within the limits is rejected."""
         for quantity in ("-1", "1.5", "1000000001", "\u0663", "lots"):
             self.assertIn(
@@ -251,7 +251,7 @@ class StockCommands(AdminTests):
 
     def test_refusal(self) -> None:
         """An error from the inventory is printed as an error line."""
-        self.ports.refusal = Refused("unavailable", "it has no leader at the moment")
+        self.ports.refusal = ApiError("unavailable", "it has no leader at the moment")
 
         for command in ("stock", "stock A 5", "reset-inventory"):
             self.assertEqual(
@@ -266,7 +266,7 @@ class OtherCommands(AdminTests):
         """``help`` prints one line per command, or only the named command's line."""
         lines = self.type("help").splitlines()
 
-        self.assertEqual(len(lines), len(VERBS))
+        self.assertEqual(len(lines), len(ADMIN_COMMANDS))
         self.assertEqual(
             self.type("help kill"),
             "kill NAME  stops a replica at once, as a crash would\n",
@@ -287,20 +287,20 @@ class OtherCommands(AdminTests):
 
     def test_quit(self) -> None:
         """``quit`` closes the connection without stopping the process."""
-        self.assertEqual(self.say(b"quit\nlist\n"), "bye\n")
+        self.assertEqual(self.send(b"quit\nlist\n"), "bye\n")
 
         self.assertTrue(self.closed)
         self.clock.advance(1)
-        self.assertEqual(self.left, 0)
+        self.assertEqual(self.exit_count, 0)
 
     def test_exit(self) -> None:
         """``exit`` replies, closes the connection, and then stops the process."""
-        self.assertEqual(self.say(b"exit\n"), "stopping\n")
+        self.assertEqual(self.send(b"exit\n"), "stopping\n")
 
         self.assertTrue(self.closed)
-        self.assertEqual(self.left, 0)
+        self.assertEqual(self.exit_count, 0)
         self.clock.advance(0)
-        self.assertEqual(self.left, 1)
+        self.assertEqual(self.exit_count, 1)
 
     def test_failure(self) -> None:
         """An unexpected exception is logged, and its details are not sent to the
@@ -337,16 +337,16 @@ class OtherCommands(AdminTests):
         """Log lines about junk input are rate-limited, but changes are always logged."""
         with capturedLogs() as events:
             for _ in range(20):
-                self.say(b"x\n" * 10 + b"list\nkill s9\npassword x\n")
+                self.send(b"x\n" * 10 + b"list\nkill s9\npassword x\n")
                 self.connect()
-                self.say(b"GET / HTTP/1.1\n")
+                self.send(b"GET / HTTP/1.1\n")
                 self.connect()
-                self.say(b"\x16")
+                self.send(b"\x16")
                 self.connect()
             self.type("kill s1r0")
 
         lines = [formatEvent(event) for event in events]
-        self.assertEqual(len(lines), STRANGERS_LINES_PER_MINUTE_MAX + 3)
+        self.assertEqual(len(lines), UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX + 3)
         self.assertIn("the others are left out", lines[-3])
         self.assertEqual(lines[-1], "admin 127.0.0.1:40000: kill s1r0: ok")
 
@@ -358,13 +358,13 @@ class OtherCommands(AdminTests):
     def test_audit_of_what_is_no_command(self) -> None:
         """An unknown command is not logged, because it may be a mistyped password."""
         with capturedLogs() as events:
-            for slip in (
+            for typo in (
                 "Password hunter2",
                 "pasword hunter2",
                 "hunter2",
                 "json hunter2",
             ):
-                self.type(slip)
+                self.type(typo)
 
         lines = [formatEvent(event) for event in events]
         self.assertEqual(
@@ -376,31 +376,31 @@ class OtherCommands(AdminTests):
 class Connections(AdminTests):
     """Framing, ordering, limits and timeouts."""
 
-    def test_crlf_and_cuts(self) -> None:
+    def test_line_endings_and_split_lines(self) -> None:
         """Lines may end with LF or CRLF, and may be split across packets."""
-        self.assertEqual(self.say(b"leader s1\r\n"), "s1r0\n> ")
-        self.assertEqual(self.say(b"lead"), "")
-        self.assertEqual(self.say(b"er s1\nleader it\n"), "s1r0\n> it0\n> ")
+        self.assertEqual(self.send(b"leader s1\r\n"), "s1r0\n> ")
+        self.assertEqual(self.send(b"lead"), "")
+        self.assertEqual(self.send(b"er s1\nleader it\n"), "s1r0\n> it0\n> ")
 
     def test_telnet(self) -> None:
         """Telnet negotiation is skipped and never answered."""
         negotiation = b"\xff\xfd\x03\xff\xfb\x18\xff\xfa\x18\x00VT100\n\xff\xf0"
 
-        self.assertEqual(self.say(negotiation + b"leader s1\r\n"), "s1r0\n> ")
+        self.assertEqual(self.send(negotiation + b"leader s1\r\n"), "s1r0\n> ")
 
     def test_http_request(self) -> None:
         """A web page cannot post commands: an HTTP request closes the connection."""
-        said = self.say(b"POST / HTTP/1.1\r\nHost: x\r\n\r\nkill s1r0\r\n")
+        output = self.send(b"POST / HTTP/1.1\r\nHost: x\r\n\r\nkill s1r0\r\n")
 
-        self.assertEqual(said, "")
+        self.assertEqual(output, "")
         self.assertTrue(self.closed)
-        self.assertEqual(self.say(b"kill s1r0\r\n"), "")
+        self.assertEqual(self.send(b"kill s1r0\r\n"), "")
         self.assertEqual(self.world.events[-1], "it0 started")
 
     def test_pipelined_in_order(self) -> None:
         """A command waits for the one before it."""
         ending = self.world.ending["s1r0"] = Deferred()
-        self.assertEqual(self.say(b"kill s1r0\nleader it\n"), "")
+        self.assertEqual(self.send(b"kill s1r0\nleader it\n"), "")
 
         ending.callback(None)
 
@@ -409,7 +409,7 @@ class Connections(AdminTests):
     def test_too_many_at_once(self) -> None:
         """Reading pauses while too many commands are queued."""
         ending = self.world.ending["s1r0"] = Deferred()
-        self.say(b"kill s1r0\n" + b"leader it\n" * ADMIN_LINES_WAITING_MAX)
+        self.send(b"kill s1r0\n" + b"leader it\n" * ADMIN_LINES_WAITING_MAX)
         self.assertEqual(self.transport.producerState, "paused")
 
         ending.callback(None)
@@ -420,7 +420,7 @@ class Connections(AdminTests):
     def test_slow_reader(self) -> None:
         """No commands run while the client is not reading its replies."""
         self.protocol.pauseProducing()
-        self.assertEqual(self.say(b"leader it\n"), "")
+        self.assertEqual(self.send(b"leader it\n"), "")
 
         self.protocol.resumeProducing()
 
@@ -428,16 +428,18 @@ class Connections(AdminTests):
 
     def test_long_line(self) -> None:
         """An overlong line closes the connection, after earlier lines are answered."""
-        said = self.say(b"leader it\n" + b"x" * (ADMIN_LINE_BYTES_MAX + 10))
+        output = self.send(b"leader it\n" + b"x" * (ADMIN_LINE_BYTES_MAX + 10))
 
-        self.assertEqual(said, "it0\n> error: a line may have at most 4096 bytes\n")
+        self.assertEqual(output, "it0\n> error: a line may have at most 4096 bytes\n")
         self.assertTrue(self.closed)
 
     def test_binary(self) -> None:
         """Binary input gives an error, and the connection stays usable."""
         self.assertEqual(self.type("leader it"), "it0\n")
-        self.assertIn("error: there is no command", self.say(b"\x16\x03\x01\xfe\x80\n"))
-        self.assertEqual(self.say(b"\0\x08\x7f\n"), "> ")
+        self.assertIn(
+            "error: there is no command", self.send(b"\x16\x03\x01\xfe\x80\n")
+        )
+        self.assertEqual(self.send(b"\0\x08\x7f\n"), "> ")
         self.assertEqual(self.type("leader it"), "it0\n")
 
     def test_other_protocols(self) -> None:
@@ -446,19 +448,19 @@ class Connections(AdminTests):
         hello = b"\x16\x03\x01\x00\xf8\x01\x00\x00\xf4\x03\x03" + bytes(32)
         for sent in (hello + b"\x20" + session_id, b"\0\x03\0\x10!\x12\xa4B\nexit\n"):
             self.connect()
-            self.assertEqual(self.say(sent), "")
+            self.assertEqual(self.send(sent), "")
             self.assertTrue(self.closed)
-            self.assertEqual(self.say(b"exit\n"), "")
+            self.assertEqual(self.send(b"exit\n"), "")
 
         self.clock.advance(1)
-        self.assertEqual(self.left, 0)
+        self.assertEqual(self.exit_count, 0)
 
     def test_half_close(self) -> None:
         """After a half-close, queued commands are answered before the connection
         closes.
         """
         ending = self.world.ending["s1r0"] = Deferred()
-        self.say(b"kill s1r0\nleader it\n")
+        self.send(b"kill s1r0\nleader it\n")
         self.protocol.readConnectionLost()
         self.assertFalse(self.closed)
 
@@ -472,7 +474,7 @@ class Connections(AdminTests):
         dropped.
         """
         ending = self.world.ending["s1r0"] = Deferred()
-        self.say(b"kill s1r0\nkill s1r1\n")
+        self.send(b"kill s1r0\nkill s1r1\n")
         self.protocol.connectionLost()
 
         ending.callback(None)
@@ -494,23 +496,23 @@ class Connections(AdminTests):
     def test_unfinished_line(self) -> None:
         """An unfinished line times out, even while bytes keep trickling in."""
         for _ in range(int(ADMIN_UNFINISHED_SECONDS_MAX) + 1):
-            self.say(b"x")
+            self.send(b"x")
             self.clock.advance(1)
 
         self.assertTrue(self.closed)
 
     def test_finished_line_disarms(self) -> None:
         """Finishing a line cancels its timeout."""
-        self.say(b"leader")
-        self.say(b" it\n")
+        self.send(b"leader")
+        self.send(b" it\n")
         self.clock.advance(ADMIN_UNFINISHED_SECONDS_MAX + 1)
 
         self.assertFalse(self.closed)
 
-    def test_command_without_end(self) -> None:
+    def test_command_timeout(self) -> None:
         """A command that takes too long times out, and the connection stays usable."""
         self.world.ending["s1r0"] = Deferred()
-        self.say(b"kill s1r0\n")
+        self.send(b"kill s1r0\n")
 
         self.clock.advance(ADMIN_COMMAND_SECONDS_MAX)
 
@@ -532,20 +534,20 @@ class Connections(AdminTests):
 
     def test_no_timers_left(self) -> None:
         """A closed connection leaves no timers behind."""
-        self.say(b"unfinished")
+        self.send(b"unfinished")
         self.protocol.connectionLost()
 
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
         self.connect()
-        self.say(b"quit\n")
+        self.send(b"quit\n")
         self.assertTrue(self.closed)
         self.protocol.connectionLost()
 
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
 
-class _Remembering(AdminFactory):
+class _RecordingFactory(AdminFactory):
     """An admin factory that keeps its most recent protocol in ``built``."""
 
     built: Any = None
@@ -565,7 +567,7 @@ class UnreadTests(TestCase):
         """A client that never reads its replies is aborted after the idle timeout."""
         clock = Clock()
         process = Process(World(), clock, "s1r0")
-        factory = _Remembering(
+        factory = _RecordingFactory(
             clock, cluster_of(clock, process, Ports()), None, lambda: None, Logger()
         )
         network: Any = reactor
@@ -592,7 +594,7 @@ class Password(AdminTests):
     """An admin port that requires a password."""
 
     password = "correct horse"
-    address = ELSEWHERE
+    address = REMOTE
 
     def test_required(self) -> None:
         """Before the password is given, only help, password and quit are allowed."""
@@ -604,10 +606,10 @@ class Password(AdminTests):
             {"error": {"code": "unauthenticated", "message": "password required"}},
         )
         self.assertIn("kill NAME", self.type("help"))
-        self.assertEqual(self.say(b"quit\n"), "bye\n")
+        self.assertEqual(self.send(b"quit\n"), "bye\n")
         self.assertNotIn("s1r0 crashed", self.world.events)
 
-    def test_given(self) -> None:
+    def test_password_authenticates_connection(self) -> None:
         """The password authenticates only the connection that sent it."""
         self.assertEqual(self.type("password wrong"), "error: wrong password\n")
         self.assertEqual(self.type("leader s1"), "error: password required\n")
@@ -620,7 +622,7 @@ class Password(AdminTests):
 
     def test_guessing(self) -> None:
         """After too many wrong passwords a host must wait, even with the right one."""
-        for _ in range(ADMIN_FAILURES_FREE):
+        for _ in range(ADMIN_FAILURES_BEFORE_DELAY):
             self.type("password wrong")
         self.connect()
         self.assertEqual(
@@ -632,7 +634,7 @@ class Password(AdminTests):
 
         self.assertEqual(self.type("password correct horse"), "ok\n")
 
-    def test_exit_from_elsewhere(self) -> None:
+    def test_remote_exit_needs_confirmation(self) -> None:
         """``exit`` from another machine requires the cluster's name as confirmation."""
         self.type("password correct horse")
         self.assertEqual(
@@ -640,7 +642,7 @@ class Password(AdminTests):
             "error: this stops all replicas of this process; to go ahead: exit demo\n",
         )
 
-        self.assertEqual(self.say(b"exit demo\n"), "stopping\n")
+        self.assertEqual(self.send(b"exit demo\n"), "stopping\n")
 
 
 class LocalSocket(AdminTests):
@@ -650,4 +652,4 @@ class LocalSocket(AdminTests):
 
     def test_exit(self) -> None:
         """A UNIX socket is local, so ``exit`` needs no confirmation."""
-        self.assertEqual(self.say(b"exit\n"), "stopping\n")
+        self.assertEqual(self.send(b"exit\n"), "stopping\n")

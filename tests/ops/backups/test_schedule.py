@@ -19,7 +19,7 @@ from cartnet.base import versions
 from cartnet.config.configuration import Backups, Configuration
 from cartnet.ops.backups import schedule
 from cartnet.replication.replica.status import BackupStatus
-from cartnet.tools.backup.archive import Writer, written
+from cartnet.tools.backup.archive import BackupWriter, create_archive
 from tests.shop.memory import counting_bytes, memory_seams
 from tests.verification.offline.cluster_files import topology
 
@@ -34,14 +34,14 @@ class ScheduleTests(SynchronousTestCase):
         self.folder = Path(self.mktemp())
         self.clock = Clock()
         self.clock.advance(1_000 * DAY)
-        self.seams = memory_seams(self.clock, counting_bytes())
+        self.environment = memory_seams(self.clock, counting_bytes())
         self.events: list[Any] = []
         self.ids = {group.name: f"first-{group.name}" for group in topology().groups}
         self.outcome: Deferred[Any] | None = None
-        self.schedule = schedule.Schedule(
+        self.schedule = schedule.BackupSchedule(
             Configuration(topology(), backups=Backups(self.folder, 24, 2)),
             None,
-            self.seams,
+            self.environment,
             Logger(observer=cast("Any", self.events.append)),
         )
         patched = patch.object(schedule, "getProcessOutputAndValue", self.run_command)
@@ -60,13 +60,13 @@ class ScheduleTests(SynchronousTestCase):
         outcome, self.outcome = self.outcome, None
         if outcome is not None:
             return outcome
-        self.write(Path(command[-1]), self.seams.wall())
+        self.write(Path(command[-1]), self.environment.wall())
         return succeed((b"", b"", 0))
 
     def write(self, file: Path, at: float) -> Path:
         self.folder.mkdir(exist_ok=True)
-        with written(file) as archive:
-            writer = Writer(archive, credentials=True)
+        with create_archive(file) as archive:
+            writer = BackupWriter(archive, credentials=True)
             for group in topology().groups:
                 row = [1, self.ids[group.name], 0, versions.NEWEST, 0]
                 writer.write([("machine", [row])], group.kind)
@@ -76,7 +76,7 @@ class ScheduleTests(SynchronousTestCase):
         return file
 
     def write_dated(self, seconds_ahead: float) -> Path:
-        at = self.seams.wall() + seconds_ahead
+        at = self.environment.wall() + seconds_ahead
         name = f"cartnet-{datetime.fromtimestamp(at, UTC):%Y%m%d-%H%M%S}.backup"
         return self.write(self.folder / name, at)
 
@@ -93,10 +93,10 @@ class ScheduleTests(SynchronousTestCase):
 
     def test_each_day(self) -> None:
         """One backup is made per day despite leader changes, and old ones are deleted."""
-        self.task.led()
+        self.task.on_elected()
         [first] = self.files()
-        self.task.deposed()
-        self.task.led()
+        self.task.on_step_down()
+        self.task.on_elected()
         self.assertEqual(self.files(), [first])
 
         self.pass_days(3)
@@ -117,9 +117,9 @@ class ScheduleTests(SynchronousTestCase):
 
     def test_handover_within_the_process(self) -> None:
         """Backups continue if the old leader steps down after the new one is elected."""
-        self.task.led()
-        self.schedule.leader_task().led()
-        self.task.deposed()
+        self.task.on_elected()
+        self.schedule.leader_task().on_elected()
+        self.task.on_step_down()
 
         self.pass_days(1)
 
@@ -128,7 +128,7 @@ class ScheduleTests(SynchronousTestCase):
     def test_failure(self) -> None:
         """A failure is logged and reported until the next attempt succeeds."""
         self.outcome = succeed((b"", b"cartnet: waiting\ncartnet: disk full\n", 1))
-        self.task.led()
+        self.task.on_elected()
         self.assertEqual(self.events[-1]["why"], "disk full")
         self.assertEqual(self.status().failure, "disk full")
 
@@ -139,7 +139,7 @@ class ScheduleTests(SynchronousTestCase):
     def test_killed(self) -> None:
         """A command that is killed does not end the schedule."""
         self.outcome = fail(Failure(cast("Any", (b"", b"", 9))))
-        self.task.led()
+        self.task.on_elected()
         self.assertIn("killed by signal 9", str(self.status().failure))
 
         self.clock.advance(schedule.CHECK_SECONDS)
@@ -149,7 +149,7 @@ class ScheduleTests(SynchronousTestCase):
     def test_unusable_folder(self) -> None:
         self.folder.write_text("a file")
 
-        self.task.led()
+        self.task.on_elected()
 
         self.assertEqual(self.status().failure, f"{self.folder}: Not a directory")
 
@@ -157,35 +157,35 @@ class ScheduleTests(SynchronousTestCase):
         """A file dated in the future neither stops backups nor counts for ``keep``."""
         future = self.write_dated(400 * DAY)
 
-        self.task.led()
+        self.task.on_elected()
         self.pass_days(3)
 
         self.assertEqual(len(self.files()), 3)
-        self.assertEqual(self.status().last_good_at, self.seams.wall())
+        self.assertEqual(self.status().last_good_at, self.environment.wall())
         [warning] = self.status().warnings
         self.assertRegex(warning, f"^{future.name} .* dated in the future")
 
     def test_future_modification_time(self) -> None:
         """A modification time in the future does not make an old backup look new."""
         old = self.write_dated(-2 * DAY)
-        os.utime(old, (0, self.seams.wall() + 400 * DAY))
+        os.utime(old, (0, self.environment.wall() + 400 * DAY))
 
-        self.task.led()
+        self.task.on_elected()
 
         self.assertEqual(len(self.files()), 2)
 
     def test_lagging_file_server(self) -> None:
         """An old modification time does not make a new backup look due."""
         new = self.write_dated(-60)
-        os.utime(new, (0, self.seams.wall() - 2 * DAY))
+        os.utime(new, (0, self.environment.wall() - 2 * DAY))
 
-        self.task.led()
+        self.task.on_elected()
 
         self.assertEqual(self.files(), [new])
 
     def test_lost_data(self) -> None:
         """Backups made after any group lost its data never displace the older ones."""
-        self.task.led()
+        self.task.on_elected()
         for lost in (["s1"], list(self.ids)):
             self.pass_days(3)
             before = self.files()
@@ -200,7 +200,7 @@ class ScheduleTests(SynchronousTestCase):
         """A backup of the empty shop is not the real shop's last good backup."""
         real, ids = self.write_dated(-HOUR), self.ids
         self.ids = dict.fromkeys(ids, "empty")
-        self.task.led()
+        self.task.on_elected()
         self.ids = ids
 
         self.clock.advance(schedule.CHECK_SECONDS)
@@ -214,7 +214,7 @@ class ScheduleTests(SynchronousTestCase):
         damaged.write_bytes(damaged.read_bytes()[:-40])
         manual = self.write(self.folder / "cartnet-0-manual.backup", 0)
 
-        self.task.led()
+        self.task.on_elected()
         self.pass_days(3)
 
         self.assertEqual(self.files()[:2], [manual, damaged])
@@ -226,6 +226,6 @@ class ScheduleTests(SynchronousTestCase):
         """A half-written file left by a killed command is eventually deleted."""
         part = self.write(self.folder / ".cartnet-19700101-000000.backup.part", 0)
 
-        self.task.led()
+        self.task.on_elected()
 
         self.assertFalse(part.exists())

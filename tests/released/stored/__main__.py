@@ -17,7 +17,7 @@ from tests.released.stored.history import History
 from tests.released.stored.record import Record
 from tests.released.stored.shop import ARCHIVE, Shop, shop_in
 from tests.released.write_files import lose_file, without_owner
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 DAYS_AGO: Final = 15
 """The shop's age, enough for payments to be overdue and failing webhooks stopped."""
@@ -65,7 +65,7 @@ def replace_member(shop: Shop) -> None:
     shop.tool("ctl", "add-replica", "s1", cluster.addresses["s1r3"])
     cluster.stop()
     shop.start()
-    eventually(lambda: "learner" not in cluster.do("list"), "s1r3 votes")
+    eventually(lambda: "learner" not in cluster.admin_command("list"), "s1r3 votes")
     shop.tool("ctl", "remove-replica", "s1r0")
     cluster.stop()
     for path in cluster.folder.glob("db/s1r0.db*"):
@@ -84,7 +84,7 @@ def write_replicas(shop: Shop, kept: Path) -> Record:
     shop.start()
     lose_file(cluster, "it1")
     # it2 keeps its write-ahead log, and will need a snapshot.
-    cluster.do("kill it2")
+    cluster.admin_command("kill it2")
     history.sell()
     history.leave_loose_ends()
     eventually(lambda: not history.record.waiting(shop)["webhook:warehouse"], "sent")

@@ -9,9 +9,9 @@ from typing import Any, Final
 
 from tests.released.stored.record import Record
 from tests.released.stored.shop import OPERATOR_PASSWORD, Shop
+from tests.system.conditions import eventually
 from tests.system.customers import PASSWORD
-from tests.system.lines import Line
-from tests.system.waiting import eventually
+from tests.system.line_clients import LineClient
 
 PICTURE: Final = base64.b64decode(
     "R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7"
@@ -99,7 +99,7 @@ class History:
             "args": {"contact": CONTACT},
             "key": state,
         }
-        order = self.record.ask(self._shop, question)["ok"]
+        order = self.record.send(self._shop, question)["ok"]
         self._repeatable.append(question)
         self.record.orders[state] = order["id"]
         if paid:
@@ -162,7 +162,7 @@ class History:
         self._fill_cart("ann", "CH 1042/b", "tea")
         refused = {"expected_total": 1}
         question = {"as": "ann", "call": "checkout", "args": refused, "key": "cheap"}
-        assert "error" in self.record.ask(self._shop, question)
+        assert "error" in self.record.send(self._shop, question)
         self._repeatable.append(question)
         reset = self._call("operator", "create_reset", user="ann")
         self.record.reset_token = reset["token"]
@@ -189,7 +189,7 @@ class History:
             )
             self._fill_cart(user, "tea")
             session = self.record.sessions[user]
-            with Line(self._shop.cluster.balancers[0]) as line:
+            with LineClient(self._shop.cluster.balancers[0]) as line:
                 line.request("checkout", args, session=session, key="cut off")
                 assert line.receive()["error"]["code"] == "timeout"
             self.record.pending.append(self._call(user, "get_cart")["pending"])

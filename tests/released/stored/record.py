@@ -10,9 +10,9 @@ from typing import Any, Final
 
 import msgspec
 
-from tests.released.files import as_then, lasting
+from tests.released.files import without_new_fields, without_volatile
 from tests.released.stored.shop import Shop
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 FILE_NAME: Final = "record.json"
 
@@ -54,16 +54,16 @@ class Record(msgspec.Struct):
 
     def call(self, shop: Shop, user: str, call: str, /, **args: Any) -> dict[str, Any]:
         """Make a call that must succeed."""
-        answer = self.ask(shop, {"as": user, "call": call, "args": args})
-        assert "ok" in answer, (call, args, answer)
-        return dict(answer["ok"])
+        response = self.send(shop, {"as": user, "call": call, "args": args})
+        assert "ok" in response, (call, args, response)
+        return dict(response["ok"])
 
-    def ask(self, shop: Shop, question: dict[str, Any]) -> dict[str, Any]:
+    def send(self, shop: Shop, question: dict[str, Any]) -> dict[str, Any]:
         """Send a request with the session of the user that it names."""
         request = dict(question)
         if user := request.pop("as"):
             request["session"] = self.sessions[user]
-        return shop.ask(request)
+        return shop.send(request)
 
     def log_in(self, shop: Shop, *users: str) -> None:
         """Log these users in. The default is every user who has a password."""
@@ -87,8 +87,8 @@ class Record(msgspec.Struct):
             lambda: self.waiting(shop)["webhook:warehouse"] == 0,
             "the webhook is served",
         )
-        answers = [self.ask(shop, question) for question in self.questions]
-        return [self._stable(lasting(answer)) for answer in answers]
+        answers = [self.send(shop, question) for question in self.questions]
+        return [self._stable(without_volatile(response)) for response in answers]
 
     def verify(self, shop: Shop, *, restored: bool = False) -> None:
         """Check that the shop gives the recorded responses and has its pictures.
@@ -100,7 +100,11 @@ class Record(msgspec.Struct):
             both = json.loads(re.sub(r'("cursor": ")\w+', r"\1", json.dumps(both)))
         pairs = zip(*both, strict=True)
         for question, (today, released) in zip(self.questions, pairs, strict=True):
-            assert as_then(today, released) == released, (question, today, released)
+            assert without_new_fields(today, released) == released, (
+                question,
+                today,
+                released,
+            )
         for name, digest in self.pictures.items():
             assert sha256(shop.http(f"/pictures/{name}")).hexdigest() == digest
 

@@ -16,10 +16,10 @@ from uuid import uuid4
 
 from tests.postgres.server import Server
 from tests.released import LATEST, clock, source
-from tests.released.files import ask
-from tests.system.clusters import Cluster, free_ports, running
-from tests.system.test_receivers import Receiver
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
+from tests.released.files import send_with_retry
+from tests.system.clusters import ProcessCluster, free_ports, temporary_cluster
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
+from tests.system.test_receivers import ScriptedWebhook
 
 ARCHIVE: Final = f"shop-{LATEST}"
 OPERATOR_PASSWORD: Final = "of the operator"
@@ -67,11 +67,13 @@ class Shop:
     :param server: the PostgreSQL server that has ``database``, if the shop uses one.
     """
 
-    def __init__(self, cluster: Cluster, server: Server | None, database: str) -> None:
+    def __init__(
+        self, cluster: ProcessCluster, server: Server | None, database: str
+    ) -> None:
         self.cluster = cluster
         self.server, self.database = server, database
         self.books_port, warehouse_port, mail_port = free_ports(3)
-        self.warehouse = Receiver(warehouse_port)
+        self.warehouse = ScriptedWebhook(warehouse_port)
         self._settings = SETTINGS.format(
             password=OPERATOR_PASSWORD,
             books=self.books_port,
@@ -127,7 +129,7 @@ class Shop:
         self.cluster.start("all", *options, wrapper=wrapper)
         eventually(lambda: self._times_serving() > before, "the shop serves")
         # A balancer answers this once it has the catalogue, which carts need.
-        self.ask({"call": "watch_inventory", "args": {}})
+        self.send({"call": "watch_inventory", "args": {}})
 
     def _times_serving(self) -> int:
         self.cluster.check_running()
@@ -150,9 +152,9 @@ class Shop:
         assert done.returncode == 0, done
         return done.stdout
 
-    def ask(self, request: dict[str, Any]) -> dict[str, Any]:
+    def send(self, request: dict[str, Any]) -> dict[str, Any]:
         """Send a request to the balancer, retrying after transient errors."""
-        return ask(self.cluster.balancers[0], request)
+        return send_with_retry(self.cluster.balancers[0], request)
 
     def http(self, path: str, session: str = "", picture: bytes | None = None) -> bytes:
         """Get a path from the console, or post a picture to it."""
@@ -176,7 +178,7 @@ def shop_in(
     groups = {"lb": 1, **dict.fromkeys(shards, 0)} if server else GROUPS
     database = f"stored_{uuid4().hex}"
     engine = server.database(database) if server else ""
-    with running(folder, groups, engine=engine) as cluster:
+    with temporary_cluster(folder, groups, engine=engine) as cluster:
         shop = Shop(cluster, server, database)
         try:
             yield shop

@@ -19,8 +19,8 @@ from tests.released import LATEST, extract, source
 from tests.released.stored.history import CONTACT
 from tests.released.stored.record import Record
 from tests.released.stored.shop import ARCHIVE, Shop, shop_in
-from tests.system.test_receivers import Receiver
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
+from tests.system.test_receivers import ScriptedWebhook
 
 Rows = dict[tuple[str, str], list[dict[str, Any]]]
 """The rows of each table, by group and table name."""
@@ -202,7 +202,7 @@ def finish_orders(shop: Shop, record: Record) -> None:
 
 def resume_webhook(shop: Shop, record: Record) -> None:
     """Check that a resumed webhook gets every event, and the other no duplicates."""
-    books = Receiver(shop.books_port)
+    books = ScriptedWebhook(shop.books_port)
     try:
         record.call(shop, "operator", "resume_receiver", name="webhook:books")
         eventually(lambda: len(books.taken) > record.events, "the events arrive")

@@ -15,8 +15,8 @@ from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Group, Member
 from cartnet.replication.rpc.framing import LineSplitter
-from cartnet.replication.rpc.handshake import Handshake, HelloRefused, Identity
-from cartnet.verification.simulator.network import Link
+from cartnet.replication.rpc.handshake import Handshake, HandshakeError, Identity
+from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.world import World
 
 T = TypeVar("T")
@@ -39,11 +39,11 @@ def not_leader(leader: str | None = None) -> dict[str, Any]:
     return error("not_leader", leader=leader)
 
 
-def _send_away(leader: str | None, request: dict[str, Any]) -> dict[str, Any]:
+def _redirect(leader: str | None, request: dict[str, Any]) -> dict[str, Any]:
     return not_leader(leader)
 
 
-class Conversation(Protocol):
+class MemberConnection(Protocol):
     """The server side of a connection to a scripted member."""
 
     def __init__(self, member: ScriptedMember) -> None:
@@ -54,7 +54,7 @@ class Conversation(Protocol):
             member.identity,
             f"challenge of {member.name}",
             member.secrets,
-            lambda theirs: None,
+            lambda remote: None,
         )
 
     @override
@@ -62,15 +62,15 @@ class Conversation(Protocol):
         assert self.transport is not None
         for line in self.lines.feed(data):
             if self.handshake.done:
-                self.member.asked(self, json.loads(line))
+                self.member.on_request(self, json.loads(line))
             else:
-                self.shake(line)
+                self.handle_handshake(line)
 
-    def shake(self, line: bytes) -> None:
+    def handle_handshake(self, line: bytes) -> None:
         assert self.transport is not None
         try:
             answer = self.handshake.receive(line)
-        except HelloRefused:
+        except HandshakeError:
             self.transport.loseConnection()
             return
         if answer is not None:
@@ -99,8 +99,8 @@ class ScriptedMember:
         self.leads = self.hangs = False
         self.term = 1
         self.answer: Answer = lambda request: not_leader()
-        self.asked_for: list[dict[str, Any]] = []
-        self.conversations: list[Conversation] = []
+        self.requests: list[dict[str, Any]] = []
+        self.connections: list[MemberConnection] = []
         self.host = world.host(name, self.address)
         self.start()
 
@@ -110,7 +110,7 @@ class ScriptedMember:
 
     @property
     def calls(self) -> list[str]:
-        return [request["call"] for request in self.asked_for]
+        return [request["call"] for request in self.requests]
 
     def identity(self) -> Identity:
         return Identity(
@@ -127,36 +127,36 @@ class ScriptedMember:
         )
 
     def start(self) -> None:
-        endpoint = self.host.seams.network.server(self.address)
-        endpoint.listen(Factory.forProtocol(self.conversation))
+        endpoint = self.host.environment.network.server(self.address)
+        endpoint.listen(Factory.forProtocol(self.accept))
 
-    def conversation(self) -> Conversation:
-        made = Conversation(self)
-        self.conversations.append(made)
-        return made
+    def accept(self) -> MemberConnection:
+        connection = MemberConnection(self)
+        self.connections.append(connection)
+        return connection
 
     def crash(self) -> None:
         self.host.crash()
-        self.conversations.clear()
+        self.connections.clear()
 
-    def asked(self, conversation: Conversation, request: dict[str, Any]) -> None:
+    def on_request(self, connection: MemberConnection, request: dict[str, Any]) -> None:
         if request["call"] != "heartbeat":
-            self.asked_for.append(request)
+            self.requests.append(request)
         if self.hangs:
             return
         if request["call"] == "heartbeat":
             role = "leader" if self.leads else "follower"
-            pulse = ok(replica=self.name, term=self.term, role=role, leader=None)
-            conversation.reply(request["id"], pulse)
+            heartbeat = ok(replica=self.name, term=self.term, role=role, leader=None)
+            connection.reply(request["id"], heartbeat)
             return
         body = self.answer(request)
         if body is not None:
-            conversation.reply(request["id"], body)
+            connection.reply(request["id"], body)
 
     def push(self, **event: Any) -> None:
         """Send an event on the last watch of the last connection."""
-        watches = [one for one in self.asked_for if one["call"].startswith("watch")]
-        self.conversations[-1].reply(watches[-1]["id"], {"event": event})
+        watches = [each for each in self.requests if each["call"].startswith("watch")]
+        self.connections[-1].reply(watches[-1]["id"], {"event": event})
 
 
 class ScriptedGroup:
@@ -170,34 +170,35 @@ class ScriptedGroup:
         world: World | None = None,
         port: int = 5005,
     ) -> None:
-        self.world = world or World(1, lambda: Link(split=0.2))
+        self.world = world or World(1, lambda: NetworkLink(split=0.2))
         stem = f"{name}r" if kind == "shard" else name
         self.group = Group(
             name,
             kind,
             tuple(
-                Member(f"{stem}{at}", f"127.0.0.1:{port + at}") for at in range(size)
+                Member(f"{stem}{index}", f"127.0.0.1:{port + index}")
+                for index in range(size)
             ),
         )
         self.members = [
-            ScriptedMember(self.world, self.group, one) for one in self.group.names
+            ScriptedMember(self.world, self.group, each) for each in self.group.names
         ]
 
     def client(self, request_timeout: float = 3.0) -> GroupClient:
-        seams = self.world.host("client").seams
+        environment = self.world.host("client").environment
         return GroupClient(
-            self.group, seams, CLUSTER, SECRETS, "client", request_timeout
+            self.group, environment, CLUSTER, SECRETS, "client", request_timeout
         )
 
     def lead(self, leader: int | None) -> None:
         """Make one member lead in a new term, and the others redirect to it."""
         term = max(member.term for member in self.members) + 1
-        for at, member in enumerate(self.members):
-            member.leads = at == leader
+        for index, member in enumerate(self.members):
+            member.leads = index == leader
             member.term = term
-            if at != leader:
+            if index != leader:
                 address = None if leader is None else self.members[leader].address
-                member.answer = partial(_send_away, address)
+                member.answer = partial(_redirect, address)
 
     def run(
         self, work: Coroutine[Any, Any, T] | Deferred[T], seconds_max: float = 10.0

@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
-from cartnet.base.limits import ANSWER_GRACE_SECONDS, SWEEP_SECONDS
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.base.limits import RESPONSE_GRACE_SECONDS, SWEEP_SECONDS
 from tests import examples
 from tests.replication.client.scripted import ScriptedGroup, error, not_leader, ok
 
@@ -18,7 +18,7 @@ CALLS = 60
 REQUEST_TIMEOUT = 2.0
 
 
-class Chaos:
+class FaultyGroup:
     """A fake group with random crashes, hangs, elections and lost replies.
 
     :ivar done: the keys of the commands that took effect.
@@ -33,16 +33,16 @@ class Chaos:
         self.done: set[str] = set()
         self.refused: set[str] = set()
         self.down: set[int] = set()
-        self.told: dict[str, tuple[object, float]] = {}
+        self.results: dict[str, tuple[object, float]] = {}
 
-    def answer(self, at: int, request: dict[str, Any]) -> dict[str, Any] | None:
+    def answer(self, index: int, request: dict[str, Any]) -> dict[str, Any] | None:
         key = request["key"]
-        if not self.group.members[at].leads:
+        if not self.group.members[index].leads:
             return not_leader(self.random.choice(["127.0.0.1:5005", "nowhere", None]))
-        what = self.random.random()
-        if what < 0.1:
+        roll = self.random.random()
+        if roll < 0.1:
             return error(self.random.choice(["unavailable", "overloaded"]))
-        if what < 0.2:
+        if roll < 0.2:
             # The command may commit later, but its reply is lost.
             if self.random.random() < 0.5:
                 self.clock.callLater(self.random.random(), self.decide, key)
@@ -57,21 +57,21 @@ class Chaos:
         return key in self.done
 
     def elect(self) -> None:
-        alive = [at for at in range(3) if at not in self.down]
+        alive = [index for index in range(3) if index not in self.down]
         leader = self.random.choice([*alive, None])
         self.group.lead(leader)
-        for at, member in enumerate(self.group.members):
-            member.answer = partial(self.answer, at)
+        for index, member in enumerate(self.group.members):
+            member.answer = partial(self.answer, index)
 
     def disturb(self) -> None:
-        at = self.random.randrange(3)
-        member = self.group.members[at]
+        index = self.random.randrange(3)
+        member = self.group.members[index]
         match self.random.choice(["crash", "hang", "elect", "elect"]):
-            case "crash" if at in self.down:
-                self.down.discard(at)
+            case "crash" if index in self.down:
+                self.down.discard(index)
                 member.start()
             case "crash":
-                self.down.add(at)
+                self.down.add(index)
                 member.leads = False
                 member.crash()
             case "hang":
@@ -83,15 +83,15 @@ class Chaos:
         started = self.clock.seconds()
 
         def ended(result: Any) -> None:
-            self.told[key] = (result, self.clock.seconds() - started)
+            self.results[key] = (result, self.clock.seconds() - started)
 
-        asked = self.client.call("checkout", {}, key=key, resend=True)
-        asked.addBoth(ended)
+        deferred = self.client.call("checkout", {}, key=key, resend=True)
+        deferred.addBoth(ended)
 
     def run(self) -> None:
         self.elect()
-        for at in range(CALLS):
-            self.call(f"key{at}")
+        for index in range(CALLS):
+            self.call(f"key{index}")
             self.clock.run_for(self.random.uniform(0, 0.1))
             if self.random.random() < 0.2:
                 self.disturb()
@@ -99,39 +99,39 @@ class Chaos:
         self.client.stop()
 
 
-class HonestyTests(SynchronousTestCase):
+class OutcomeAccuracyTests(SynchronousTestCase):
     """Callers get accurate outcomes, whatever happens to the group (S10)."""
 
     @given(st.integers(0, 2**32))
     @examples(60)
-    def test_told_the_truth(self, seed: int) -> None:
+    def test_reported_outcomes_are_accurate(self, seed: int) -> None:
         """Every call ends, every success took effect, and no definite error did."""
-        chaos = Chaos(seed)
+        chaos = FaultyGroup(seed)
         chaos.run()
 
-        self.assertEqual(len(chaos.told), CALLS)
-        for key, (result, seconds) in chaos.told.items():
+        self.assertEqual(len(chaos.results), CALLS)
+        for key, (result, seconds) in chaos.results.items():
             self.assertLess(
-                seconds, REQUEST_TIMEOUT + ANSWER_GRACE_SECONDS + 2 * SWEEP_SECONDS
+                seconds, REQUEST_TIMEOUT + RESPONSE_GRACE_SECONDS + 2 * SWEEP_SECONDS
             )
             if not isinstance(result, Failure):
                 self.assertIn(key, chaos.done)
                 continue
             refused = result.value
-            assert isinstance(refused, Refused), result
+            assert isinstance(refused, ApiError), result
             if refused.code not in OUTCOME_UNKNOWN:
                 self.assertNotIn(key, chaos.done)
 
     def test_steady_group(self) -> None:
         """No call fails if the group has no faults."""
-        chaos = Chaos(1)
+        chaos = FaultyGroup(1)
         chaos.group.lead(2)
         chaos.group.members[2].answer = lambda request: ok()
-        for at in range(CALLS):
-            chaos.call(f"key{at}")
+        for index in range(CALLS):
+            chaos.call(f"key{index}")
         chaos.clock.run_for(1)
         chaos.client.stop()
 
-        results = [result for result, _ in chaos.told.values()]
+        results = [result for result, _ in chaos.results.values()]
         self.assertEqual(len(results), CALLS)
         self.assertFalse(any(isinstance(result, Failure) for result in results))

@@ -6,18 +6,18 @@ import msgspec
 from twisted.internet.defer import CancelledError
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    ANSWER_GRACE_SECONDS,
     CALLS_PER_GROUP_MAX,
     CALLS_PER_LINK_MAX,
+    RESPONSE_GRACE_SECONDS,
     SWEEP_SECONDS,
 )
 from cartnet.replication.client.group import GroupClient
 from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
-class Calling(SynchronousTestCase):
+class GroupClientTestCase(SynchronousTestCase):
     """Sets up a scripted group of three and one client."""
 
     def setUp(self) -> None:
@@ -33,25 +33,25 @@ class Calling(SynchronousTestCase):
 
     def call(self, client: GroupClient | None = None, **options: Any) -> Any:
         options = {"call": "checkout", "args": {}, "resend": True, **options}
-        asked = (client or self.client).call(**options)
-        return msgspec.json.decode(self.group.run(asked))
+        pending = (client or self.client).call(**options)
+        return msgspec.json.decode(self.group.run(pending))
 
-    def refused(self, **options: Any) -> Refused:
-        with self.assertRaises(Refused) as caught:
+    def error_of_call(self, **options: Any) -> ApiError:
+        with self.assertRaises(ApiError) as caught:
             self.call(**options)
-        refused: Refused = caught.exception
-        return refused
+        api_error: ApiError = caught.exception
+        return api_error
 
-    def begin(self, **options: Any) -> list[Any]:
+    def start_call(self, **options: Any) -> list[Any]:
         """Start a call, and return a list that will receive its result."""
         options = {"call": "checkout", "args": {}, "resend": True, **options}
         results: list[Any] = []
-        asked = self.client.call(**options)
-        asked.addBoth(results.append)
+        pending = self.client.call(**options)
+        pending.addBoth(results.append)
         return results
 
 
-class FindingTests(Calling):
+class LeaderSearchTests(GroupClientTestCase):
     """The client finds the leader (L4)."""
 
     def test_finds_leader(self) -> None:
@@ -59,7 +59,7 @@ class FindingTests(Calling):
         for leader in range(3):
             self.lead(leader)
             self.assertEqual(self.call(self.group.client()), {"by": leader})
-        self.assertEqual([len(one.asked_for) for one in self.members], [1, 1, 1])
+        self.assertEqual([len(member.requests) for member in self.members], [1, 1, 1])
 
     def test_stays_with_leader(self) -> None:
         """Later calls go straight to the known leader, on the same connection."""
@@ -68,27 +68,27 @@ class FindingTests(Calling):
             self.call()
 
         self.assertEqual(self.client.leader, "s1r1")
-        self.assertEqual(len(self.members[1].conversations), 1)
-        self.assertEqual(self.members[0].asked_for, [])
+        self.assertEqual(len(self.members[1].connections), 1)
+        self.assertEqual(self.members[0].requests, [])
 
-    def test_given_up(self) -> None:
+    def test_cancelled_call_is_not_retried(self) -> None:
         """A cancelled call is not retried, whichever attempt it was on."""
         for seconds in (0, 0.5):
             self.lead(0)
             self.call()
             self.members[0].answer = lambda request: error("unavailable")
-            asked = self.client.call("checkout", {}, resend=True)
+            pending = self.client.call("checkout", {}, resend=True)
             self.clock.run_for(seconds)
 
-            asked.cancel()
+            pending.cancel()
             self.clock.run_for(0.01)
-            self.members[0].asked_for.clear()
+            self.members[0].requests.clear()
             self.clock.run_for(5)
 
-            self.failureResultOf(asked, CancelledError)
-            self.assertEqual(self.members[0].asked_for, [])
+            self.failureResultOf(pending, CancelledError)
+            self.assertEqual(self.members[0].requests, [])
 
-    def test_follows_directions(self) -> None:
+    def test_follows_redirect(self) -> None:
         """A ``not_leader`` redirect is followed at once."""
         self.lead(0)
         self.call()
@@ -100,7 +100,7 @@ class FindingTests(Calling):
 
     def test_waits_for_election(self) -> None:
         """A call waits while there is no leader, and is sent once there is one."""
-        results = self.begin()
+        results = self.start_call()
         self.clock.run_for(1.5)
         self.assertEqual(results, [])
 
@@ -112,10 +112,10 @@ class FindingTests(Calling):
     def test_no_leader_in_time(self) -> None:
         """With no leader by the deadline, the call fails as ``unavailable``."""
         started = self.clock.seconds()
-        refused = self.refused()
+        api_error = self.error_of_call()
 
-        self.assertEqual(refused.code, "unavailable")
-        self.assertEqual(sum(len(one.asked_for) for one in self.members), 0)
+        self.assertEqual(api_error.code, "unavailable")
+        self.assertEqual(sum(len(member.requests) for member in self.members), 0)
         self.assertLessEqual(self.clock.seconds() - started, 3 + 2 * SWEEP_SECONDS)
 
     def test_all_members_down(self) -> None:
@@ -123,26 +123,26 @@ class FindingTests(Calling):
         for member in self.members:
             member.crash()
 
-        self.assertEqual(self.refused().code, "unavailable")
+        self.assertEqual(self.error_of_call().code, "unavailable")
 
     def test_crash_is_noticed_at_once(self) -> None:
         """When the leader's connection breaks, the next leader is found quickly."""
         self.lead(0)
         self.call()
         self.members[0].crash()
-        results = self.begin()
+        results = self.start_call()
         self.clock.run_for(0.2)
         self.lead(1)
         self.clock.run_for(0.06)
 
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
 
-    def test_hung_leader_is_tried_around(self) -> None:
+    def test_hung_leader_is_abandoned(self) -> None:
         """A leader that hangs with open sockets is abandoned for the next one."""
         self.lead(0)
         self.call()
         self.members[0].hangs = True
-        results = self.begin()
+        results = self.start_call()
         self.clock.run_for(0.5)
         self.lead(2)
         self.clock.run_for(0.6)
@@ -153,20 +153,20 @@ class FindingTests(Calling):
         """A slow reply is awaited, and the request is not sent twice."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin()
+        results = self.start_call()
         self.clock.run_for(2.8)
-        first = self.members[0].asked_for[0]["id"]
-        self.members[0].conversations[-1].reply(first, ok(late=True))
+        first = self.members[0].requests[0]["id"]
+        self.members[0].connections[-1].reply(first, ok(late=True))
         self.clock.run_for(0.1)
 
         self.assertEqual(msgspec.json.decode(results[0]), {"late": True})
-        self.assertEqual(len(self.members[0].asked_for), 1)
+        self.assertEqual(len(self.members[0].requests), 1)
 
     def test_deposed_leader_without_answer(self) -> None:
         """An unanswered call moves to the new leader once the old one steps down."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin()
+        results = self.start_call()
         self.clock.run_for(0.1)
         self.lead(1)
         self.members[0].answer = lambda request: None
@@ -174,16 +174,16 @@ class FindingTests(Calling):
 
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
 
-    def test_member_of_another_secret(self) -> None:
+    def test_member_with_wrong_secret(self) -> None:
         """No request is sent to a member that has the wrong secret."""
         self.lead(0)
         self.members[0].secrets = (b"another",)
 
-        self.assertEqual(self.refused().code, "unavailable")
-        self.assertEqual(self.members[0].asked_for, [])
+        self.assertEqual(self.error_of_call().code, "unavailable")
+        self.assertEqual(self.members[0].requests, [])
 
 
-class OutcomeTests(Calling):
+class OutcomeTests(GroupClientTestCase):
     """The errors that a caller gets (S10)."""
 
     def test_refusal_is_passed_on(self) -> None:
@@ -191,27 +191,27 @@ class OutcomeTests(Calling):
         self.lead(0)
         self.members[0].answer = lambda request: error("out_of_stock", shortages=[])
 
-        refused = self.refused()
+        api_error = self.error_of_call()
 
-        self.assertEqual(refused.code, "out_of_stock")
-        self.assertEqual(refused.message, "out_of_stock, it says")
-        self.assertEqual(refused.details, {"shortages": []})
+        self.assertEqual(api_error.code, "out_of_stock")
+        self.assertEqual(api_error.message, "out_of_stock, it says")
+        self.assertEqual(api_error.details, {"shortages": []})
 
     def test_leader_unavailable_for_now(self) -> None:
         """``unavailable`` from the leader is retried with backoff."""
         self.lead(0)
         self.members[0].answer = lambda request: error("unavailable")
 
-        refused = self.refused(key="k")
+        api_error = self.error_of_call(key="k")
 
-        self.assertEqual(refused.message, "unavailable, it says")
-        self.assertIn(len(self.members[0].asked_for), range(6, 20))
+        self.assertEqual(api_error.message, "unavailable, it says")
+        self.assertIn(len(self.members[0].requests), range(6, 20))
 
     def test_unkeyed_write_is_not_resent(self) -> None:
         """A write without a key fails with ``timeout`` when its connection breaks."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin(resend=False)
+        results = self.start_call(resend=False)
         self.clock.run_for(0.1)
         self.members[0].crash()
         self.clock.run_for(0.1)
@@ -222,26 +222,26 @@ class OutcomeTests(Calling):
         """A write with a key is sent to the next leader with the same key."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin(key="k", session="s1.x")
+        results = self.start_call(key="k", session="s1.x")
         self.clock.run_for(0.1)
-        first = self.members[0].asked_for[0]
+        first = self.members[0].requests[0]
         self.members[0].crash()
         self.lead(1)
         self.clock.run_for(0.2)
 
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 1})
-        second = self.members[1].asked_for[0]
+        second = self.members[1].requests[0]
         for name in ("call", "args", "key", "session"):
             self.assertEqual(first[name], second[name])
 
-    def test_line_that_was_not_read(self) -> None:
+    def test_error_without_id_causes_retry(self) -> None:
         """After an error reply without an id, the client reconnects and retries."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin(key="k")
+        results = self.start_call(key="k")
         self.clock.run_for(0.1)
         self.lead(0)
-        self.members[0].conversations[-1].reply(None, error("bad_request"))
+        self.members[0].connections[-1].reply(None, error("bad_request"))
         self.clock.run_for(0.5)
 
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 0})
@@ -251,7 +251,7 @@ class OutcomeTests(Calling):
         """A write that was cut off ends in ``timeout`` if no leader resolves it."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin(key="k")
+        results = self.start_call(key="k")
         self.clock.run_for(0.1)
         self.members[0].crash()
         self.group.lead(None)
@@ -259,14 +259,14 @@ class OutcomeTests(Calling):
 
         self.assertEqual(results[0].value.code, "timeout")
 
-    def test_answer_under_way_is_awaited(self) -> None:
+    def test_reply_in_grace_period_is_used(self) -> None:
         """A reply that arrives in the grace period after the deadline is used."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        results = self.begin(key="k")
-        self.clock.run_for(3 + ANSWER_GRACE_SECONDS - 0.1)
-        first = self.members[0].asked_for[0]["id"]
-        self.members[0].conversations[-1].reply(first, error("unavailable"))
+        results = self.start_call(key="k")
+        self.clock.run_for(3 + RESPONSE_GRACE_SECONDS - 0.1)
+        first = self.members[0].requests[0]["id"]
+        self.members[0].connections[-1].reply(first, error("unavailable"))
         self.clock.run_for(0.3)
 
         self.assertEqual(results[0].value.code, "unavailable")
@@ -277,12 +277,12 @@ class OutcomeTests(Calling):
         self.members[0].answer = lambda request: None
         started = self.clock.seconds()
 
-        self.assertEqual(self.refused(key="k").code, "timeout")
+        self.assertEqual(self.error_of_call(key="k").code, "timeout")
         self.assertLess(self.clock.seconds() - started, 4)
 
     def test_own_deadline(self) -> None:
         """A call's own deadline overrides the client's timeout."""
-        self.refused(deadline=self.clock.seconds() + 0.5)
+        self.error_of_call(deadline=self.clock.seconds() + 0.5)
 
         self.assertLess(self.clock.seconds(), 0.7)
 
@@ -297,17 +297,17 @@ class OutcomeTests(Calling):
         """After a stop, sent calls get ``timeout`` and new ones ``unavailable``."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        sent = self.begin(key="k")
+        sent = self.start_call(key="k")
         self.clock.run_for(0.1)
         self.members[0].leads = False
         self.client.stop()
 
         self.assertEqual(sent[0].value.code, "timeout")
-        self.assertEqual(self.refused().code, "unavailable")
+        self.assertEqual(self.error_of_call().code, "unavailable")
 
     def test_stopped_while_waiting(self) -> None:
         """A stop fails unsent calls with ``unavailable``, and leaves no timer."""
-        waiting = self.begin()
+        waiting = self.start_call()
         self.clock.run_for(0.1)
         self.client.stop()
         self.clock.run_for(1)
@@ -316,14 +316,14 @@ class OutcomeTests(Calling):
         self.assertEqual(self.clock.getDelayedCalls(), ())
 
 
-class BoundTests(Calling):
+class LimitTests(GroupClientTestCase):
     """The limits on calls in flight."""
 
     def test_too_many_calls(self) -> None:
         """A call over the limit is rejected at once, without affecting the others."""
-        calls = [self.begin() for _ in range(CALLS_PER_GROUP_MAX)]
+        calls = [self.start_call() for _ in range(CALLS_PER_GROUP_MAX)]
 
-        self.assertEqual(self.refused().code, "overloaded")
+        self.assertEqual(self.error_of_call().code, "overloaded")
         self.assertEqual([result for result in calls if result], [])
 
     def test_full_link(self) -> None:
@@ -331,14 +331,14 @@ class BoundTests(Calling):
         self.lead(0)
         self.call()
         self.members[0].answer = lambda request: None
-        calls = [self.begin() for _ in range(CALLS_PER_LINK_MAX + 5)]
+        calls = [self.start_call() for _ in range(CALLS_PER_LINK_MAX + 5)]
         self.clock.run_for(0.1)
-        asked = self.members[0].asked_for[1:]
-        self.assertEqual(len(asked), CALLS_PER_LINK_MAX)
+        pending = self.members[0].requests[1:]
+        self.assertEqual(len(pending), CALLS_PER_LINK_MAX)
 
         self.members[0].answer = lambda request: ok()
-        for request in asked:
-            self.members[0].conversations[-1].reply(request["id"], ok())
+        for request in pending:
+            self.members[0].connections[-1].reply(request["id"], ok())
         self.clock.run_for(0.2)
 
         self.assertEqual(sum(bool(result) for result in calls), len(calls))
@@ -347,7 +347,7 @@ class BoundTests(Calling):
         """A call that never got room on the link fails with ``unavailable``."""
         self.lead(0)
         self.members[0].answer = lambda request: None
-        calls = [self.begin(key="k") for _ in range(CALLS_PER_LINK_MAX + 1)]
+        calls = [self.start_call(key="k") for _ in range(CALLS_PER_LINK_MAX + 1)]
         self.clock.run_for(4)
 
         codes = [result[0].value.code for result in calls]
@@ -360,24 +360,24 @@ class BoundTests(Calling):
         self.call()
         self.members[0].answer = lambda request: None
         for _ in range(CALLS_PER_LINK_MAX):
-            self.begin()
+            self.start_call()
         deadline = self.clock.seconds() + SWEEP_SECONDS / 10
-        waiting = [self.begin(key="k", deadline=deadline) for _ in range(300)]
+        waiting = [self.start_call(key="k", deadline=deadline) for _ in range(300)]
         self.clock.run_for(SWEEP_SECONDS / 2)
         self.assertEqual([result for result in waiting if result], [])
 
-        asked = self.members[0].asked_for[1]
-        self.members[0].conversations[-1].reply(asked["id"], ok())
+        pending = self.members[0].requests[1]
+        self.members[0].connections[-1].reply(pending["id"], ok())
         self.clock.run_for(SWEEP_SECONDS / 4)
 
         codes = {result[0].value.code for result in waiting}
         self.assertEqual(codes, {"unavailable"})
 
 
-class MemberTests(Calling):
+class MemberTests(GroupClientTestCase):
     """Calls to one named member, whether or not it leads."""
 
-    def ask(self, name: str, **options: Any) -> Any:
+    def call_member(self, name: str, **options: Any) -> Any:
         return msgspec.json.decode(
             self.group.run(self.client.call_member(name, "status", **options))
         )
@@ -386,20 +386,20 @@ class MemberTests(Calling):
         """Only the named member gets the call."""
         self.members[2].answer = lambda request: ok(replica="s1r2")
 
-        self.assertEqual(self.ask("s1r2"), {"replica": "s1r2"})
-        self.assertEqual(self.members[0].conversations, [])
+        self.assertEqual(self.call_member("s1r2"), {"replica": "s1r2"})
+        self.assertEqual(self.members[0].connections, [])
 
     def test_refusal(self) -> None:
         """The member's error is raised, even if it is ``not_leader``."""
-        with self.assertRaises(Refused) as caught:
-            self.ask("s1r2")
+        with self.assertRaises(ApiError) as caught:
+            self.call_member("s1r2")
         self.assertEqual(caught.exception.code, "not_leader")
 
     def test_dead_member(self) -> None:
         """A dead member is ``unavailable`` at once, not after the timeout."""
         self.members[2].crash()
-        with self.assertRaises(Refused) as caught:
-            self.ask("s1r2")
+        with self.assertRaises(ApiError) as caught:
+            self.call_member("s1r2")
 
         self.assertEqual(caught.exception.code, "unavailable")
         self.assertLess(self.clock.seconds(), 0.1)
@@ -407,8 +407,8 @@ class MemberTests(Calling):
     def test_hung_member(self) -> None:
         """A hung member gives ``timeout`` after the given time."""
         self.members[2].hangs = True
-        with self.assertRaises(Refused) as caught:
-            self.ask("s1r2", timeout=0.5)
+        with self.assertRaises(ApiError) as caught:
+            self.call_member("s1r2", timeout=0.5)
 
         self.assertEqual(caught.exception.code, "timeout")
         self.assertLess(self.clock.seconds(), 0.7)
@@ -416,4 +416,4 @@ class MemberTests(Calling):
     def test_unknown_member(self) -> None:
         """An unknown name raises KeyError."""
         with self.assertRaises(KeyError):
-            self.ask("s9r9")
+            self.call_member("s9r9")

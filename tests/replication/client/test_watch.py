@@ -34,11 +34,11 @@ class WatchTests(SynchronousTestCase):
 
     def source(self) -> ScriptedMember:
         """Return the one member that has received the subscription."""
-        asked = [
+        subscribed = [
             member for member in self.group.members if "watch_inventory" in member.calls
         ]
-        self.assertEqual(len(asked), 1)
-        return asked[0]
+        self.assertEqual(len(subscribed), 1)
+        return subscribed[0]
 
     def test_events(self) -> None:
         """Events are delivered, and the first one reports the watch as live."""
@@ -56,14 +56,14 @@ class WatchTests(SynchronousTestCase):
         source = self.source()
         source.push(revision=7)
         self.clock.run_for(0.1)
-        source.asked_for.clear()
+        source.requests.clear()
         source.crash()
         self.clock.run_for(0.5)
 
         self.assertEqual(self.states, [True, False])
         after = self.source()
         self.assertIsNot(after, source)
-        self.assertEqual(after.asked_for[-1]["args"], {"from_revision": 7})
+        self.assertEqual(after.requests[-1]["args"], {"from_revision": 7})
 
     def test_silent_source_is_replaced(self) -> None:
         """A subscription that is silent for too long is cancelled."""
@@ -73,9 +73,9 @@ class WatchTests(SynchronousTestCase):
         self.assertEqual(source.calls, ["watch_inventory"])
         self.clock.run_for(1)
 
-        watched = source.asked_for[0]["id"]
+        watched = source.requests[0]["id"]
         self.assertEqual(source.calls, ["watch_inventory", "cancel"])
-        self.assertEqual(source.asked_for[1]["args"], {"id": watched})
+        self.assertEqual(source.requests[1]["args"], {"id": watched})
         self.assertEqual(self.states, [True, False])
 
     def test_late_event_of_a_left_source(self) -> None:
@@ -83,7 +83,7 @@ class WatchTests(SynchronousTestCase):
         source = self.source()
         source.push(revision=7)
         self.clock.run_for(0.1)
-        self.watch.leave()
+        self.watch.fail_over()
         source.push(revision=8)
         self.clock.run_for(0.1)
 
@@ -93,12 +93,12 @@ class WatchTests(SynchronousTestCase):
         """When members reject the subscription, each is tried in turn, with backoff."""
         self.watch.stop()
         for member in self.group.members:
-            member.asked_for.clear()
+            member.requests.clear()
             member.answer = lambda request: error("overloaded")
         self.watch = self.client.watch("watch_inventory", self.resume, self.event)
         self.clock.run_for(3)
 
-        counts = [len(member.asked_for) for member in self.group.members]
+        counts = [len(member.requests) for member in self.group.members]
         self.assertTrue(all(count in range(1, 8) for count in counts), counts)
 
     def test_users_feed(self) -> None:
@@ -106,13 +106,15 @@ class WatchTests(SynchronousTestCase):
         self.watch.stop()
         self.clock.run_for(0.1)
         for member in self.group.members:
-            member.asked_for.clear()
+            member.requests.clear()
             member.answer = lambda request: error("unavailable")
         self.client.watch("watch_cart", dict, self.event, session="s1.x")
         self.clock.run_for(2)
 
         for member in self.group.members:
-            self.assertEqual({one["session"] for one in member.asked_for}, {"s1.x"})
+            self.assertEqual(
+                {request["session"] for request in member.requests}, {"s1.x"}
+            )
 
     def test_end_of_the_session(self) -> None:
         """An invalid or ended session stops the watch, and is reported once."""
@@ -122,22 +124,22 @@ class WatchTests(SynchronousTestCase):
             ended: list[str] = []
             answer = error("unauthenticated") if at_once else ok()
             for member in self.group.members:
-                member.asked_for.clear()
+                member.requests.clear()
                 member.answer = lambda request, answer=answer: answer
             watch = self.client.watch(
                 "watch_cart",
                 dict,
                 self.event,
                 session="s1.x",
-                on_end=lambda refused, ended=ended: ended.append(refused.code),
+                on_end=lambda api_error, ended=ended: ended.append(api_error.code),
             )
             self.clock.run_for(0.1)
-            asked = [member for member in self.group.members if member.asked_for]
+            subscribed = [member for member in self.group.members if member.requests]
             if not at_once:
-                request_id = asked[0].asked_for[-1]["id"]
-                asked[0].push(revision=1)
+                request_id = subscribed[0].requests[-1]["id"]
+                subscribed[0].push(revision=1)
                 answer = error("unauthenticated")
-                asked[0].conversations[-1].reply(request_id, answer)
+                subscribed[0].connections[-1].reply(request_id, answer)
             self.clock.run_for(5)
 
             self.assertEqual(ended, ["unauthenticated"])
@@ -145,13 +147,13 @@ class WatchTests(SynchronousTestCase):
             calls = [call for member in self.group.members for call in member.calls]
             self.assertEqual(calls, ["watch_cart"])
 
-    def test_nobody_there(self) -> None:
+    def test_all_members_down(self) -> None:
         """The watch keeps retrying while all members are down."""
         for member in self.group.members:
             member.crash()
         self.clock.run_for(10)
         for member in self.group.members:
-            member.asked_for.clear()
+            member.requests.clear()
         self.group.members[2].start()
         self.clock.run_for(2)
 

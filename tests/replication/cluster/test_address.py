@@ -6,17 +6,23 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.cluster.address import is_loopback, join, lexical, place, split
+from cartnet.replication.cluster.address import (
+    is_loopback,
+    join,
+    lexical,
+    normalise_address,
+    split,
+)
 
 HOSTS = st.sampled_from(["localhost", "10.0.0.9", "a.example", "::1", "fe80::2"])
 
 
 class SplitTests(SynchronousTestCase):
     @given(HOSTS, st.integers(1, 65_535))
-    def test_what_is_joined_is_split(self, host: str, port: int) -> None:
+    def test_split_reverses_join(self, host: str, port: int) -> None:
         self.assertEqual(split(join(host, port)), (host, port))
 
-    def test_what_is_no_address(self) -> None:
+    def test_invalid_address_is_rejected(self) -> None:
         for text in (
             "",
             "h",
@@ -49,7 +55,7 @@ class SplitTests(SynchronousTestCase):
 class LexicalTests(SynchronousTestCase):
     """The preferred leader is chosen by comparing addresses as strings."""
 
-    def test_more_digits_come_first(self) -> None:
+    def test_ports_compare_as_text(self) -> None:
         self.assertEqual(lexical(["h:9000", "h:10000"]), ["h:10000", "h:9000"])
 
     def test_host_numbers_are_text(self) -> None:
@@ -57,20 +63,22 @@ class LexicalTests(SynchronousTestCase):
             lexical(["10.0.0.9:1", "10.0.0.10:1"]), ["10.0.0.10:1", "10.0.0.9:1"]
         )
 
-    def test_digits_brackets_letters(self) -> None:
+    def test_ipv4_sorts_before_ipv6_and_names(self) -> None:
         self.assertEqual(
             lexical(["localhost:1", "[::1]:1", "127.0.0.1:1"]),
             ["127.0.0.1:1", "[::1]:1", "localhost:1"],
         )
 
 
-class PlaceTests(SynchronousTestCase):
-    def test_spellings_of_one_place(self) -> None:
-        self.assertEqual(place("localhost", 1), place("127.0.0.1", 1))
-        self.assertEqual(place("0:0::1", 1), place("::1", 1))
-        self.assertNotEqual(place("::1", 1), place("::1", 2))
+class HostTests(SynchronousTestCase):
+    def test_spellings_of_one_address_are_equal(self) -> None:
+        self.assertEqual(
+            normalise_address("localhost", 1), normalise_address("127.0.0.1", 1)
+        )
+        self.assertEqual(normalise_address("0:0::1", 1), normalise_address("::1", 1))
+        self.assertNotEqual(normalise_address("::1", 1), normalise_address("::1", 2))
 
-    def test_loopback(self) -> None:
+    def test_only_local_hosts_are_loopback(self) -> None:
         for host in ("localhost", "127.0.0.1", "127.9.9.9", "::1"):
             self.assertTrue(is_loopback(host), host)
         for host in ("10.0.0.1", "example.org", "::2", "localhost.example.org"):

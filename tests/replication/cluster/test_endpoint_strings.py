@@ -4,28 +4,29 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.cluster.endpoint_strings import Listening, listening
+from cartnet.replication.cluster.endpoint_strings import ListenEndpoint, parse_endpoint
 
 
-class ListeningTests(SynchronousTestCase):
-    def test_read(self) -> None:
+class EndpointTests(SynchronousTestCase):
+    def test_port_and_interface_are_parsed(self) -> None:
         self.assertEqual(
-            listening("tcp:8023:interface=127.0.0.1"),
-            Listening("tcp", "127.0.0.1", 8023),
+            parse_endpoint("tcp:8023:interface=127.0.0.1"),
+            ListenEndpoint("tcp", "127.0.0.1", 8023),
         )
         self.assertEqual(
-            listening(r"tcp6:port=80:interface=\:\:1"), Listening("tcp6", "::1", 80)
+            parse_endpoint(r"tcp6:port=80:interface=\:\:1"),
+            ListenEndpoint("tcp6", "::1", 80),
         )
-        self.assertEqual(listening("unix:/x.sock:mode=600").port, None)
+        self.assertEqual(parse_endpoint("unix:/x.sock:mode=600").port, None)
 
-    def test_exposed(self) -> None:
+    def test_only_loopback_and_unix_sockets_are_not_exposed(self) -> None:
         for text in (
             "tcp:8023:interface=127.0.0.1",
             "tcp:interface=localhost:port=8023",
             r"tcp6:8023:interface=\:\:1",
             "unix:/x.sock",
         ):
-            self.assertFalse(listening(text).exposed, text)
+            self.assertFalse(parse_endpoint(text).exposed, text)
         for text in (
             "tcp:8023",
             "tcp:8023:interface=",
@@ -34,9 +35,9 @@ class ListeningTests(SynchronousTestCase):
             r"tcp6:8023:interface=\:\:",
             "systemd:domain=INET:index=0",
         ):
-            self.assertTrue(listening(text).exposed, text)
+            self.assertTrue(parse_endpoint(text).exposed, text)
 
-    def test_what_is_no_endpoint(self) -> None:
+    def test_invalid_endpoint_is_rejected(self) -> None:
         for text in ("", "8023", "127.0.0.1:8023", "tcp", "tcp:", "tcp:x", "tcp:70000"):
             with self.assertRaises(ValueError, msg=text):
-                listening(text)
+                parse_endpoint(text)

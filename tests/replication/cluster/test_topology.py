@@ -14,7 +14,7 @@ from cartnet.replication.cluster.topology import (
 
 
 class GroupTests(SynchronousTestCase):
-    def test_names(self) -> None:
+    def test_replicas_are_named_by_position(self) -> None:
         self.assertEqual(replica_names("s1", "shard", 3), ("s1r0", "s1r1", "s1r2"))
         self.assertEqual(replica_names("lb", "balancer", 2), ("lb0", "lb1"))
         self.assertEqual(replica_names("it", "inventory", 1), ("it0",))
@@ -38,13 +38,13 @@ class GroupTests(SynchronousTestCase):
         ):
             self.assertNotEqual(group.members_hash, other.members_hash)
 
-    def test_members_hash_is_the_same_for_ever(self) -> None:
+    def test_members_hash_is_stable(self) -> None:
         """The hash is stored in databases and sent in handshakes."""
         group = group_of_addresses("s1", "shard", ("127.0.0.1:5005", "127.0.0.1:5006"))
 
         self.assertEqual(group.members_hash[:16], "a910a9f1879f644c")
 
-    def test_unknown_member(self) -> None:
+    def test_unknown_member_raises_key_error(self) -> None:
         group = group_of_addresses("it", "inventory", ("h:1",))
 
         self.assertEqual(group.member("it0"), Member("it0", "h:1"))
@@ -72,8 +72,8 @@ class TopologyTests(SynchronousTestCase):
         """Each replica belongs to one group. An unknown name raises ``KeyError``."""
         self.assertEqual(self.topology.group_of("s1r1").name, "s1")
         self.assertEqual(self.topology.member("s2r0").address, "h:4")
-        for stranger in ("s1r2", "s1", "", "lb"):
+        for unknown in ("s1r2", "s1", "", "lb"):
             with self.assertRaises(KeyError):
-                self.topology.group_of(stranger)
+                self.topology.group_of(unknown)
         with self.assertRaises(KeyError):
             self.topology.group("s3")

@@ -15,28 +15,28 @@ from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AllocatedLine,
     BeginCheckout,
     CloseSession,
     Command,
     CreateAccount,
     FinishCheckout,
-    Found,
+    InitGroup,
     OpenSession,
-    OrderLine,
     OutOfStock,
     RemoveFromCart,
     SetQuantity,
     Shortage,
-    Stamped,
-    Taken,
+    TimestampedCommand,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
     ChangeStock,
     PutItem,
     RemoveItem,
+    RequestedLine,
     SetOperatorPassword,
-    Take,
-    TakeLine,
 )
 from cartnet.shop.machines.results import CheckoutBegun
 from tests.shop.feeding import START, Replica
@@ -53,7 +53,7 @@ SMALL = {
 }
 
 
-class Behind(Replica):
+class LazyReplica(Replica):
     """A replica that flushes and restarts at random moments.
 
     It applies entries from the cache when it can, even while detached changes wait to
@@ -65,35 +65,35 @@ class Behind(Replica):
     def __init__(self, kind: Any, random: Random) -> None:
         super().__init__(kind)
         self._random = random
-        self._handed_over: list[Any] = []
-        self.at_once = 0
+        self._detached: list[Any] = []
+        self.cache_hits = 0
 
     def apply(self, index: int, payload: bytes) -> Any:
         def act(tables: Tables) -> Any:
             return self.machine.apply(tables, index, payload)
 
         try:
-            answer = self._tables.attempt(act)
-            self.at_once += 1
+            answer = self._tables.run_in_memory(act)
+            self.cache_hits += 1
         except NotInMemory:
             self.write()
             answer = act(self._tables)
         if self._random.random() < 0.1:
-            self._handed_over.append(self._tables.take())
+            self._detached.append(self._tables.take_changes())
         if self._random.random() < 0.01:
             self.write()
             self._tables = Tables(self.cursor)
         return answer
 
     def write(self) -> None:
-        for changes in self._handed_over:
+        for changes in self._detached:
             self._tables.write(self.cursor, changes)
-        self._handed_over.clear()
+        self._detached.clear()
         self._tables.cursor = self.cursor
         self._tables.flush()
 
 
-class WrittenBehindTests(SynchronousTestCase):
+class DeferredWriteTests(SynchronousTestCase):
     def setUp(self) -> None:
         for (module, name), limit in SMALL.items():
             self.patch(module, name, limit)
@@ -101,19 +101,21 @@ class WrittenBehindTests(SynchronousTestCase):
     def feed(self, kind: Any, seed: int) -> None:
         """Apply one log to an eager and a lazy replica, and compare the results."""
         random = Random(seed)
-        at_once, behind = Replica(kind), Behind(kind, Random(seed + 1))
-        draw = Shopping(random) if kind == "shard" else Stocking(random)
+        eager, lazy = Replica(kind), LazyReplica(kind, Random(seed + 1))
+        generator = (
+            ShardCommands(random) if kind == "shard" else InventoryCommands(random)
+        )
         now = START
         for index in range(1, 500):
             now += random.choice((*[0] * 30, 1, 1, 1, 5, 13))
-            command = Found("feed") if index == 1 else draw.command(index)
-            payload = msgspec.json.encode(Stamped(now, command))
-            answer = at_once.apply(index, payload)
-            self.assertEqual(answer, behind.apply(index, payload), (seed, index))
-            draw.answered(answer)
-        behind.write()
-        self.assertEqual(at_once.tables(), behind.tables(), seed)
-        self.assertGreater(behind.at_once, 100)
+            command = InitGroup("feed") if index == 1 else generator.command(index)
+            payload = msgspec.json.encode(TimestampedCommand(now, command))
+            answer = eager.apply(index, payload)
+            self.assertEqual(answer, lazy.apply(index, payload), (seed, index))
+            generator.on_result(answer)
+        lazy.write()
+        self.assertEqual(eager.tables(), lazy.tables(), seed)
+        self.assertGreater(lazy.cache_hits, 100)
 
     def test_shard(self) -> None:
         """Keys, sessions, carts and orders match, even with a tiny cache."""
@@ -132,7 +134,7 @@ class WrittenBehindTests(SynchronousTestCase):
             self.feed("inventory", seed)
 
 
-class Shopping:
+class ShardCommands:
     """Generates random commands for a shard."""
 
     def __init__(self, random: Random) -> None:
@@ -140,7 +142,7 @@ class Shopping:
         self._sessions = ["none"]
         self._pending: list[CheckoutBegun] = []
 
-    def answered(self, answer: Any) -> None:
+    def on_result(self, answer: Any) -> None:
         if isinstance(answer, CheckoutBegun):
             self._pending.append(answer)
 
@@ -171,22 +173,22 @@ class Shopping:
 
     def _finish(self, begun: CheckoutBegun) -> Command:
         lines = tuple(
-            OrderLine(each.item, "N", each.quantity, 5) for each in begun.lines
+            AllocatedLine(each.item, "N", each.quantity, 5) for each in begun.lines
         )
         if self._random.random() < 0.7:
-            return FinishCheckout(begun.order, Taken(lines, 9, START))
+            return FinishCheckout(begun.order, Allocated(lines, 9, START))
         short = Shortage(begun.lines[0].item, 1, 0)
         return FinishCheckout(begun.order, OutOfStock((short,)))
 
 
-class Stocking:
+class InventoryCommands:
     """Generates random commands for the inventory."""
 
     def __init__(self, random: Random) -> None:
         self._random = random
         self._sessions: list[str | None] = [None]
 
-    def answered(self, answer: Any) -> None:
+    def on_result(self, answer: Any) -> None:
         pass
 
     def command(self, index: int) -> Command:
@@ -208,8 +210,10 @@ class Stocking:
             case 4:
                 return ChangeStock(session, key, item, random.randint(-5, 9))
         lines = tuple(
-            TakeLine(each, random.randint(1, 3))
+            RequestedLine(each, random.randint(1, 3))
             for each in random.sample("ABCDEF", random.randint(1, 3))
         )
         order = random.randint(max(1, index - 20), index)
-        return Take(random.choice("xy"), order, lines, None, max(0, index - 30))
+        return AllocateStock(
+            random.choice("xy"), order, lines, None, max(0, index - 30)
+        )

@@ -87,7 +87,7 @@ class TablesCase(SynchronousTestCase):
 class ModelTests(TablesCase):
     @given(st.lists(STEPS, max_size=20))
     @settings(deadline=None)
-    def test_as_a_dict(self, steps: list[tuple[str, Shelf]]) -> None:
+    def test_behaves_like_a_dict(self, steps: list[tuple[str, Shelf]]) -> None:
         """After any operations, the cache, tables and digest agree with a dict."""
         self.open()
         expected: dict[tuple[str, int], Shelf] = {}
@@ -108,27 +108,27 @@ class ModelTests(TablesCase):
                     self.assertCountEqual(found, there)
                 case "flush":
                     self.tables.flush()
-                    self.assertEqual(self.tables.change, self.digest())
+                    self.assertEqual(self.tables.digest_delta, self.digest())
                 case "forget":
                     self.tables.flush()
-                    self.tables.forget()
+                    self.tables.clear_cache()
         self.tables.flush()
-        self.assertEqual(self.tables.change, self.digest())
+        self.assertEqual(self.tables.digest_delta, self.digest())
         found = Tables(self.cursor).select(Shelf, "TRUE")
         self.assertCountEqual(found, expected.values())
 
 
 class UnitTests(TablesCase):
-    def test_unwritten(self) -> None:
+    def test_changes_stay_in_memory_until_flushed(self) -> None:
         self.tables.put(Notice(1, "closed"))
 
-        self.assertEqual(self.tables.unwritten, 1)
+        self.assertEqual(self.tables.dirty_count, 1)
         self.assertIsNone(Tables(self.cursor).get(Notice, 1))
         self.tables.flush()
-        self.assertEqual(self.tables.unwritten, 0)
+        self.assertEqual(self.tables.dirty_count, 0)
         self.assertEqual(Tables(self.cursor).get(Notice, 1), Notice(1, "closed"))
 
-    def test_what_was_removed_makes_room(self) -> None:
+    def test_unique_value_can_move_between_rows_in_one_flush(self) -> None:
         self.tables.put(Notice(1, "closed"))
         self.tables.flush()
 
@@ -138,8 +138,8 @@ class UnitTests(TablesCase):
 
         self.assertEqual(self.tables.select(Notice, "TRUE"), [Notice(2, "closed")])
 
-    def test_one_too_many(self) -> None:
-        self.patch(module, "OBJECTS_KEPT_MAX", 2)
+    def test_cache_is_cleared_when_over_its_limit(self) -> None:
+        self.patch(module, "OBJECTS_CACHED_MAX", 2)
         for number in range(4):
             self.tables.put(Shelf("x", number))
         self.tables.notes["worked out"] = 4
@@ -149,8 +149,8 @@ class UnitTests(TablesCase):
         self.assertEqual(self.tables.notes, {})
         self.assertEqual(self.tables.get(Shelf, ("x", 3)), Shelf("x", 3))
 
-    def test_lines_count(self) -> None:
-        self.patch(module, "OBJECTS_KEPT_MAX", 3)
+    def test_lines_count_towards_the_cache_limit(self) -> None:
+        self.patch(module, "OBJECTS_CACHED_MAX", 3)
         books = tuple(Book(title, place) for place, title in enumerate("abc"))
         for lines, is_kept in ((books, False), (books[:2], True), (books[:1], True)):
             self.tables.put(Shelf("x", 1, lines=lines))

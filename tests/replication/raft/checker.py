@@ -37,15 +37,15 @@ class Checker:
     def last_committed(self) -> int:
         return len(self.committed)
 
-    def started(self, replica: Replica) -> None:
+    def on_start(self, replica: Replica) -> None:
         """Check that a restarted replica remembers each term in which it voted."""
         name, raft = replica.name, replica.raft
         assert raft.term >= self._terms.get(name, 0), f"{name} forgot its term"
         self._commit_seen[name] = 0
         self._leader_log.pop(name, None)
-        self.looked_at(replica)
+        self.on_step(replica)
 
-    def looked_at(self, replica: Replica) -> None:
+    def on_step(self, replica: Replica) -> None:
         """Check a replica's leadership and commit index after a step."""
         name, raft = replica.name, replica.raft
         if isinstance(raft.role, Leader):
@@ -59,7 +59,7 @@ class Checker:
         self._commit_seen[name] = raft.commit_index
         assert raft.applied_index <= raft.commit_index <= raft.log.last_index
 
-    def wrote(self, replica: Replica, entries: tuple[Entry, ...]) -> None:
+    def on_write(self, replica: Replica, entries: tuple[Entry, ...]) -> None:
         """Check the log matching property (3.5).
 
         All entries with the same index and term must have the same command and the same
@@ -72,7 +72,7 @@ class Checker:
             known = self._entries.setdefault((entry.index, entry.term), found)
             assert found == known, f"{replica.name} has another {entry}"
 
-    def said(self, replica: Replica, receiver: str, message: PeerMessage) -> None:
+    def on_send(self, replica: Replica, receiver: str, message: PeerMessage) -> None:
         """Check that a replica votes only once per term, even across restarts (3.4)."""
         name = replica.name
         if isinstance(message, RequestVoteReply) and message.granted:
@@ -80,7 +80,7 @@ class Checker:
             assert first == receiver, f"{name} voted twice in term {message.term}"
             self._terms[name] = max(self._terms.get(name, 0), message.term)
 
-    def confirmed(self, read: ConfirmedRead, floor: int) -> None:
+    def on_read(self, read: ConfirmedRead, floor: int) -> None:
         """Check that a read sees everything committed before it began (6.4)."""
         self.reads += 1
         assert read.read_index >= floor, f"{read} is older than {floor}"

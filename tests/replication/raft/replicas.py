@@ -20,7 +20,7 @@ from cartnet.replication.raft.raft import Raft
 from cartnet.replication.raft.timing import Ticks
 
 if TYPE_CHECKING:
-    from cartnet.replication.raft.raft import Addressed, Ready
+    from cartnet.replication.raft.raft import AddressedMessage, Ready
 
 BLANK = HardState()
 TICKS = Ticks.of(heartbeat=0.1, election_timeout=0.6, tick=TICK_SECONDS)
@@ -114,7 +114,7 @@ class Replica:
             self.written = self.synced
         self.writing = None
 
-    def speak(self) -> list[Addressed]:
+    def take_messages(self) -> list[AddressedMessage]:
         """Return the messages that can be sent now."""
         self.raft.flush()
         output = self.raft.output
@@ -128,7 +128,7 @@ class Replica:
             self.writing = ready
         return ready
 
-    def finish_write(self) -> list[Addressed]:
+    def finish_write(self) -> list[AddressedMessage]:
         """Finish the pending write, and return the messages that waited for it."""
         ready = self.writing
         assert ready is not None
@@ -169,16 +169,18 @@ def leader(*others: str, tail_entries_max: int = 2**31) -> Replica:
     return replica
 
 
-def settle(replica: Replica) -> list[Addressed]:
+def settle(replica: Replica) -> list[AddressedMessage]:
     """Finish all writes, and return the messages that were sent."""
-    said = replica.speak()
+    sent = replica.take_messages()
     while replica.begin_write() is not None:
-        said += replica.finish_write()
-        said += replica.speak()
-    return said
+        sent += replica.finish_write()
+        sent += replica.take_messages()
+    return sent
 
 
-def told(replica: Replica, sender: str, message: PeerMessage) -> list[Addressed]:
+def deliver(
+    replica: Replica, sender: str, message: PeerMessage
+) -> list[AddressedMessage]:
     """Deliver a message from ``sender``, then :func:`settle`."""
     replica.raft.step(sender, message)
     return settle(replica)

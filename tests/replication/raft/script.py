@@ -22,8 +22,8 @@ from cartnet.replication.raft.messages import (
     HeartbeatReply,
     PeerMessage,
 )
+from tests.replication.raft.formats import describe, entries
 from tests.replication.raft.replicas import Contents, Replica
-from tests.replication.raft.words import described, entries
 
 ROUNDS_MAX = 1_000
 """The rounds of message delivery after which a group is assumed never to stabilise."""
@@ -36,7 +36,7 @@ LARGE = msgspec.Raw(b'"%s"' % (b"x" * APPEND_BYTES_MAX))
 
 def run(script: str) -> str:
     """Run a script, and return it with each directive's actual output."""
-    environment = Environment()
+    runner = ScriptRunner()
     output: list[str] = []
     for block in script.strip("\n").split("\n\n"):
         lines = block.split("\n")
@@ -44,12 +44,12 @@ def run(script: str) -> str:
             lines = lines[: lines.index(SEPARATOR)]
         output += lines
         if not lines[-1].startswith("#"):
-            output += [SEPARATOR, *environment.do(lines[-1])]
+            output += [SEPARATOR, *runner.do(lines[-1])]
         output.append("")
     return "\n".join(output)
 
 
-class Environment:
+class ScriptRunner:
     """The group, its messages in flight, and the output of the current directive.
 
     :ivar flight: the undelivered messages, as ``(sender, receiver, message)``.
@@ -119,14 +119,14 @@ class Environment:
         """``state [a]``: print the terms, logs and indexes."""
         for name in names or self.replicas:
             if name in self.stopped:
-                self._say(f"{name} stopped")
+                self._print(f"{name} stopped")
                 continue
             raft = self.replicas[name].raft
             log = " ".join(
                 str(raft.log.term(index)) for index in range(1, raft.log.last_index + 1)
             )
-            self._say(
-                f"{self._office(name)} vote={raft.vote or '-'} log=[{log}]"
+            self._print(
+                f"{self._describe_role(name)} vote={raft.vote or '-'} log=[{log}]"
                 f" commit={raft.commit_index} applied={raft.applied_index}"
             )
 
@@ -135,7 +135,7 @@ class Environment:
         for name in names:
             contents = self.replicas[name].written
             terms = " ".join(str(entry.term) for entry in contents.log)
-            self._say(
+            self._print(
                 f"{name} file term={contents.hard_state.term}"
                 f" vote={contents.hard_state.vote or '-'} log=[{terms}]"
                 f" applied={contents.applied_index}"
@@ -147,7 +147,7 @@ class Environment:
         assert isinstance(role, Leader)
         for voter in self.replicas[name].raft.others:
             progress = role.progress[voter]
-            self._say(
+            self._print(
                 f"{voter} {progress.mode} match={progress.match_index}"
                 f" next={progress.next_index}"
             )
@@ -155,9 +155,9 @@ class Environment:
     def do_flight(self) -> None:
         """``flight``: print the messages in flight."""
         for sender, receiver, message in self.flight:
-            self._say(f"{sender} -> {receiver}  {described(message)}")
+            self._print(f"{sender} -> {receiver}  {describe(message)}")
         if not self.flight:
-            self._say("nothing is under way")
+            self._print("nothing is under way")
 
     # --- time and requests ----------------------------------------------------------
 
@@ -179,13 +179,13 @@ class Environment:
         """``run-until-leader [a]``: run until a, or any replica, leads."""
         for passed in range(int(ticks)):
             if any(
-                replica.raft.leads and name in ("", replica.name)
+                replica.raft.is_leader and name in ("", replica.name)
                 for replica in self._running()
             ):
-                self._say(f"after {passed} ticks")
+                self._print(f"after {passed} ticks")
                 return
             self.do_run("1")
-        self._say(f"no leader within {ticks} ticks")
+        self._print(f"no leader within {ticks} ticks")
 
     def do_campaign(self, name: str) -> None:
         """``campaign a``: ask for pre-votes now."""
@@ -210,31 +210,33 @@ class Environment:
 
     def do_hand_over(self, name: str, voter: str) -> None:
         """``hand-over b a``: transfer leadership from b to a."""
-        self.replicas[name].raft.hand_over(voter)
+        self.replicas[name].raft.transfer_leadership(voter)
         self._settle(name)
 
     def do_hint(self, *names: str, crashed: str) -> None:
         """``hint b crashed=a``: tell b that a's process has crashed."""
         for name in names:
-            self.replicas[name].raft.leader_crashed(crashed)
+            self.replicas[name].raft.on_leader_crash(crashed)
             self._settle(name)
 
     # --- the network ----------------------------------------------------------------
 
-    def do_deliver(self, **which: str) -> None:
+    def do_deliver(self, **filters: str) -> None:
         """``deliver from=a to=b type=Heartbeat``: deliver the matching messages."""
-        for sender, receiver, message in self._take(**which):
+        for sender, receiver, message in self._take(**filters):
             self._deliver(sender, receiver, message)
 
-    def do_duplicate(self, **which: str) -> None:
+    def do_duplicate(self, **filters: str) -> None:
         """``duplicate to=b``: deliver the matching messages and keep them in flight."""
-        for sender, receiver, message in [m for m in self.flight if matches(m, which)]:
+        for sender, receiver, message in [
+            m for m in self.flight if matches(m, filters)
+        ]:
             self._deliver(sender, receiver, message)
 
-    def do_drop(self, **which: str) -> None:
+    def do_drop(self, **filters: str) -> None:
         """``drop to=b``: drop the matching messages."""
-        for sender, receiver, message in self._take(**which):
-            self._say(f"lost {sender} -> {receiver}  {described(message)}")
+        for sender, receiver, message in self._take(**filters):
+            self._print(f"lost {sender} -> {receiver}  {describe(message)}")
 
     def do_stabilize(self, *names: str) -> None:
         """``stabilize [a b]``: write and deliver among these replicas until idle."""
@@ -264,9 +266,9 @@ class Environment:
         self._settle(name)
         self._settle(voter)
 
-    def do_messages(self, which: str) -> None:
+    def do_messages(self, filters: str) -> None:
         """``messages quiet``: omit heartbeats from the output. ``all`` shows them."""
-        self.quiet = which == "quiet"
+        self.quiet = filters == "quiet"
 
     # --- disks and processes --------------------------------------------------------
 
@@ -319,9 +321,9 @@ class Environment:
         replica = self.replicas[name]
         while True:
             self._show(name)
-            self._send(name, replica.speak())
+            self._send(name, replica.take_messages())
             for read in replica.raft.output.confirmed_reads:
-                self._say(f"{name} read {read.ticket} may run at {read.read_index}")
+                self._print(f"{name} read {read.ticket} may run at {read.read_index}")
             replica.raft.output.confirmed_reads.clear()
             if replica.writing is None and replica.begin_write() is not None:
                 self._show_write(replica)
@@ -330,26 +332,26 @@ class Environment:
             applied = replica.raft.applied_index
             messages = replica.finish_write()
             if replica.raft.applied_index > applied:
-                self._say(f"{name} applied {replica.raft.applied_index}")
+                self._print(f"{name} applied {replica.raft.applied_index}")
             self._send(name, messages)
 
     def _send(self, sender: str, messages: list[tuple[str, PeerMessage]]) -> None:
         for receiver, message in messages:
-            line = f"{sender} -> {receiver}  {described(message)}"
+            line = f"{sender} -> {receiver}  {describe(message)}"
             gone = receiver in self.stopped or (sender, receiver) in self._cut
             if not gone:
                 self.flight.append((sender, receiver, message))
             if not (self.quiet and isinstance(message, Heartbeat | HeartbeatReply)):
-                self._say(f"lost {line}" if gone else line)
+                self._print(f"lost {line}" if gone else line)
 
     def _deliver(self, sender: str, receiver: str, message: PeerMessage) -> None:
         if receiver not in self.stopped:
             self.replicas[receiver].raft.step(sender, message)
             self._settle(receiver)
 
-    def _take(self, **which: str) -> list[tuple[str, str, PeerMessage]]:
-        taken = [each for each in self.flight if matches(each, which)]
-        self.flight = [each for each in self.flight if not matches(each, which)]
+    def _take(self, **filters: str) -> list[tuple[str, str, PeerMessage]]:
+        taken = [each for each in self.flight if matches(each, filters)]
+        self.flight = [each for each in self.flight if not matches(each, filters)]
         return taken
 
     def _stabilize(self, names: tuple[str, ...]) -> None:
@@ -362,26 +364,26 @@ class Environment:
                 self._deliver(sender, receiver, message)
         raise AssertionError("the group does not become quiet")
 
-    def _office(self, name: str) -> str:
+    def _describe_role(self, name: str) -> str:
         raft = self.replicas[name].raft
         match raft.role:
-            case Leader(handing_over_to=str(target)):
-                office = f"leader, handing over to {target},"
+            case Leader(transferee=str(target)):
+                role_text = f"leader, handing over to {target},"
             case Leader():
-                office = "leader"
+                role_text = "leader"
             case Candidate():
-                office = "candidate"
+                role_text = "candidate"
             case PreCandidate():
-                office = "pre-candidate"
+                role_text = "pre-candidate"
             case _:
-                office = f"follower of {raft.leader}" if raft.leader else "follower"
-        return f"{name} {office} term={raft.term}"
+                role_text = f"follower of {raft.leader}" if raft.leader else "follower"
+        return f"{name} {role_text} term={raft.term}"
 
     def _show(self, name: str) -> None:
-        office = self._office(name)
-        if office != self._shown[name]:
-            self._shown[name] = office
-            self._say(office)
+        role_text = self._describe_role(name)
+        if role_text != self._shown[name]:
+            self._shown[name] = role_text
+            self._print(role_text)
 
     def _show_write(self, replica: Replica) -> None:
         ready = replica.writing
@@ -393,13 +395,13 @@ class Environment:
         if ready.entries:
             parts.append(entries(ready.entries))
         if parts:
-            self._say(f"{replica.name} writes {' '.join(parts)}")
+            self._print(f"{replica.name} writes {' '.join(parts)}")
 
-    def _say(self, line: str) -> None:
+    def _print(self, line: str) -> None:
         self._lines.append(line)
 
 
-def matches(sent: tuple[str, str, PeerMessage], which: dict[str, str]) -> bool:
+def matches(sent: tuple[str, str, PeerMessage], filters: dict[str, str]) -> bool:
     sender, receiver, message = sent
     facts = {"from": sender, "to": receiver, "type": type(message).__name__}
-    return all(facts[key] in value.split(",") for key, value in which.items())
+    return all(facts[key] in value.split(",") for key, value in filters.items())

@@ -12,19 +12,21 @@ from cartnet.replication.raft.messages import (
     Admission,
     AppendEntries,
     AppendEntriesReply,
+    ClusterConfiguration,
     Entry,
     RequestVoteReply,
-    Roster,
     TimeoutNow,
 )
-from tests.replication.raft.replicas import TICKS, Replica, entries, settle, told
+from tests.replication.raft.replicas import TICKS, Replica, deliver, entries, settle
 
 
-def roster(index: int, voters: str, learners: str = "") -> Roster:
-    return Roster({n: f"{n}:1" for n in voters + learners}, tuple(learners), 4, index)
+def configuration(index: int, voters: str, learners: str = "") -> ClusterConfiguration:
+    return ClusterConfiguration(
+        {n: f"{n}:1" for n in voters + learners}, tuple(learners), 4, index
+    )
 
 
-class RosterTests(SynchronousTestCase):
+class ConfigurationTests(SynchronousTestCase):
     """The replica a, in a group bootstrapped with a, b and c."""
 
     def setUp(self) -> None:
@@ -33,29 +35,29 @@ class RosterTests(SynchronousTestCase):
         self.raft = self.replica.raft
 
     def follow(self, voters: str, commit_index: int = 0) -> None:
-        entry = Entry(1, 1, msgspec.Raw(msgspec.json.encode(roster(1, voters))))
+        entry = Entry(1, 1, msgspec.Raw(msgspec.json.encode(configuration(1, voters))))
         sent = AppendEntries(1, 0, 0, commit_index, (entry,), has_rosters=True)
-        told(self.replica, "b", sent)
+        deliver(self.replica, "b", sent)
 
     def lead(self) -> None:
         self.raft.become_candidate(handed_over=True)
-        told(self.replica, "b", RequestVoteReply(1, granted=True))
+        deliver(self.replica, "b", RequestVoteReply(1, granted=True))
         self.assertFalse(self.raft.may_change, "nothing of its term is committed")
         self.acknowledge("b")
 
     def acknowledge(self, name: str) -> None:
-        told(self.replica, name, AppendEntriesReply(1, self.raft.log.last_index))
+        deliver(self.replica, name, AppendEntriesReply(1, self.raft.log.last_index))
 
-    def test_in_force_while_in_the_log(self) -> None:
+    def test_configuration_applies_while_it_is_in_the_log(self) -> None:
         self.follow("abcd")
         self.assertEqual(self.raft.voters, tuple("abcd"))
-        self.assertEqual(self.raft.applied_roster.voters, tuple("abc"))
+        self.assertEqual(self.raft.applied_configuration.voters, tuple("abc"))
 
-        told(self.replica, "c", AppendEntries(2, 0, 0, 0, entries(2)))
+        deliver(self.replica, "c", AppendEntries(2, 0, 0, 0, entries(2)))
 
         self.assertEqual(self.raft.voters, tuple("abc"))
 
-    def test_the_removed_stand_until_that_is_committed(self) -> None:
+    def test_removed_replica_may_campaign_until_removal_commits(self) -> None:
         self.follow("bc")
         self.assertTrue(self.raft.may_campaign)
         self.follow("bc", commit_index=1)
@@ -67,27 +69,27 @@ class RosterTests(SynchronousTestCase):
 
     def test_only_voters_elect(self) -> None:
         self.follow("bc")
-        self.raft.know("d")
+        self.raft.add_peers("d")
         self.raft.become_candidate(handed_over=True)
         for name in "bdc":
-            self.assertFalse(self.raft.leads)
-            told(self.replica, name, RequestVoteReply(2, granted=True))
+            self.assertFalse(self.raft.is_leader)
+            deliver(self.replica, name, RequestVoteReply(2, granted=True))
 
-        self.assertTrue(self.raft.leads)
+        self.assertTrue(self.raft.is_leader)
 
     def test_one_change_at_a_time_and_no_learner_commits_it(self) -> None:
         self.lead()
-        for change in (roster(2, "abc", "d"), Admission("d", "d1")):
-            self.raft.change(change)
+        for change in (configuration(2, "abc", "d"), Admission("d", "d1")):
+            self.raft.propose_change(change)
             self.acknowledge("d")
             self.assertFalse(self.raft.may_change)
             self.acknowledge("b")
             self.assertTrue(self.raft.may_change)
 
-    def test_a_removed_leader(self) -> None:
+    def test_removed_leader_steps_down(self) -> None:
         """It does not count itself, and steps down even if its transfer fails."""
         self.lead()
-        self.raft.change(roster(2, "bc"))
+        self.raft.propose_change(configuration(2, "bc"))
         self.acknowledge("b")
         self.assertEqual(self.raft.commit_index, 1)
         self.acknowledge("c")
@@ -99,12 +101,12 @@ class RosterTests(SynchronousTestCase):
             self.acknowledge("c")
             self.raft.tick()
 
-        self.assertFalse(self.raft.leads)
+        self.assertFalse(self.raft.is_leader)
 
-    def test_a_dropped_one_is_not_heard(self) -> None:
+    def test_messages_from_a_removed_peer_are_ignored(self) -> None:
         self.lead()
-        self.raft.know("d")
-        self.raft.drop("d")
+        self.raft.add_peers("d")
+        self.raft.remove_peer("d")
         self.acknowledge("d")
 
         self.assertEqual(self.raft.match_index("d"), 0)

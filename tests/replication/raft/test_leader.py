@@ -13,7 +13,7 @@ from cartnet.replication.raft.messages import (
     PeerMessage,
     PreVoteReply,
 )
-from tests.replication.raft.replicas import entries, leader, settle, told
+from tests.replication.raft.replicas import deliver, entries, leader, settle
 
 
 class SnapshotTests(SynchronousTestCase):
@@ -23,45 +23,45 @@ class SnapshotTests(SynchronousTestCase):
         self.replica = leader("b", "c")
         self.raft = self.replica.raft
         settle(self.replica)
-        told(self.replica, "b", AppendEntriesReply(2, match_index=11))
-        told(self.replica, "c", AppendEntriesReply(2, match_index=10))
+        deliver(self.replica, "b", AppendEntriesReply(2, match_index=11))
+        deliver(self.replica, "c", AppendEntriesReply(2, match_index=10))
         self.raft.peer_connected("c")
         settle(self.replica)
         self.raft.compact(11)
 
     def reject(self) -> None:
         rejection = AppendEntriesReply(2, rejected_index=10, conflict_index=1)
-        told(self.replica, "c", rejection)
+        deliver(self.replica, "c", rejection)
 
     def part(self, term: int) -> InstallSnapshot:
         return InstallSnapshot(term, 11, 2, part=0, rows=msgspec.Raw(b"[]"))
 
-    def test_late_rejection(self) -> None:
+    def test_follower_that_lost_a_compacted_entry_gets_a_snapshot(self) -> None:
         self.reject()
 
         self.assertEqual(self.raft.output.snapshots, ["c"])
 
-    def test_parts(self) -> None:
+    def test_parts_are_sent_only_in_their_term(self) -> None:
         """The follower's reply is passed on to the driver."""
         self.reject()
         self.raft.send_snapshot_part("c", self.part(term=1))
         self.raft.send_snapshot_part("c", self.part(term=2))
 
-        said = settle(self.replica)
+        sent = settle(self.replica)
         reply = InstallSnapshotReply(2, 11, next_part=1)
-        told(self.replica, "c", reply)
+        deliver(self.replica, "c", reply)
 
-        self.assertEqual(said, [("c", self.part(term=2))])
+        self.assertEqual(sent, [("c", self.part(term=2))])
         self.assertEqual(self.raft.output.snapshot_replies, [("c", reply)])
 
-    def test_no_office(self) -> None:
+    def test_former_leader_sends_no_parts(self) -> None:
         self.reject()
         self.raft.step("b", PreVoteReply(3, granted=False))
         settle(self.replica)
 
         self.raft.send_snapshot_part("c", self.part(term=2))
 
-        self.assertFalse(self.raft.leads)
+        self.assertFalse(self.raft.is_leader)
         self.assertEqual(settle(self.replica), [])
 
 
@@ -78,7 +78,7 @@ class FetchTests(SynchronousTestCase):
     def settle(self) -> list[PeerMessage]:
         return [message for _, message in settle(self.replica)]
 
-    def test_asks_once(self) -> None:
+    def test_uncached_entries_are_fetched_once(self) -> None:
         self.assertEqual(self.settle(), [])
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
@@ -86,36 +86,36 @@ class FetchTests(SynchronousTestCase):
 
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
-    def test_sends_what_was_fetched(self) -> None:
+    def test_fetched_entries_are_sent(self) -> None:
         self.settle()
 
-        self.raft.fetched("b", self.log[1:5])
+        self.raft.on_entries_fetched("b", self.log[1:5])
 
         self.assertEqual(self.settle(), [AppendEntries(2, 1, 1, 10, self.log[1:5])])
 
-    def test_compacted_meanwhile(self) -> None:
+    def test_compaction_during_a_fetch_triggers_a_snapshot(self) -> None:
         self.settle()
         self.raft.compact(2)
 
-        self.raft.fetched("b", self.log[1:5])
+        self.raft.on_entries_fetched("b", self.log[1:5])
 
         self.assertEqual(self.settle(), [])
         self.assertEqual(self.raft.output.snapshots, ["b"])
 
-    def test_other_entries_are_not_sent(self) -> None:
+    def test_entries_fetched_for_another_index_are_not_sent(self) -> None:
         self.settle()
         self.raft.output.fetches.clear()
 
-        self.raft.fetched("b", self.log[3:5])
+        self.raft.on_entries_fetched("b", self.log[3:5])
 
         self.assertEqual(self.settle(), [])
         self.assertEqual(self.raft.output.fetches, [("b", 2)])
 
-    def test_reconnected_meanwhile(self) -> None:
+    def test_reconnection_during_a_fetch_repeats_it(self) -> None:
         self.settle()
         self.raft.peer_connected("b")
 
-        self.raft.fetched("b", self.log[1:5])
+        self.raft.on_entries_fetched("b", self.log[1:5])
 
         self.assertEqual(self.settle(), [])
         self.assertEqual(self.raft.output.fetches, [("b", 2), ("b", 2)])
@@ -124,6 +124,6 @@ class FetchTests(SynchronousTestCase):
         """Entries that were read in an earlier term and since replaced are dropped."""
         self.settle()
 
-        self.raft.fetched("b", (*self.log[1:4], *entries(2, first=5)))
+        self.raft.on_entries_fetched("b", (*self.log[1:4], *entries(2, first=5)))
 
         self.assertEqual(self.settle(), [])

@@ -13,13 +13,13 @@ from hypothesis.stateful import (
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CACHE_BYTES_MAX
-from cartnet.replication.raft.log import Log, size
+from cartnet.replication.raft.log import Log, entries_size
 from cartnet.replication.raft.messages import Entry
 
 COMMANDS = (msgspec.Raw(b"1"), msgspec.Raw(b'"%s"' % (b"x" * (CACHE_BYTES_MAX // 4))))
 """A small command, and one so large that the cache holds only a few."""
 
-PLACES = st.floats(0, 1)
+FRACTIONS = st.floats(0, 1)
 
 
 class LogModel(RuleBasedStateMachine):
@@ -31,7 +31,7 @@ class LogModel(RuleBasedStateMachine):
         self.entries: list[Entry] = []
         self.base_index = 0
 
-    def place(self, at: float) -> int:
+    def index_at(self, at: float) -> int:
         """Map a fraction to an index between the base and the last entry."""
         return self.base_index + round(at * (len(self.entries) - self.base_index))
 
@@ -45,15 +45,15 @@ class LogModel(RuleBasedStateMachine):
         self.entries.append(entry)
         self.log.append(entry)
 
-    @rule(at=PLACES)
+    @rule(at=FRACTIONS)
     def truncate_after(self, at: float) -> None:
-        index = self.place(at)
+        index = self.index_at(at)
         del self.entries[index:]
         self.log.truncate_after(index)
 
-    @rule(at=PLACES)
+    @rule(at=FRACTIONS)
     def compact(self, at: float) -> None:
-        self.base_index = self.place(at)
+        self.base_index = self.index_at(at)
         self.log.compact(self.base_index)
 
     @rule(ahead=st.integers(0, 3), raised=st.integers(0, 1))
@@ -66,10 +66,10 @@ class LogModel(RuleBasedStateMachine):
         self.base_index = len(self.entries)
         self.log.replace(self.base_index, self.term(self.base_index))
 
-    @rule(at=PLACES)
-    def forget(self, at: float) -> None:
+    @rule(at=FRACTIONS)
+    def evict(self, at: float) -> None:
         held = self.log.last_index - self.log.cached_from + 1
-        self.log.forget(self.place(at))
+        self.log.evict(self.index_at(at))
 
         assert self.log.last_index - self.log.cached_from + 1 >= held // 2
 
@@ -108,19 +108,19 @@ class LogModel(RuleBasedStateMachine):
 
 
 class LogTests(SynchronousTestCase):
-    def test_model(self) -> None:
+    def test_log_behaves_like_a_list(self) -> None:
         run_state_machine_as_test(LogModel)
 
-    def test_forgets(self) -> None:
+    def test_eviction_drops_at_most_the_older_half(self) -> None:
         log = Log()
         for index in range(1, 9):
             log.append(Entry(index, 1, COMMANDS[1]))
-        log.forget(3)
+        log.evict(3)
         self.assertEqual(log.cached_from, 4)
 
-        log.forget(8)
+        log.evict(8)
 
         self.assertEqual(log.cached_from, 6)
-        log.forget(8)
+        log.evict(8)
         self.assertEqual(log.cached_from, 6)
-        self.assertLess(3 * size([Entry(1, 1, COMMANDS[1])]), CACHE_BYTES_MAX)
+        self.assertLess(3 * entries_size([Entry(1, 1, COMMANDS[1])]), CACHE_BYTES_MAX)

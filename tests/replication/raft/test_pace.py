@@ -7,9 +7,9 @@ from random import Random
 from msgspec import Raw
 
 from cartnet.base.limits import (
-    AHEAD_CACHE_BYTES_MAX,
-    AHEAD_ENTRIES_MAX,
-    COMMITS_UNTOLD_MAX,
+    APPLY_AHEAD_CACHE_BYTES_MAX,
+    APPLY_AHEAD_ENTRIES_MAX,
+    COMMITS_UNANNOUNCED_MAX,
 )
 from cartnet.replication.raft.log import Log
 from cartnet.replication.raft.messages import (
@@ -49,10 +49,10 @@ def leader():
 def acknowledge(raft):
     for other in raft.others:
         raft.step(other, AppendEntriesReply(1, match_index=raft.log.last_index))
-    raft.applied(raft.applicable_index)
+    raft.mark_applied(raft.applicable_index)
 
 
-def told(raft):
+def commit_one(raft):
     """Commit one more entry, and return the commit index sent with it."""
     raft.propose([COMMAND])
     raft.flush()
@@ -61,7 +61,7 @@ def told(raft):
     return append.commit_index
 
 
-def test_followers_are_enough():
+def test_leader_applies_before_its_own_disk_syncs():
     raft = leader()
     raft.propose([COMMAND])
     assert (raft.is_busy, raft.applicable_index) == (True, 1)
@@ -71,19 +71,19 @@ def test_followers_are_enough():
 
 def test_entries_ahead_are_bounded():
     raft = leader()
-    raft.propose([COMMAND] * AHEAD_ENTRIES_MAX)
+    raft.propose([COMMAND] * APPLY_AHEAD_ENTRIES_MAX)
     acknowledge(raft)
-    assert raft.applicable_index == AHEAD_ENTRIES_MAX < raft.commit_index
+    assert raft.applicable_index == APPLY_AHEAD_ENTRIES_MAX < raft.commit_index
 
 
 def test_bytes_ahead_are_bounded():
     raft = leader()
-    raft.propose([Raw(b"1" * AHEAD_CACHE_BYTES_MAX)])
+    raft.propose([Raw(b"1" * APPLY_AHEAD_CACHE_BYTES_MAX)])
     raft.commit_through(2)
     assert raft.applicable_index < 2
 
 
-def test_the_term_goes_first():
+def test_term_is_written_before_entries_are_applied():
     """A log with a later term than the hard state would count as damaged."""
     raft = member()
     raft.step("b", AppendEntries(2, 0, 0, 1, (Entry(1, 2, COMMAND),)))
@@ -92,18 +92,18 @@ def test_the_term_goes_first():
     assert raft.applicable_index == 1
 
 
-def test_commits_are_told_in_steps():
+def test_commits_are_announced_in_steps():
     raft = leader()
-    steps = {told(raft) for _ in range(COMMITS_UNTOLD_MAX + 5)}
-    assert steps == {1, 1 + COMMITS_UNTOLD_MAX}
+    steps = {commit_one(raft) for _ in range(COMMITS_UNANNOUNCED_MAX + 5)}
+    assert steps == {1, 1 + COMMITS_UNANNOUNCED_MAX}
     raft.tick()
-    assert raft.commit_index == told(raft)
+    assert raft.commit_index == commit_one(raft)
 
 
-def test_an_admission_is_told_at_once():
+def test_admission_commit_is_announced_at_once():
     """A learner is promoted once it acknowledges the next entry."""
     raft = leader()
-    told(raft)
-    raft.change(Admission("c", "file"))
+    commit_one(raft)
+    raft.propose_change(Admission("c", "file"))
     acknowledge(raft)
-    assert raft.commit_index == told(raft)
+    assert raft.commit_index == commit_one(raft)

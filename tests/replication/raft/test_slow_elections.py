@@ -30,10 +30,10 @@ def elect(voters: str, sync_seconds: dict[str, float], seed: int) -> tuple[float
             replica.raft.tick()
             if replica.writing is not None and now >= synced_at[name]:
                 sent += [(name, *each) for each in replica.finish_write()]
-            sent += [(name, *each) for each in replica.speak()]
+            sent += [(name, *each) for each in replica.take_messages()]
             if ready := replica.begin_write():
                 synced_at[name] = now + ready.must_sync * sync_seconds[name]
-            if replica.raft.leads and replica.raft.commit_index:
+            if replica.raft.is_leader and replica.raft.commit_index:
                 return now, replica.raft.term
         for sender, receiver, message in sent:
             if receiver in replicas:

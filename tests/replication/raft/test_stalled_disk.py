@@ -22,7 +22,7 @@ class StalledDiskTests(SynchronousTestCase):
         settle(self.replica)
         self.acknowledge()
         settle(self.replica)
-        self.handed_to: list[str] = []
+        self.transferees: list[str] = []
 
     def acknowledge(self) -> None:
         for voter in "bc":
@@ -33,26 +33,26 @@ class StalledDiskTests(SynchronousTestCase):
     def pass_time(self, ticks: int) -> None:
         for _ in range(ticks):
             self.raft.tick()
-            for voter, message in self.replica.speak():
+            for voter, message in self.replica.take_messages():
                 if isinstance(message, TimeoutNow):
-                    self.handed_to.append(voter)
+                    self.transferees.append(voter)
             self.acknowledge()
 
-    def test_hands_over(self) -> None:
+    def test_stalled_leader_transfers_its_leadership(self) -> None:
         self.raft.propose([msgspec.Raw(b'"x"')])
-        self.replica.speak()
+        self.replica.take_messages()
         self.replica.begin_write()
 
         self.pass_time(TICKS.disk_stall - 1)
-        self.assertEqual(self.handed_to, [])
+        self.assertEqual(self.transferees, [])
         self.pass_time(3)
 
-        self.assertEqual(self.handed_to, ["b"])
+        self.assertEqual(self.transferees, ["b"])
 
-    def test_a_disk_that_works(self) -> None:
+    def test_leader_with_a_busy_but_working_disk_stays(self) -> None:
         for _ in range(TICKS.disk_stall):
             self.raft.propose([msgspec.Raw(b'"x"')])
             settle(self.replica)
             self.pass_time(2)
 
-        self.assertEqual(self.handed_to, [])
+        self.assertEqual(self.transferees, [])

@@ -5,8 +5,8 @@ from __future__ import annotations
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.raft.messages import Life
-from cartnet.replication.replica.bootstrap import Formation
+from cartnet.replication.raft.messages import Incarnation
+from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.rpc.handshake import Identity
 
 MEMBERS = ("a", "b", "c")
@@ -16,7 +16,7 @@ def identity(name: str, file: str, **founders: str) -> Identity:
     return Identity("demo", name, "peer", file=file, founders=founders)
 
 
-def having_met(name: str, file: str, **met: str) -> Identity:
+def having_seen(name: str, file: str, **met: str) -> Identity:
     """Return a peer that is still bootstrapping and has seen these file ids."""
     return Identity("demo", name, "peer", file=file, met=met)
 
@@ -28,152 +28,182 @@ def started(name: str, starts: int, incarnation: str, file: str = "") -> Identit
     )
 
 
-class FormationTests(SynchronousTestCase):
+class BootstrapTests(SynchronousTestCase):
     """A group of three, from the viewpoint of member b."""
 
-    def formation(self, **founders: str) -> Formation:
-        return Formation("b", MEMBERS, Life("b1", 3, "now"), founders, {})
+    def make_bootstrap(self, **founders: str) -> Bootstrap:
+        return Bootstrap("b", MEMBERS, Incarnation("b1", 3, "now"), founders, {})
 
     def test_all_are_new(self) -> None:
         """The group forms once all members have seen the same files, and not before."""
-        formation = self.formation()
-        formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
-        self.assertFalse(formation.has_met_all)
-        self.assertIsNone(formation.found())
-        formation.met(having_met("c", "c1", a="a1"), answered=True)
-        self.assertTrue(formation.has_met_all)
-        self.assertIsNone(formation.found(), "c has not met b")
+        bootstrap = self.make_bootstrap()
+        bootstrap.record_handshake(
+            having_seen("a", "a1", b="b1", c="c1"), is_outbound=True
+        )
+        self.assertFalse(bootstrap.has_all_replies)
+        self.assertIsNone(bootstrap.decide_founders())
+        bootstrap.record_handshake(having_seen("c", "c1", a="a1"), is_outbound=True)
+        self.assertTrue(bootstrap.has_all_replies)
+        self.assertIsNone(bootstrap.decide_founders(), "c has not met b")
 
-        formation.met(having_met("c", "c1", a="a1", b="b1"), answered=False)
+        bootstrap.record_handshake(
+            having_seen("c", "c1", a="a1", b="b1"), is_outbound=False
+        )
 
         founders = {"a": "a1", "b": "b1", "c": "c1"}
-        self.assertEqual(formation.found(), founders)
-        self.assertIsNone(formation.found(), "once is enough")
+        self.assertEqual(bootstrap.decide_founders(), founders)
+        self.assertIsNone(bootstrap.decide_founders(), "once is enough")
 
-    def test_said_once_kept(self) -> None:
+    def test_founders_are_announced_once_persisted(self) -> None:
         """Founders are announced once on disk. Until then the seen files are frozen."""
-        formation = self.formation()
-        formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
-        formation.met(having_met("c", "c1", b="b1", a="a1"), answered=True)
-        founders = formation.found()
+        bootstrap = self.make_bootstrap()
+        bootstrap.record_handshake(
+            having_seen("a", "a1", b="b1", c="c1"), is_outbound=True
+        )
+        bootstrap.record_handshake(
+            having_seen("c", "c1", b="b1", a="a1"), is_outbound=True
+        )
+        founders = bootstrap.decide_founders()
         assert founders is not None
-        formation.met(having_met("c", "c2"), answered=True)
-        self.assertEqual(formation.said_founders, {})
-        self.assertEqual(formation.files_met, {"a": "a1", "c": "c1"})
+        bootstrap.record_handshake(having_seen("c", "c2"), is_outbound=True)
+        self.assertEqual(bootstrap.announced_founders, {})
+        self.assertEqual(bootstrap.seen_files, {"a": "a1", "c": "c1"})
 
-        formation.kept(founders)
+        bootstrap.mark_persisted(founders)
 
-        self.assertEqual(formation.said_founders, founders)
-        self.assertEqual(formation.files_met, {})
+        self.assertEqual(bootstrap.announced_founders, founders)
+        self.assertEqual(bootstrap.seen_files, {})
 
-    def test_a_call_of_one_who_has_not_answered(self) -> None:
+    def test_late_inbound_handshake(self) -> None:
         """An inbound handshake from another incarnation is ignored."""
-        formation = self.formation()
-        formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
-        formation.met(having_met("c", "c2", a="a1", b="b1"), answered=True)
+        bootstrap = self.make_bootstrap()
+        bootstrap.record_handshake(
+            having_seen("a", "a1", b="b1", c="c1"), is_outbound=True
+        )
+        bootstrap.record_handshake(
+            having_seen("c", "c2", a="a1", b="b1"), is_outbound=True
+        )
 
-        formation.met(having_met("c", "c1", a="a1", b="b1"), answered=False)
-        self.assertIsNone(formation.found())
-        formation.met(identity("c", "c1", a="a1", b="b1", c="c1"), answered=False)
-        self.assertIsNone(formation.found())
+        bootstrap.record_handshake(
+            having_seen("c", "c1", a="a1", b="b1"), is_outbound=False
+        )
+        self.assertIsNone(bootstrap.decide_founders())
+        bootstrap.record_handshake(
+            identity("c", "c1", a="a1", b="b1", c="c1"), is_outbound=False
+        )
+        self.assertIsNone(bootstrap.decide_founders())
 
-        self.assertEqual(formation.files_met, {"a": "a1", "c": "c2"})
+        self.assertEqual(bootstrap.seen_files, {"a": "a1", "c": "c2"})
 
-    def test_a_late_answer(self) -> None:
+    def test_late_outbound_handshake(self) -> None:
         """An older handshake that completes last does not overwrite a newer one."""
-        formation = self.formation()
-        formation.met(having_met("a", "a1", b="b1", c="c1"), answered=True)
-        formation.met(having_met("c", "c1"), answered=True)
-        formation.met(having_met("c", "c1", a="a1", b="b1"), answered=False)
+        bootstrap = self.make_bootstrap()
+        bootstrap.record_handshake(
+            having_seen("a", "a1", b="b1", c="c1"), is_outbound=True
+        )
+        bootstrap.record_handshake(having_seen("c", "c1"), is_outbound=True)
+        bootstrap.record_handshake(
+            having_seen("c", "c1", a="a1", b="b1"), is_outbound=False
+        )
 
-        formation.met(having_met("c", "c1", a="a1"), answered=True)
+        bootstrap.record_handshake(having_seen("c", "c1", a="a1"), is_outbound=True)
 
-        self.assertIsNotNone(formation.found())
+        self.assertIsNotNone(bootstrap.decide_founders())
 
-    def test_others_have_founded(self) -> None:
+    def test_founders_are_adopted_from_a_peer(self) -> None:
         """Founders that a peer announces are adopted, whatever the others report."""
-        formation = self.formation()
-        formation.met(having_met("c", "c2", a="a1", b="b1"), answered=True)
+        bootstrap = self.make_bootstrap()
+        bootstrap.record_handshake(
+            having_seen("c", "c2", a="a1", b="b1"), is_outbound=True
+        )
         founders = {"a": "a1", "b": "b1", "c": "c1"}
-        formation.met(identity("a", "a1", **founders), answered=True)
+        bootstrap.record_handshake(identity("a", "a1", **founders), is_outbound=True)
 
-        self.assertEqual(formation.found(), founders)
+        self.assertEqual(bootstrap.decide_founders(), founders)
 
     def test_what_is_missing(self) -> None:
         """A group that has not formed describes what it is waiting for."""
-        formation = self.formation()
-        self.assertEqual(formation.missing, "no answer from a and c")
-        formation.met(having_met("a", "a1", b="b1"), answered=True)
-        self.assertEqual(formation.missing, "no answer from c")
-        formation.met(having_met("c", "c1", a="a1", b="b1"), answered=True)
-        self.assertEqual(formation.missing, "not all the same files were met by a")
+        bootstrap = self.make_bootstrap()
+        self.assertEqual(bootstrap.waiting_for, "no answer from a and c")
+        bootstrap.record_handshake(having_seen("a", "a1", b="b1"), is_outbound=True)
+        self.assertEqual(bootstrap.waiting_for, "no answer from c")
+        bootstrap.record_handshake(
+            having_seen("c", "c1", a="a1", b="b1"), is_outbound=True
+        )
+        self.assertEqual(bootstrap.waiting_for, "not all the same files were met by a")
 
     def test_a_lost_file(self) -> None:
         """A member whose file is not among the founders is not admitted."""
-        formation = self.formation(a="a1", b="b1", c="c1")
-        self.assertTrue(formation.admitted)
+        bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
+        self.assertTrue(bootstrap.admitted)
 
-        self.assertFalse(formation.met(identity("c", "c1"), answered=True))
-        self.assertTrue(formation.counts("c"))
-        self.assertTrue(formation.met(identity("c", "c2"), answered=True))
+        self.assertFalse(
+            bootstrap.record_handshake(identity("c", "c1"), is_outbound=True)
+        )
+        self.assertTrue(bootstrap.is_admitted("c"))
+        self.assertTrue(
+            bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
+        )
 
-        self.assertFalse(formation.counts("c"))
-        self.assertEqual(formation.new_file("c"), "c2")
-        self.assertFalse(self.formation(a="a1", b="b0", c="c1").admitted)
+        self.assertFalse(bootstrap.is_admitted("c"))
+        self.assertEqual(bootstrap.unadmitted_file("c"), "c2")
+        self.assertFalse(self.make_bootstrap(a="a1", b="b0", c="c1").admitted)
 
     def test_a_lost_file_and_a_lost_connection(self) -> None:
         """A new file stays unadmitted after its member disconnects."""
-        formation = self.formation(a="a1", b="b1", c="c1")
-        formation.met(identity("c", "c2"), answered=True)
+        bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
+        bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
 
-        formation.lost("c")
+        bootstrap.record_disconnect("c")
 
-        self.assertFalse(formation.counts("c"))
+        self.assertFalse(bootstrap.is_admitted("c"))
 
     def test_an_old_copy(self) -> None:
         """An old copy is detected by its start count, and never admitted."""
-        formation = self.formation(a="a1", b="b1", c="c1")
-        formation.met(started("c", 4, "first"), answered=True)
-        self.assertTrue(formation.note_lives())
-        self.assertFalse(formation.note_lives(), "the same life, met again")
+        bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
+        bootstrap.record_handshake(started("c", 4, "first"), is_outbound=True)
+        self.assertTrue(bootstrap.update_incarnations())
+        self.assertFalse(bootstrap.update_incarnations(), "the same life, met again")
 
         for starts, incarnation in ((4, "second"), (3, "first"), (1, "third")):
-            formation.met(started("c", starts, incarnation), answered=True)
-            self.assertFalse(formation.counts("c"), starts)
-            self.assertIsNone(formation.new_file("c"))
-            self.assertFalse(formation.note_lives())
+            bootstrap.record_handshake(
+                started("c", starts, incarnation), is_outbound=True
+            )
+            self.assertFalse(bootstrap.is_admitted("c"), starts)
+            self.assertIsNone(bootstrap.unadmitted_file("c"))
+            self.assertFalse(bootstrap.update_incarnations())
 
-        formation.met(started("c", 5, "second"), answered=True)
-        self.assertTrue(formation.counts("c"))
-        self.assertTrue(formation.note_lives())
-        self.assertEqual(formation.lives, {"c": Life("c1", 5, "second")})
+        bootstrap.record_handshake(started("c", 5, "second"), is_outbound=True)
+        self.assertTrue(bootstrap.is_admitted("c"))
+        self.assertTrue(bootstrap.update_incarnations())
+        self.assertEqual(bootstrap.incarnations, {"c": Incarnation("c1", 5, "second")})
 
     def test_too_many_are_lost(self) -> None:
         """A group that has lost most of its files reports that it has stopped."""
         founders = {"a": "a1", "b": "b1", "c": "c1"}
-        formation = self.formation(**founders)
-        self.assertIsNone(formation.stopped)
-        formation.met(identity("c", "c2"), answered=True)
-        self.assertIsNone(formation.stopped, "the two others can admit it")
+        bootstrap = self.make_bootstrap(**founders)
+        self.assertIsNone(bootstrap.stopped_reason)
+        bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
+        self.assertIsNone(bootstrap.stopped_reason, "the two others can admit it")
 
-        formation.met(identity("a", "a2"), answered=True)
-        self.assertIn("the files of a and c are not", formation.stopped or "")
-        formation.met(identity("a", "a1"), answered=True)
-        self.assertIsNone(formation.stopped)
+        bootstrap.record_handshake(identity("a", "a2"), is_outbound=True)
+        self.assertIn("the files of a and c are not", bootstrap.stopped_reason or "")
+        bootstrap.record_handshake(identity("a", "a1"), is_outbound=True)
+        self.assertIsNone(bootstrap.stopped_reason)
 
     def test_own_file_is_lost(self) -> None:
         """A replica counts its own unadmitted file among the lost ones."""
-        formation = self.formation(a="a1", b="b0", c="c1")
-        self.assertIsNone(formation.stopped)
+        bootstrap = self.make_bootstrap(a="a1", b="b0", c="c1")
+        self.assertIsNone(bootstrap.stopped_reason)
 
-        formation.met(identity("c", "c2"), answered=True)
+        bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
 
-        self.assertIn("the files of b and c are not", formation.stopped or "")
-        self.assertIsNone(self.formation().stopped, "not formed yet")
+        self.assertIn("the files of b and c are not", bootstrap.stopped_reason or "")
+        self.assertIsNone(self.make_bootstrap().stopped_reason, "not formed yet")
 
     def test_own_old_copy(self) -> None:
         """A replica learns from its peers that its own file is an old copy."""
-        formation = self.formation(a="a1", b="b1", c="c1")
+        bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
 
         for file, starts, incarnation, newer in (
             ("b1", 2, "then", False),
@@ -182,13 +212,13 @@ class FormationTests(SynchronousTestCase):
             ("b1", 4, "then", True),
             ("b0", 9, "then", False),
         ):
-            lives = {"b": Life(file, starts, incarnation)}
+            lives = {"b": Incarnation(file, starts, incarnation)}
             other = msgspec.structs.replace(identity("a", "a1"), lives=lives)
-            self.assertEqual(formation.knows_newer(other), newer, lives)
+            self.assertEqual(bootstrap.has_seen_newer_file(other), newer, lives)
 
-    def test_lives_of_files_that_count(self) -> None:
+    def test_unadmitted_incarnations_are_ignored(self) -> None:
         """The incarnations of unadmitted files are not recorded."""
-        formation = self.formation(a="a1", b="b1", c="c1")
-        formation.met(started("c", 9, "x", file="c0"), answered=True)
+        bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
+        bootstrap.record_handshake(started("c", 9, "x", file="c0"), is_outbound=True)
 
-        self.assertFalse(formation.note_lives())
+        self.assertFalse(bootstrap.update_incarnations())

@@ -18,17 +18,17 @@ from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import FAULT_SECONDS_MAX
-from cartnet.replication.replica.fault_gate import Fault, Gate
+from cartnet.replication.replica.fault_gate import Fault, FaultGate
 from cartnet.replication.replica.gated_environment import GatedClock, GatedNetwork
-from cartnet.replication.replica.interfaces import Sink, Watching
+from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.replication.replica.listener import Listener
 from cartnet.server.system_environment import SocketNetwork
-from tests.replication.replica.listening import (
+from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
-    Listening,
-    Visit,
+    FakeConnection,
+    ListenerHarness,
     identity,
     logger,
     seams,
@@ -39,11 +39,11 @@ class GateTestCase(SynchronousTestCase):
     def setUp(self) -> None:
         self.clock = Clock()
         self.events: list[LogEvent] = []
-        self.gate = Gate("s1r0", self.clock, logger(self.events))
+        self.gate = FaultGate("s1r0", self.clock, logger(self.events))
         self.done: list[Any] = []
 
-    def did(self, what: Any) -> None:
-        self.done.append(what)
+    def record(self, event: Any) -> None:
+        self.done.append(event)
 
 
 class GateTests(GateTestCase):
@@ -51,26 +51,26 @@ class GateTests(GateTestCase):
 
     def test_order(self) -> None:
         """Events that arrive during a pause run afterwards, in order."""
-        self.gate.enter(self.did, 1)
+        self.gate.run_or_queue(self.record, 1)
         self.gate.inject("pause")
         for number in (2, 3):
-            self.gate.enter(self.did, number)
+            self.gate.run_or_queue(self.record, number)
         self.assertEqual(self.done, [1])
         self.gate.inject("resume")
-        self.gate.enter(self.did, 4)
+        self.gate.run_or_queue(self.record, 4)
         self.assertEqual(self.done, [1])
 
         self.clock.advance(0)
 
         self.assertEqual(self.done, [1, 2, 3, 4])
-        self.gate.enter(self.did, 5)
+        self.gate.run_or_queue(self.record, 5)
         self.assertEqual(self.done[-1], 5)
 
-    def test_what_follows_from_what_waited(self) -> None:
+    def test_consequences_run_after_the_queue(self) -> None:
         """An event caused by a queued event runs after the rest of the queue."""
         self.gate.inject("pause")
-        self.gate.enter(lambda: self.gate.enter(self.did, "line"))
-        self.gate.enter(self.did, "second")
+        self.gate.run_or_queue(lambda: self.gate.run_or_queue(self.record, "line"))
+        self.gate.run_or_queue(self.record, "second")
         self.gate.inject("resume")
         self.clock.advance(0)
 
@@ -79,8 +79,8 @@ class GateTests(GateTestCase):
     def test_one_failure(self) -> None:
         """A queued event that raises is logged, and the others still run."""
         self.gate.inject("pause")
-        self.gate.enter(int, "no number")
-        self.gate.enter(self.did, 1)
+        self.gate.run_or_queue(int, "no number")
+        self.gate.run_or_queue(self.record, 1)
         self.gate.inject("resume")
         self.clock.advance(0)
 
@@ -91,9 +91,9 @@ class GateTests(GateTestCase):
         """A Deferred's result or failure is delayed during a pause."""
         reading: Deferred[Any] = Deferred()
         failing: Deferred[Any] = Deferred()
-        reading.addBoth(self.gate.held).addCallback(self.did)
-        failing.addBoth(self.gate.held).addErrback(self.did)
-        succeed(0).addBoth(self.gate.held).addCallback(self.did)
+        reading.addBoth(self.gate.delay_result).addCallback(self.record)
+        failing.addBoth(self.gate.delay_result).addErrback(self.record)
+        succeed(0).addBoth(self.gate.delay_result).addCallback(self.record)
         self.assertEqual(self.done, [0])
         self.gate.inject("pause")
         reading.callback("rows")
@@ -111,7 +111,7 @@ class GateTests(GateTestCase):
         waiting.
         """
         self.gate.inject("pause")
-        self.gate.enter(self.did, 1)
+        self.gate.run_or_queue(self.record, 1)
         self.gate.inject("resume")
         self.gate.inject("pause")
         self.clock.advance(1)
@@ -136,15 +136,15 @@ class GateTests(GateTestCase):
             self.gate.inject(end)
             self.assertEqual(self.gate.state, "alive")
             self.clock.advance(0)
-            self.assertFalse(self.gate.shut)
+            self.assertFalse(self.gate.is_closed)
 
     def assert_conflict(self, fault: Fault, message: str) -> None:
-        with self.assertRaises(Refused) as caught:
+        with self.assertRaises(ApiError) as caught:
             self.gate.inject(fault)
         self.assertEqual(caught.exception.code, "conflict")
         self.assertEqual(caught.exception.message, message)
 
-    def test_end_by_themselves(self) -> None:
+    def test_faults_expire(self) -> None:
         """Faults expire by themselves, and a fault that has ended leaves no timer."""
         self.gate.inject("pause")
         self.gate.inject("resume")
@@ -156,29 +156,29 @@ class GateTests(GateTestCase):
         self.clock.advance(1)
         self.clock.advance(0)
 
-        self.assertFalse(self.gate.shut)
+        self.assertFalse(self.gate.is_closed)
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_open(self) -> None:
         """Opening the gate runs the queue at once, and leaves no timer."""
         self.gate.inject("pause")
         self.gate.inject("isolate")
-        self.gate.enter(self.did, 1)
+        self.gate.run_or_queue(self.record, 1)
 
         self.gate.open()
 
-        self.assertEqual((self.done, self.gate.shut), ([1], False))
+        self.assertEqual((self.done, self.gate.is_closed), ([1], False))
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_open_between(self) -> None:
         """Opening the gate just after a resume also runs the queue at once."""
         self.gate.inject("pause")
-        self.gate.enter(self.did, 1)
+        self.gate.run_or_queue(self.record, 1)
         self.gate.inject("resume")
 
         self.gate.open()
 
-        self.assertEqual((self.done, self.gate.shut), ([1], False))
+        self.assertEqual((self.done, self.gate.is_closed), ([1], False))
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
 
@@ -191,9 +191,9 @@ class ClockTests(GateTestCase):
 
     def test_due_meanwhile(self) -> None:
         """Overdue timers fire in order after the pause; others are unaffected."""
-        self.timers.callLater(2, self.did, "second")
-        self.timers.callLater(1, self.did, "first")
-        self.timers.callLater(9, self.did, "later")
+        self.timers.callLater(2, self.record, "second")
+        self.timers.callLater(1, self.record, "first")
+        self.timers.callLater(9, self.record, "later")
         self.gate.inject("pause")
         self.clock.advance(2.5)
         self.clock.advance(2.5)
@@ -206,11 +206,11 @@ class ClockTests(GateTestCase):
         self.clock.advance(4)
         self.assertEqual(self.done[2:], ["later"])
 
-    def test_timers_before_what_lies_in_the_sockets(self) -> None:
+    def test_timers_fire_before_data(self) -> None:
         """As after SIGCONT, overdue timers fire before queued data is read."""
-        self.timers.callLater(1, self.did, "timer")
+        self.timers.callLater(1, self.record, "timer")
         self.gate.inject("pause")
-        self.gate.enter(self.did, "data")
+        self.gate.run_or_queue(self.record, "data")
         self.clock.advance(2)
         self.gate.inject("resume")
         self.clock.advance(0)
@@ -219,7 +219,7 @@ class ClockTests(GateTestCase):
 
     def test_like_any_timer(self) -> None:
         """Gated timers can be cancelled and reset, even when overdue."""
-        timer = self.timers.callLater(1, self.did, 1)
+        timer = self.timers.callLater(1, self.record, 1)
         timer.delay(1)
         self.assertEqual((timer.getTime(), timer.active()), (2, True))
         timer.reset(3)
@@ -227,7 +227,7 @@ class ClockTests(GateTestCase):
         self.clock.advance(3)
         self.assertTrue(timer.active())
         timer.reset(1)
-        other = self.timers.callLater(0, self.did, "never")
+        other = self.timers.callLater(0, self.record, "never")
         self.clock.advance(0)
         other.cancel()
         self.gate.inject("resume")
@@ -251,7 +251,7 @@ class Socket(StringTransport):
     setTcpKeepAlive = setTcpNoDelay  # noqa: N815 # Twisted's name
 
 
-class Prompt(AccumulatingProtocol):
+class OptionSettingProtocol(AccumulatingProtocol):
     """A protocol that sets socket options on connecting, as the dialer does."""
 
     @override
@@ -262,14 +262,14 @@ class Prompt(AccumulatingProtocol):
         stream.setTcpKeepAlive(True)
 
 
-class DialledTests(GateTestCase):
+class OutboundConnectionTests(GateTestCase):
     """A replica's outbound connections."""
 
     def setUp(self) -> None:
         super().setUp()
         self.reactor = MemoryReactorClock()
         self.network = GatedNetwork(SocketNetwork(self.reactor), self.gate)
-        self.protocol: Any = Prompt()
+        self.protocol: Any = OptionSettingProtocol()
         factory: Any = Factory.forProtocol(lambda: self.protocol)
         factory.protocolConnectionMade = None
         endpoint = self.network.client("127.0.0.1:5005")
@@ -362,103 +362,109 @@ class DialledTests(GateTestCase):
         self.assertEqual((transport.value(), transport.disconnected), (b"out", False))
 
 
-class ConversationTests(SynchronousTestCase):
+class InboundConnectionTests(SynchronousTestCase):
     """Inbound connections to a replica's port."""
 
     def setUp(self) -> None:
-        self.listening = Listening()
-        self.host, self.clock = self.listening.host, self.listening.clock
-        log = logger(self.listening.events)
-        self.gate = Gate("s1r0", self.clock, log)
+        self.harness = ListenerHarness()
+        self.responder, self.clock = self.harness.responder, self.harness.clock
+        log = logger(self.harness.events)
+        self.gate = FaultGate("s1r0", self.clock, log)
         # A real replica would give its listener a gated environment.
-        outside = seams(self.clock)
-        self.listening.listener = Listener(
-            self.host, outside, log, REQUEST_TIMEOUT, self.gate
+        environment = seams(self.clock)
+        self.harness.listener = Listener(
+            self.responder, environment, log, REQUEST_TIMEOUT, self.gate
         )
-        self.host.answers["whoami"] = lambda _: {"user": "ann"}
+        self.responder.answers["whoami"] = lambda _: {"user": "ann"}
 
     def resume(self) -> None:
         self.gate.inject("resume")
         self.clock.advance(0)
 
-    def supervisor(self) -> Visit:
-        return self.listening.visit().meet(
+    def supervisor(self) -> FakeConnection:
+        return self.harness.connect().authenticate(
             identity("admin", purpose="supervisor", group="")
         )
 
     def test_paused(self) -> None:
         """A pause delays both requests and replies."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
         self.gate.inject("pause")
-        visit.ask(2, "whoami")
-        self.host.waiting[0].callback({})
-        self.assertEqual((visit.heard(), len(self.host.asked)), ([], 1))
-        self.assertEqual(visit.transport.producerState, "paused")
+        connection.send_request(2, "whoami")
+        self.responder.waiting[0].callback({})
+        self.assertEqual(
+            (connection.read_replies(), len(self.responder.requests)), ([], 1)
+        )
+        self.assertEqual(connection.transport.producerState, "paused")
 
         self.resume()
 
-        self.assertEqual(visit.codes(), [(1, "ok"), (2, "ok")])
-        self.assertEqual(visit.transport.producerState, "producing")
+        self.assertEqual(connection.codes(), [(1, "ok"), (2, "ok")])
+        self.assertEqual(connection.transport.producerState, "producing")
 
     def test_new_connection_while_paused(self) -> None:
         """A new connection gets no reply during a pause, not even a peer's."""
-        visit = self.listening.visit()
-        visit.begin_hello(identity())
-        stranger = self.listening.visit()
+        connection = self.harness.connect()
+        connection.send_hello(identity())
+        stranger = self.harness.connect()
         self.gate.inject("pause")
-        late = self.listening.visit()
-        late.begin_hello(identity("s1r2"))
-        stranger.ask(1, "ping")
-        self.assertEqual((late.heard(), stranger.heard()), ([], []))
+        late = self.harness.connect()
+        late.send_hello(identity("s1r2"))
+        stranger.send_request(1, "ping")
+        self.assertEqual((late.read_replies(), stranger.read_replies()), ([], []))
 
         self.resume()
 
-        self.assertIn("hello", late.heard()[0])
+        self.assertIn("hello", late.read_replies()[0])
         self.assertEqual(stranger.codes(), [(1, "ok")])
 
     def test_lost_while_paused(self) -> None:
         """A connection that is lost during a pause is removed afterwards."""
-        visit = self.listening.visit()
+        connection = self.harness.connect()
         self.gate.inject("pause")
-        visit.lose()
-        self.assertEqual(self.listening.listener.connections, 1)
+        connection.lose()
+        self.assertEqual(self.harness.listener.connection_count, 1)
         self.resume()
-        self.assertEqual(self.listening.listener.connections, 0)
+        self.assertEqual(self.harness.listener.connection_count, 0)
 
     def test_isolated(self) -> None:
         """Isolation drops whole lines both ways, and a client's connection survives."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        visit.say_bytes(b'{"id":2,"call":')
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        connection.send_bytes(b'{"id":2,"call":')
         self.gate.inject("isolate")
-        visit.say_bytes(b'"whoami"}\n{"id":3,"ca')
-        self.host.waiting[0].callback({})
-        self.assertEqual((visit.heard(), visit.is_ending), ([], False))
+        connection.send_bytes(b'"whoami"}\n{"id":3,"ca')
+        self.responder.waiting[0].callback({})
+        self.assertEqual((connection.read_replies(), connection.is_ending), ([], False))
 
         self.gate.inject("heal")
-        visit.say_bytes(b'll":"whoami"}\n')
+        connection.send_bytes(b'll":"whoami"}\n')
 
-        self.assertEqual(visit.codes(), [(3, "ok")])
+        self.assertEqual(connection.codes(), [(3, "ok")])
 
     def test_isolated_processes(self) -> None:
         """A trusted connection that dropped a line is aborted when isolation ends."""
-        asking, awaiting, idle, peer, calm = (self.listening.visit() for _ in range(5))
-        for visit in (asking, awaiting, idle):
-            visit.meet(identity("lb0", purpose="client", group=""))
-        peer.meet(identity("s1r1"))
-        calm.meet(identity("s1r2"))
-        awaiting.ask(1, "get_cart")
+        asking, awaiting, idle, peer, quiet_peer = (
+            self.harness.connect() for _ in range(5)
+        )
+        for connection in (asking, awaiting, idle):
+            connection.authenticate(identity("lb0", purpose="client", group=""))
+        peer.authenticate(identity("s1r1"))
+        quiet_peer.authenticate(identity("s1r2"))
+        awaiting.send_request(1, "get_cart")
         self.gate.inject("isolate")
-        asking.ask(2, "whoami")
-        self.host.waiting[0].callback({})
-        peer.say(b"{}")
-        visits = (asking, awaiting, idle, peer, calm)
-        self.assertEqual([visit.is_ending for visit in visits], 5 * [False])
+        asking.send_request(2, "whoami")
+        self.responder.waiting[0].callback({})
+        peer.send_lines(b"{}")
+        connections = (asking, awaiting, idle, peer, quiet_peer)
+        self.assertEqual(
+            [connection.is_ending for connection in connections], 5 * [False]
+        )
 
         self.gate.inject("heal")
 
-        ending = [visit.is_ending for visit in visits]
+        ending = [connection.is_ending for connection in connections]
         self.assertEqual(ending, [True, True, False, True, False])
 
     def test_watch_while_isolated(self) -> None:
@@ -476,9 +482,9 @@ class ConversationTests(SynchronousTestCase):
             sinks.append(sink)
             return Subscription()
 
-        self.host.answers["watch_inventory"] = lambda _: Watching(subscribe)
-        visit = self.listening.visit()
-        visit.ask(1, "watch_inventory")
+        self.responder.answers["watch_inventory"] = lambda _: WatchResult(subscribe)
+        connection = self.harness.connect()
+        connection.send_request(1, "watch_inventory")
         self.gate.inject("isolate")
         self.assertFalse(sinks[0].writable)
 
@@ -488,34 +494,35 @@ class ConversationTests(SynchronousTestCase):
 
     def test_lost_hello(self) -> None:
         """A connection whose handshake was affected is aborted when isolation ends."""
-        begun = self.listening.visit()
-        begun.begin_hello(identity())
+        begun = self.harness.connect()
+        begun.send_hello(identity())
         self.gate.inject("isolate")
-        vain = self.listening.visit()
-        vain.begin_hello(identity("s1r2"))
-        client = self.listening.visit()
-        client.ask(1, "ping")
+        dropped = self.harness.connect()
+        dropped.send_hello(identity("s1r2"))
+        client = self.harness.connect()
+        client.send_request(1, "ping")
 
         self.gate.inject("heal")
 
         self.assertEqual(
-            [visit.is_ending for visit in (begun, vain, client)], [True, True, False]
+            [connection.is_ending for connection in (begun, dropped, client)],
+            [True, True, False],
         )
 
     def test_supervisors_pass(self) -> None:
         """Old and new supervisor connections are served during any fault."""
-        self.host.answers["supervise"] = lambda _: {"replica": "s1r0"}
-        self.host.unwelcome = lambda theirs: None  # type: ignore[method-assign] # they are no members
+        self.responder.answers["supervise"] = lambda _: {"replica": "s1r0"}
+        self.responder.rejection_reason = lambda remote: None  # type: ignore[method-assign] # they are no members
         old = self.supervisor()
         for fault in ("pause", "isolate"):
             self.gate.inject(fault)
-            for visit in (old, self.supervisor()):
-                visit.ask(fault, "supervise", {"command": "status"})
-                self.assertEqual(visit.codes(), [(fault, "ok")])
+            for connection in (old, self.supervisor()):
+                connection.send_request(fault, "supervise", {"command": "status"})
+                self.assertEqual(connection.codes(), [(fault, "ok")])
 
     def test_supervisors_only_supervise(self) -> None:
         """A supervisor's connection may make no other call."""
-        self.host.unwelcome = lambda theirs: None  # type: ignore[method-assign] # they are no members
-        visit = self.supervisor()
-        visit.ask(1, "whoami")
-        self.assertEqual(visit.codes(), [(1, "forbidden")])
+        self.responder.rejection_reason = lambda remote: None  # type: ignore[method-assign] # they are no members
+        connection = self.supervisor()
+        connection.send_request(1, "whoami")
+        self.assertEqual(connection.codes(), [(1, "forbidden")])

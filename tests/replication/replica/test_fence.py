@@ -11,7 +11,7 @@ OLD = Identity("demo", "s1r1", "peer", "s1", founders={"s1r1": "old"}, group_id=
 RESTORED = replace(OLD, replica="s1r0", founders={"s1r0": "new"}, epoch=5)
 
 
-class SupersedingTests(SynchronousTestCase):
+class SupersedesTests(SynchronousTestCase):
     def test_greater_epoch(self) -> None:
         self.assertTrue(RESTORED.supersedes(OLD))
         self.assertFalse(OLD.supersedes(RESTORED))

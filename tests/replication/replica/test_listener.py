@@ -9,33 +9,33 @@ from twisted.test import iosim
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    ANSWERS_BYTES_MAX,
     CLOSE_SECONDS_MAX,
     CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     HELLO_SECONDS_MAX,
     IDLE_SECONDS_MAX,
     LINE_BYTES_MAX,
+    PARTIAL_LINE_BYTES_PER_ADDRESS_MAX,
+    PENDING_RESPONSE_BYTES_MAX,
     REQUESTS_PER_CONNECTION_MAX,
     REQUESTS_PER_REPLICA_MAX,
     SEND_BUFFER_BYTES_MAX,
-    STRANGER_LINE_BYTES_MAX,
-    STRANGERS_LINES_PER_MINUTE_MAX,
-    UNFINISHED_BYTES_PER_ADDRESS_MAX,
+    UNAUTHENTICATED_LINE_BYTES_MAX,
+    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
     WATCHES_PER_CONNECTION_MAX,
     WATCHES_PER_TRUSTED_CONNECTION_MAX,
 )
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
-from cartnet.replication.replica.interfaces import Sink, Watching
+from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.replication.rpc.raft_messages import encode_message
-from tests.replication.replica.listening import (
+from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
-    Listening,
-    Source,
-    Visit,
+    FakeConnection,
+    FakeFeed,
+    ListenerHarness,
     identity,
     refuse,
 )
@@ -47,126 +47,133 @@ PING = b'{"id":1,"call":"ping"}'
 
 class ListenerTestCase(SynchronousTestCase):
     def setUp(self) -> None:
-        self.listening = Listening()
-        self.host = self.listening.host
-        self.clock = self.listening.clock
-        self.source = Source()
-        self.host.answers["watch_inventory"] = lambda _: Watching(self.source.subscribe)
+        self.harness = ListenerHarness()
+        self.responder = self.harness.responder
+        self.clock = self.harness.clock
+        self.source = FakeFeed()
+        self.responder.answers["watch_inventory"] = lambda _: WatchResult(
+            self.source.subscribe
+        )
 
 
 class RequestTests(ListenerTestCase):
     """Requests and their replies."""
 
-    def test_listener_never_speaks_first(self) -> None:
-        visit = self.listening.visit()
-        self.listening.pass_time(60)
+    def test_listener_never_sends_first(self) -> None:
+        connection = self.harness.connect()
+        self.harness.pass_time(60)
 
-        self.assertEqual(visit.heard(), [])
-        self.assertFalse(visit.is_ending)
+        self.assertEqual(connection.read_replies(), [])
+        self.assertFalse(connection.is_ending)
 
     def test_answers_in_any_order(self) -> None:
         """Pipelined requests run concurrently, and each is answered when it is done."""
-        self.host.answers["whoami"] = lambda _: {"user": "ann"}
-        visit = self.listening.visit()
+        self.responder.answers["whoami"] = lambda _: {"user": "ann"}
+        connection = self.harness.connect()
 
-        visit.say(
+        connection.send_lines(
             b'{"id":1,"call":"get_cart"}\r', b'{"id":"x","call":"whoami"}', PING[:-1]
         )
-        visit.say(b'{"id":3,"call":"ping"}')
+        connection.send_lines(b'{"id":3,"call":"ping"}')
 
-        replies = visit.heard()
+        replies = connection.read_replies()
         self.assertEqual(replies[0], {"id": "x", "ok": {"user": "ann"}})
         self.assertEqual(replies[1]["error"]["code"], "bad_request")
         self.assertEqual(replies[2], {"id": 3, "ok": {}})
-        self.host.waiting[0].callback(msgspec.Raw(b'{"version":\n1}'))
-        self.assertEqual(visit.heard(), [{"id": 1, "ok": {"version": 1}}])
+        self.responder.waiting[0].callback(msgspec.Raw(b'{"version":\n1}'))
+        self.assertEqual(connection.read_replies(), [{"id": 1, "ok": {"version": 1}}])
 
     def test_bad_lines_do_no_harm(self) -> None:
         """Each bad line gets one error reply, and the connection stays open."""
-        visit = self.listening.visit()
+        connection = self.harness.connect()
         for line in lines_like(SAMPLES, count=10_000):
-            visit.say(line)
-        self.listening.pass_time(REQUEST_TIMEOUT + 1)
+            connection.send_lines(line)
+        self.harness.pass_time(REQUEST_TIMEOUT + 1)
 
-        self.assertGreaterEqual(len(visit.heard()), 10_000)
-        visit.ask("last", "ping")
-        self.assertEqual(visit.codes(), [("last", "ok")])
-        self.assertFalse(visit.is_ending)
+        self.assertGreaterEqual(len(connection.read_replies()), 10_000)
+        connection.send_request("last", "ping")
+        self.assertEqual(connection.codes(), [("last", "ok")])
+        self.assertFalse(connection.is_ending)
 
     def test_errors(self) -> None:
         """An API error is passed on. An unexpected exception is logged and hidden."""
-        self.host.answers["whoami"] = refuse("unauthenticated")
-        self.host.answers["logout"] = lambda _: {"not": object()}
-        visit = self.listening.visit()
-        visit.ask(1, "whoami")
-        visit.ask(2, "logout")
-        visit.ask(3, "get_cart")
-        self.host.waiting[0].errback(RuntimeError("secret table"))
+        self.responder.answers["whoami"] = refuse("unauthenticated")
+        self.responder.answers["logout"] = lambda _: {"not": object()}
+        connection = self.harness.connect()
+        connection.send_request(1, "whoami")
+        connection.send_request(2, "logout")
+        connection.send_request(3, "get_cart")
+        self.responder.waiting[0].errback(RuntimeError("secret table"))
 
-        replies = visit.heard()
+        replies = connection.read_replies()
         codes = [reply["error"]["code"] for reply in replies]
         self.assertEqual(codes, ["unauthenticated", "internal", "internal"])
         self.assertNotIn("secret table", str(replies))
-        self.assertIn("log_failure", self.listening.events[-1])
+        self.assertIn("log_failure", self.harness.events[-1])
 
     def test_id_in_flight(self) -> None:
         """The id of a pending request or an active watch cannot be reused."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        visit.ask(1, "ping")
-        visit.ask("1", "ping")
-        visit.ask(2, "watch_inventory")
-        visit.ask(2, "get_cart")
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        connection.send_request(1, "ping")
+        connection.send_request("1", "ping")
+        connection.send_request(2, "watch_inventory")
+        connection.send_request(2, "get_cart")
 
         self.assertEqual(
-            [r for r in visit.codes() if r[1] != "ok"],
+            [r for r in connection.codes() if r[1] != "ok"],
             [(1, "bad_request"), (2, "bad_request")],
         )
-        self.host.waiting[0].callback({})
-        visit.ask(1, "ping")
-        self.assertEqual(visit.codes(), [(1, "ok"), (1, "ok")])
+        self.responder.waiting[0].callback({})
+        connection.send_request(1, "ping")
+        self.assertEqual(connection.codes(), [(1, "ok"), (1, "ok")])
 
     def test_every_request_is_answered_in_time(self) -> None:
         """An overdue request gets ``timeout``, and its late result is dropped."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        self.listening.pass_time(REQUEST_TIMEOUT)
-        self.assertEqual(visit.heard(), [])
-        self.listening.pass_time(1)
-        self.assertEqual(visit.codes(), [(1, "timeout")])
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        self.harness.pass_time(REQUEST_TIMEOUT)
+        self.assertEqual(connection.read_replies(), [])
+        self.harness.pass_time(1)
+        self.assertEqual(connection.codes(), [(1, "timeout")])
 
-        self.host.waiting[0].callback({})
+        self.responder.waiting[0].callback({})
 
-        self.assertEqual(visit.heard(), [])
-        self.assertEqual(self.listening.listener.in_flight, 0)
+        self.assertEqual(connection.read_replies(), [])
+        self.assertEqual(self.harness.listener.in_flight, 0)
 
     def test_session_is_remembered(self) -> None:
         """A request without a session uses the connection's last login."""
         sessions = iter(["s1.a", "s1.b"])
-        self.host.answers["login"] = lambda _: {"session": next(sessions), "user": "a"}
-        self.host.answers["logout"] = lambda _: {}
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
+        self.responder.answers["login"] = lambda _: {
+            "session": next(sessions),
+            "user": "a",
+        }
+        self.responder.answers["logout"] = lambda _: {}
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
         for _ in range(2):
-            visit.ask(2, "login", {"username": "ann", "password": "hunter22"})
-        visit.ask(3, "get_cart")
-        visit.ask(4, "get_cart", session="s1.a")
-        visit.ask(5, "logout", session="s1.a")
-        visit.ask(6, "get_cart")
-        visit.ask(7, "logout")
-        visit.ask(8, "get_cart")
+            connection.send_request(
+                2, "login", {"username": "ann", "password": "hunter22"}
+            )
+        connection.send_request(3, "get_cart")
+        connection.send_request(4, "get_cart", session="s1.a")
+        connection.send_request(5, "logout", session="s1.a")
+        connection.send_request(6, "get_cart")
+        connection.send_request(7, "logout")
+        connection.send_request(8, "get_cart")
 
-        given = [r.session for r, _ in self.host.asked if r.call == "get_cart"]
+        given = [r.session for r, _ in self.responder.requests if r.call == "get_cart"]
         self.assertEqual(given, [None, "s1.b", "s1.a", "s1.b", None])
 
     def test_failed_login_is_not_remembered(self) -> None:
         """A failed login leaves the connection's session unchanged."""
-        self.host.answers["login"] = refuse("unauthenticated")
-        visit = self.listening.visit()
-        visit.ask(1, "login", {"username": "ann", "password": "hunter22"})
-        visit.ask(2, "get_cart")
+        self.responder.answers["login"] = refuse("unauthenticated")
+        connection = self.harness.connect()
+        connection.send_request(1, "login", {"username": "ann", "password": "hunter22"})
+        connection.send_request(2, "get_cart")
 
-        self.assertIsNone(self.host.asked[-1][0].session)
+        self.assertIsNone(self.responder.requests[-1][0].session)
 
 
 class WatchTests(ListenerTestCase):
@@ -174,15 +181,15 @@ class WatchTests(ListenerTestCase):
 
     def test_watch_and_cancel(self) -> None:
         """A watch is acknowledged, and its events follow until it is cancelled."""
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
         subscription = self.source.subscriptions[0]
         subscription.sink.send(b'{"revision":2}')
-        visit.ask(3, "cancel", {"id": 2})
+        connection.send_request(3, "cancel", {"id": 2})
         subscription.sink.send(b'{"revision":3}')
 
         self.assertEqual(
-            visit.heard(),
+            connection.read_replies(),
             [
                 {"id": 2, "ok": {}},
                 {"id": 2, "event": {"revision": 1}},
@@ -191,76 +198,81 @@ class WatchTests(ListenerTestCase):
             ],
         )
         self.assertEqual(self.source.subscriptions, [])
-        visit.ask(2, "ping")
-        visit.ask(4, "cancel", {"id": 2})
-        visit.ask(5, "cancel", {"id": True})
+        connection.send_request(2, "ping")
+        connection.send_request(4, "cancel", {"id": 2})
+        connection.send_request(5, "cancel", {"id": True})
         self.assertEqual(
-            visit.codes(), [(2, "ok"), (4, "not_found"), (5, "bad_request")]
+            connection.codes(), [(2, "ok"), (4, "not_found"), (5, "bad_request")]
         )
 
     def test_watch_that_has_not_begun_is_cancelled(self) -> None:
         """A watch that is cancelled before it starts gets no reply and no events."""
-        del self.host.answers["watch_inventory"]
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
-        visit.ask(3, "cancel", {"id": 2})
-        self.host.waiting[0].callback(Watching(self.source.subscribe))
+        del self.responder.answers["watch_inventory"]
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
+        connection.send_request(3, "cancel", {"id": 2})
+        self.responder.waiting[0].callback(WatchResult(self.source.subscribe))
 
-        self.assertEqual(visit.codes(), [(3, "ok")])
+        self.assertEqual(connection.codes(), [(3, "ok")])
         self.assertEqual(self.source.subscriptions, [])
 
     def test_too_many_watches(self) -> None:
         """A watch over the connection's limit gets ``overloaded``."""
-        visit = self.listening.visit()
+        connection = self.harness.connect()
         for request_id in range(WATCHES_PER_CONNECTION_MAX + 1):
-            visit.ask(request_id, "watch_inventory")
+            connection.send_request(request_id, "watch_inventory")
 
-        self.assertEqual(visit.codes()[-1], (WATCHES_PER_CONNECTION_MAX, "overloaded"))
+        self.assertEqual(
+            connection.codes()[-1], (WATCHES_PER_CONNECTION_MAX, "overloaded")
+        )
 
     def test_too_many_watches_of_a_process(self) -> None:
         """A trusted process has a higher limit, because it watches for many users."""
-        visit = self.listening.visit().meet(identity("c0", purpose="client"))
+        connection = self.harness.connect().authenticate(
+            identity("c0", purpose="client")
+        )
         for request_id in range(WATCHES_PER_TRUSTED_CONNECTION_MAX + 1):
-            visit.ask(request_id, "watch_inventory")
+            connection.send_request(request_id, "watch_inventory")
 
         self.assertEqual(
-            visit.codes()[-1], (WATCHES_PER_TRUSTED_CONNECTION_MAX, "overloaded")
+            connection.codes()[-1], (WATCHES_PER_TRUSTED_CONNECTION_MAX, "overloaded")
         )
 
     def test_watch_that_its_source_ends(self) -> None:
         """A feed can end a watch with an error, which frees the watch's id."""
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
         sink = self.source.subscriptions[0].sink
-        sink.end(Refused("unauthenticated", "logged out"))
-        sink.end(Refused("unauthenticated", "logged out twice"))
+        sink.end(ApiError("unauthenticated", "logged out"))
+        sink.end(ApiError("unauthenticated", "logged out twice"))
         sink.send(b'{"revision":2}')
-        visit.ask(2, "ping")
+        connection.send_request(2, "ping")
 
         self.assertEqual(
-            visit.codes(), [(2, "ok"), (2, "ok"), (2, "unauthenticated"), (2, "ok")]
+            connection.codes(),
+            [(2, "ok"), (2, "ok"), (2, "unauthenticated"), (2, "ok")],
         )
         self.assertEqual(self.source.subscriptions, [])
 
     def test_slow_watcher_is_woken(self) -> None:
         """A sink is not writable while its client does not read, and is woken later."""
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
         sink = self.source.subscriptions[0].sink
-        assert visit.protocol is not None
+        assert connection.protocol is not None
 
-        visit.protocol.pauseProducing()
+        connection.protocol.pauseProducing()
         self.assertFalse(sink.writable)
         self.assertEqual(self.source.woken, 0)
-        visit.protocol.resumeProducing()
+        connection.protocol.resumeProducing()
         self.assertTrue(sink.writable)
         self.assertEqual(self.source.woken, 1)
 
     def test_end_of_the_connection_ends_its_watches(self) -> None:
         """A watch is cancelled when its connection is lost."""
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
-        visit.lose()
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
+        connection.lose()
 
         self.assertEqual(self.source.subscriptions, [])
 
@@ -270,170 +282,187 @@ class WatchTests(ListenerTestCase):
         def broken(sink: Sink) -> Any:
             raise RuntimeError("no")
 
-        self.host.answers["watch_inventory"] = lambda _: Watching(broken)
-        visit = self.listening.visit()
-        visit.ask(2, "watch_inventory")
+        self.responder.answers["watch_inventory"] = lambda _: WatchResult(broken)
+        connection = self.harness.connect()
+        connection.send_request(2, "watch_inventory")
 
-        self.assertTrue(visit.transport.aborted)
+        self.assertTrue(connection.transport.aborted)
 
 
-class PaceTests(ListenerTestCase):
+class BackpressureTests(ListenerTestCase):
     """Backpressure, and the limits on requests and connections."""
 
     def test_too_much_in_flight(self) -> None:
         """Requests over the connection's limit get ``overloaded``."""
-        visit = self.listening.visit()
+        connection = self.harness.connect()
         lines = [
-            b'{"id":%d,"call":"get_cart"}' % at
-            for at in range(REQUESTS_PER_CONNECTION_MAX + 2)
+            b'{"id":%d,"call":"get_cart"}' % index
+            for index in range(REQUESTS_PER_CONNECTION_MAX + 2)
         ]
-        visit.say(*lines)
+        connection.send_lines(*lines)
 
-        most = REQUESTS_PER_CONNECTION_MAX
+        limit = REQUESTS_PER_CONNECTION_MAX
         self.assertEqual(
-            visit.codes(), [(most, "overloaded"), (most + 1, "overloaded")]
+            connection.codes(), [(limit, "overloaded"), (limit + 1, "overloaded")]
         )
-        self.host.waiting[0].callback({})
-        visit.ask("next", "get_cart")
-        self.assertEqual(visit.codes(), [(0, "ok")])
+        self.responder.waiting[0].callback({})
+        connection.send_request("next", "get_cart")
+        self.assertEqual(connection.codes(), [(0, "ok")])
 
     def test_too_much_in_the_replica(self) -> None:
         """The replica's limit also counts the requests of closed connections."""
         left = REQUESTS_PER_REPLICA_MAX
         while left:
-            visit = self.listening.visit("127.0.0.1")
-            for at in range(min(left, REQUESTS_PER_CONNECTION_MAX)):
-                visit.ask(at, "get_cart")
+            connection = self.harness.connect("127.0.0.1")
+            for index in range(min(left, REQUESTS_PER_CONNECTION_MAX)):
+                connection.send_request(index, "get_cart")
                 left -= 1
-            visit.lose()
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        visit.ask(2, "ping")
-        self.assertEqual(visit.codes(), [(1, "overloaded"), (2, "ok")])
+            connection.lose()
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        connection.send_request(2, "ping")
+        self.assertEqual(connection.codes(), [(1, "overloaded"), (2, "ok")])
 
-        self.host.waiting[0].callback({})
-        visit.ask(1, "get_cart")
-        self.assertEqual(visit.codes(), [])
+        self.responder.waiting[0].callback({})
+        connection.send_request(1, "get_cart")
+        self.assertEqual(connection.codes(), [])
 
     def test_requests_wait_for_a_client_that_does_not_read(self) -> None:
         """Requests wait while replies are unread, then run in order."""
-        visit = self.listening.visit()
-        assert visit.protocol is not None
-        visit.protocol.pauseProducing()
-        visit.say(*[b'{"id":%d,"call":"ping"}' % at for at in range(3)])
-        self.assertEqual(visit.heard(), [])
-        self.assertEqual(visit.transport.producerState, "paused")
+        connection = self.harness.connect()
+        assert connection.protocol is not None
+        connection.protocol.pauseProducing()
+        connection.send_lines(
+            *[b'{"id":%d,"call":"ping"}' % index for index in range(3)]
+        )
+        self.assertEqual(connection.read_replies(), [])
+        self.assertEqual(connection.transport.producerState, "paused")
 
-        visit.protocol.resumeProducing()
+        connection.protocol.resumeProducing()
 
-        self.assertEqual([reply["id"] for reply in visit.heard()], [0, 1, 2])
-        self.assertEqual(visit.transport.producerState, "producing")
+        self.assertEqual(
+            [reply["id"] for reply in connection.read_replies()], [0, 1, 2]
+        )
+        self.assertEqual(connection.transport.producerState, "producing")
 
     def test_client_that_never_reads_is_dropped(self) -> None:
         """A client is disconnected once too many replies are unread."""
-        self.host.answers["whoami"] = lambda _: {"user": "x" * 500_000}
-        visit = self.listening.visit()
-        assert visit.protocol is not None
-        for at in range(20):
-            visit.ask(at, "get_cart")
-        visit.protocol.pauseProducing()
-        for waiting in self.host.waiting:
+        self.responder.answers["whoami"] = lambda _: {"user": "x" * 500_000}
+        connection = self.harness.connect()
+        assert connection.protocol is not None
+        for index in range(20):
+            connection.send_request(index, "get_cart")
+        connection.protocol.pauseProducing()
+        for waiting in self.responder.waiting:
             waiting.callback({"items": "x" * 500_000})
 
-        self.assertTrue(visit.transport.aborted)
-        self.assertLess(len(visit.transport.value()), SEND_BUFFER_BYTES_MAX + 600_000)
-        self.assertEqual(self.listening.listener.in_flight, 0)
+        self.assertTrue(connection.transport.aborted)
+        self.assertLess(
+            len(connection.transport.value()), SEND_BUFFER_BYTES_MAX + 600_000
+        )
+        self.assertEqual(self.harness.listener.in_flight, 0)
 
-    def test_large_answers_to_one_who_reads(self) -> None:
+    def test_large_replies_are_throttled(self) -> None:
         """Requests for large replies are throttled, and all of them are answered."""
-        visit = self.listening.visit()
-        assert visit.protocol is not None
+        connection = self.harness.connect()
+        assert connection.protocol is not None
         answer = {"revision": 1, "items": "x" * 300_000}
-        visit.say(*[b'{"id":%d,"call":"put_item"}' % at for at in range(100)])
-        in_hand = [len(self.host.waiting)]
-        heard: list[Any] = []
+        connection.send_lines(
+            *[b'{"id":%d,"call":"put_item"}' % index for index in range(100)]
+        )
+        in_flight = [len(self.responder.waiting)]
+        replies: list[Any] = []
 
-        while self.host.waiting:
+        while self.responder.waiting:
             # The client reads each batch of replies after a delay.
-            visit.protocol.pauseProducing()
-            waiting, self.host.waiting = self.host.waiting, []
+            connection.protocol.pauseProducing()
+            waiting, self.responder.waiting = self.responder.waiting, []
             for each in waiting:
                 each.callback(answer)
-            visit.protocol.resumeProducing()
-            in_hand.append(len(self.host.waiting))
-            heard += visit.heard()
+            connection.protocol.resumeProducing()
+            in_flight.append(len(self.responder.waiting))
+            replies += connection.read_replies()
 
-        self.assertEqual([reply["id"] for reply in heard], [*range(100)])
-        self.assertFalse(visit.is_ending)
-        self.assertEqual(in_hand[0], ANSWERS_BYTES_MAX // LINE_BYTES_MAX)
-        self.assertLess(max(in_hand), 2 + ANSWERS_BYTES_MAX / 300_000)
-        self.assertGreater(max(in_hand), ANSWERS_BYTES_MAX / 300_000 - 2)
-        self.assertEqual(visit.transport.producerState, "producing")
+        self.assertEqual([reply["id"] for reply in replies], [*range(100)])
+        self.assertFalse(connection.is_ending)
+        self.assertEqual(in_flight[0], PENDING_RESPONSE_BYTES_MAX // LINE_BYTES_MAX)
+        self.assertLess(max(in_flight), 2 + PENDING_RESPONSE_BYTES_MAX / 300_000)
+        self.assertGreater(max(in_flight), PENDING_RESPONSE_BYTES_MAX / 300_000 - 2)
+        self.assertEqual(connection.transport.producerState, "producing")
 
-    def test_large_answers_that_wait_no_longer(self) -> None:
+    def test_throttled_request_starts(self) -> None:
         """A throttled request starts when an earlier reply has been sent."""
-        visit = self.listening.visit()
-        visit.say(*[b'{"id":%d,"call":"get_inventory"}' % at for at in range(9)])
-        first = len(self.host.waiting)
-        self.assertEqual(visit.transport.producerState, "paused")
+        connection = self.harness.connect()
+        connection.send_lines(
+            *[b'{"id":%d,"call":"get_inventory"}' % index for index in range(9)]
+        )
+        first = len(self.responder.waiting)
+        self.assertEqual(connection.transport.producerState, "paused")
 
-        self.host.waiting[0].callback({"items": []})
+        self.responder.waiting[0].callback({"items": []})
 
-        self.assertEqual([reply["id"] for reply in visit.heard()], [0])
-        self.assertGreater(len(self.host.waiting), first)
-        for each in self.host.waiting[1:]:
+        self.assertEqual([reply["id"] for reply in connection.read_replies()], [0])
+        self.assertGreater(len(self.responder.waiting), first)
+        for each in self.responder.waiting[1:]:
             each.callback({"items": []})
-        self.assertEqual([reply["id"] for reply in visit.heard()], [*range(1, 9)])
-        self.assertEqual(visit.transport.producerState, "producing")
+        self.assertEqual(
+            [reply["id"] for reply in connection.read_replies()], [*range(1, 9)]
+        )
+        self.assertEqual(connection.transport.producerState, "producing")
 
     def test_too_many_connections(self) -> None:
         """Connections are limited in total and per address, except for loopback.
 
         At the total limit, the oldest untrusted connection is evicted.
         """
-        visits = [self.listening.visit() for _ in range(CONNECTIONS_PER_ADDRESS_MAX)]
-        self.assertIsNone(self.listening.visit().protocol)
-        self.assertIsNone(self.listening.visit().protocol)
-        self.assertIsNotNone(self.listening.visit("192.0.2.2").protocol)
-        self.assertEqual(len(self.listening.warnings()), 1)
-        visits[0].lose()
-        self.assertIsNotNone(self.listening.visit().protocol)
+        connections = [
+            self.harness.connect() for _ in range(CONNECTIONS_PER_ADDRESS_MAX)
+        ]
+        self.assertIsNone(self.harness.connect().protocol)
+        self.assertIsNone(self.harness.connect().protocol)
+        self.assertIsNotNone(self.harness.connect("192.0.2.2").protocol)
+        self.assertEqual(len(self.harness.warnings()), 1)
+        connections[0].lose()
+        self.assertIsNotNone(self.harness.connect().protocol)
 
-        here = self.listening.listener
-        while here.connections < CONNECTIONS_MAX:
-            self.assertIsNotNone(self.listening.visit("127.0.0.1").protocol)
-        self.assertFalse(visits[1].is_ending)
-        self.assertIsNotNone(self.listening.visit("127.0.0.1").protocol)
-        self.assertTrue(visits[1].is_ending)
+        listener = self.harness.listener
+        while listener.connection_count < CONNECTIONS_MAX:
+            self.assertIsNotNone(self.harness.connect("127.0.0.1").protocol)
+        self.assertFalse(connections[1].is_ending)
+        self.assertIsNotNone(self.harness.connect("127.0.0.1").protocol)
+        self.assertTrue(connections[1].is_ending)
         # Many can be accepted in one reactor turn, before any close is reported.
-        self.assertFalse(visits[2].is_ending)
-        self.assertIsNotNone(self.listening.visit("127.0.0.1").protocol)
-        self.assertTrue(visits[2].is_ending)
+        self.assertFalse(connections[2].is_ending)
+        self.assertIsNotNone(self.harness.connect("127.0.0.1").protocol)
+        self.assertTrue(connections[2].is_ending)
 
     def test_few_descriptors(self) -> None:
         """When descriptors are short, only untrusted connections are evicted."""
-        member, *visits = [self.listening.visit() for _ in range(20)]
-        member.meet(identity())
-        self.listening.crowded = True
+        member, *connections = [self.harness.connect() for _ in range(20)]
+        member.authenticate(identity())
+        self.harness.crowded = True
 
-        self.assertIsNotNone(self.listening.visit().protocol)
-        self.assertIsNotNone(self.listening.visit().protocol)
+        self.assertIsNotNone(self.harness.connect().protocol)
+        self.assertIsNotNone(self.harness.connect().protocol)
 
-        self.assertEqual([visit.is_ending for visit in visits[:3]], [True, True, False])
+        self.assertEqual(
+            [connection.is_ending for connection in connections[:3]],
+            [True, True, False],
+        )
         self.assertFalse(member.is_ending)
-        for visit in visits[2:]:
-            visit.lose()
-        self.assertIsNotNone(self.listening.visit().protocol)
+        for connection in connections[2:]:
+            connection.lose()
+        self.assertIsNotNone(self.harness.connect().protocol)
 
 
-class TimeTests(ListenerTestCase):
+class TimeoutTests(ListenerTestCase):
     """Timeouts."""
 
     def test_silent_client(self) -> None:
         """An idle client is disconnected after ten minutes, unless it has a watch."""
-        silent, watcher = self.listening.visit(), self.listening.visit()
-        silent.say(PING)
-        watcher.ask(1, "watch_inventory")
+        silent, watcher = self.harness.connect(), self.harness.connect()
+        silent.send_lines(PING)
+        watcher.send_request(1, "watch_inventory")
         self.clock.advance(IDLE_SECONDS_MAX - 1)
         self.assertFalse(silent.is_ending)
 
@@ -444,8 +473,8 @@ class TimeTests(ListenerTestCase):
 
     def test_watcher_that_reads_nothing_either(self) -> None:
         """A subscriber that neither sends nor reads is disconnected too."""
-        watcher = self.listening.visit()
-        watcher.ask(1, "watch_inventory")
+        watcher = self.harness.connect()
+        watcher.send_request(1, "watch_inventory")
         assert watcher.protocol is not None
         watcher.protocol.pauseProducing()
         self.clock.advance(IDLE_SECONDS_MAX + 1)
@@ -454,70 +483,70 @@ class TimeTests(ListenerTestCase):
 
     def test_unfinished_line(self) -> None:
         """A line that trickles in is rejected ten seconds after it began."""
-        visit = self.listening.visit()
-        visit.say_bytes(PING + b"\n{")
+        connection = self.harness.connect()
+        connection.send_bytes(PING + b"\n{")
         for _ in range(round(UNFINISHED_LINE_SECONDS_MAX)):
-            self.assertFalse(visit.is_ending)
-            visit.say_bytes(b'"')
-            self.listening.pass_time(1)
-        self.listening.pass_time(1)
+            self.assertFalse(connection.is_ending)
+            connection.send_bytes(b'"')
+            self.harness.pass_time(1)
+        self.harness.pass_time(1)
 
-        self.assertTrue(visit.is_ending)
-        self.assertEqual(visit.codes(), [(1, "ok"), (None, "bad_request")])
+        self.assertTrue(connection.is_ending)
+        self.assertEqual(connection.codes(), [(1, "ok"), (None, "bad_request")])
 
-    def test_line_that_nobody_reads(self) -> None:
+    def test_line_timeout_is_suspended(self) -> None:
         """The timeout for an incomplete line is suspended while reading is paused."""
-        visit = self.listening.visit()
-        assert visit.protocol is not None
-        visit.protocol.pauseProducing()
-        visit.say_bytes(PING + b"\n{")
-        self.listening.pass_time(UNFINISHED_LINE_SECONDS_MAX * 2)
-        self.assertFalse(visit.is_ending)
-        visit.protocol.resumeProducing()
-        self.listening.pass_time(UNFINISHED_LINE_SECONDS_MAX - 1)
-        self.assertFalse(visit.is_ending)
-        self.listening.pass_time(2)
+        connection = self.harness.connect()
+        assert connection.protocol is not None
+        connection.protocol.pauseProducing()
+        connection.send_bytes(PING + b"\n{")
+        self.harness.pass_time(UNFINISHED_LINE_SECONDS_MAX * 2)
+        self.assertFalse(connection.is_ending)
+        connection.protocol.resumeProducing()
+        self.harness.pass_time(UNFINISHED_LINE_SECONDS_MAX - 1)
+        self.assertFalse(connection.is_ending)
+        self.harness.pass_time(2)
 
-        self.assertTrue(visit.is_ending)
+        self.assertTrue(connection.is_ending)
 
-    def test_finished_lines_start_anew(self) -> None:
+    def test_timeout_is_per_line(self) -> None:
         """Each line has its own ten seconds."""
-        visit = self.listening.visit()
+        connection = self.harness.connect()
         for _ in range(5):
-            visit.say_bytes(PING[:5])
-            self.listening.pass_time(UNFINISHED_LINE_SECONDS_MAX - 1)
-            visit.say_bytes(PING[5:] + b"\n")
+            connection.send_bytes(PING[:5])
+            self.harness.pass_time(UNFINISHED_LINE_SECONDS_MAX - 1)
+            connection.send_bytes(PING[5:] + b"\n")
 
-        self.assertFalse(visit.is_ending)
+        self.assertFalse(connection.is_ending)
 
     def test_broken_handshake(self) -> None:
         """A malformed hello or proof closes the connection."""
-        visit = self.listening.visit()
-        visit.say(b'{"hello":1}')
-        self.assertTrue(visit.is_ending)
+        connection = self.harness.connect()
+        connection.send_lines(b'{"hello":1}')
+        self.assertTrue(connection.is_ending)
 
-        visit = self.listening.visit()
-        visit.begin_hello(identity())
-        visit.say(PING)
-        self.assertTrue(visit.is_ending)
+        connection = self.harness.connect()
+        connection.send_hello(identity())
+        connection.send_lines(PING)
+        self.assertTrue(connection.is_ending)
 
-        visit = self.listening.visit()
-        visit.say(b'{"hello": {}}')
-        self.assertTrue(visit.is_ending)
+        connection = self.harness.connect()
+        connection.send_lines(b'{"hello": {}}')
+        self.assertTrue(connection.is_ending)
 
     def test_hello_without_a_proof(self) -> None:
         """A connection that sends a hello but no proof is closed after five seconds."""
-        visit = self.listening.visit()
-        visit.begin_hello(identity())
-        self.listening.pass_time(HELLO_SECONDS_MAX - 0.5)
-        visit.say_bytes(b"{")
-        self.assertFalse(visit.is_ending)
-        self.listening.pass_time(1)
+        connection = self.harness.connect()
+        connection.send_hello(identity())
+        self.harness.pass_time(HELLO_SECONDS_MAX - 0.5)
+        connection.send_bytes(b"{")
+        self.assertFalse(connection.is_ending)
+        self.harness.pass_time(1)
 
-        self.assertTrue(visit.is_ending)
+        self.assertTrue(connection.is_ending)
 
 
-class StrangerTests(ListenerTestCase):
+class UntrustedInputTests(ListenerTestCase):
     """Untrusted connections that send other protocols or too much data."""
 
     def test_http(self) -> None:
@@ -528,238 +557,248 @@ class StrangerTests(ListenerTestCase):
             b"PRI * HTTP/2.0\r",
             b"M-SEARCH * HTTP/1.1\r",
         ]:
-            visit = self.listening.visit()
-            visit.say(first, b"Host: x\r", b"\r", b'{"id":1,"call":"get_cart"}')
-            visit.ask(2, "get_cart")
+            connection = self.harness.connect()
+            connection.send_lines(
+                first, b"Host: x\r", b"\r", b'{"id":1,"call":"get_cart"}'
+            )
+            connection.send_request(2, "get_cart")
 
-            self.assertEqual(self.host.asked, [])
-            self.assertEqual(visit.codes(), [(None, "bad_request")])
-            self.assertTrue(visit.transport.disconnecting)
+            self.assertEqual(self.responder.requests, [])
+            self.assertEqual(connection.codes(), [(None, "bad_request")])
+            self.assertTrue(connection.transport.disconnecting)
 
     def test_tls(self) -> None:
         """A TLS ClientHello closes the connection without waiting for a line."""
-        visit = self.listening.visit()
-        visit.say_bytes(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03")
+        connection = self.harness.connect()
+        connection.send_bytes(b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03")
 
-        self.assertTrue(visit.transport.disconnecting)
+        self.assertTrue(connection.transport.disconnecting)
 
     def test_line_too_long(self) -> None:
         """An overlong line gets one error, after the replies to earlier lines."""
-        visit = self.listening.visit()
-        visit.say_bytes(PING + b"\n" + b"x" * (STRANGER_LINE_BYTES_MAX + 2))
-        visit.say_bytes(b"x\n" + PING + b"\n")
+        connection = self.harness.connect()
+        connection.send_bytes(
+            PING + b"\n" + b"x" * (UNAUTHENTICATED_LINE_BYTES_MAX + 2)
+        )
+        connection.send_bytes(b"x\n" + PING + b"\n")
 
-        self.assertEqual(visit.codes(), [(1, "ok"), (None, "bad_request")])
-        self.assertTrue(visit.transport.disconnecting)
+        self.assertEqual(connection.codes(), [(1, "ok"), (None, "bad_request")])
+        self.assertTrue(connection.transport.disconnecting)
 
-    def test_lines_of_who_is_known(self) -> None:
+    def test_longer_lines_after_login(self) -> None:
         """The line limit is higher after a login or a handshake."""
-        self.host.answers["login"] = lambda _: {"session": "s1.a", "user": "ann"}
-        user = self.listening.visit()
-        user.ask(1, "login", {"username": "ann", "password": "hunter22"})
-        user.heard()
-        process = self.listening.visit().meet(identity("lb0", purpose="client"))
-        for visit in (user, process):
-            visit.say(PING + b" " * (LINE_BYTES_MAX - len(PING)))
-            self.assertEqual(visit.codes(), [(1, "ok")])
-            visit.say(PING + b" " * (LINE_BYTES_MAX - len(PING) + 1))
-            self.assertEqual(visit.codes()[0][0], None)
-            self.assertTrue(visit.is_ending)
+        self.responder.answers["login"] = lambda _: {"session": "s1.a", "user": "ann"}
+        user = self.harness.connect()
+        user.send_request(1, "login", {"username": "ann", "password": "hunter22"})
+        user.read_replies()
+        process = self.harness.connect().authenticate(identity("lb0", purpose="client"))
+        for connection in (user, process):
+            connection.send_lines(PING + b" " * (LINE_BYTES_MAX - len(PING)))
+            self.assertEqual(connection.codes(), [(1, "ok")])
+            connection.send_lines(PING + b" " * (LINE_BYTES_MAX - len(PING) + 1))
+            self.assertEqual(connection.codes()[0][0], None)
+            self.assertTrue(connection.is_ending)
 
     def test_unfinished_lines_of_one_address(self) -> None:
         """Incomplete lines are limited per address, and the longest one is rejected.
 
         Complete lines and trusted connections do not count.
         """
-        begun = b"x" * STRANGER_LINE_BYTES_MAX
-        many = UNFINISHED_BYTES_PER_ADDRESS_MAX // len(begun)
-        process = self.listening.visit().meet(identity("lb0", purpose="client"))
-        process.say_bytes(begun * 2)
-        self.listening.visit().say(*[begun] * (many + 1))
-        strangers = [self.listening.visit() for _ in range(many)]
+        partial_line = b"x" * UNAUTHENTICATED_LINE_BYTES_MAX
+        line_count = PARTIAL_LINE_BYTES_PER_ADDRESS_MAX // len(partial_line)
+        process = self.harness.connect().authenticate(identity("lb0", purpose="client"))
+        process.send_bytes(partial_line * 2)
+        self.harness.connect().send_lines(*[partial_line] * (line_count + 1))
+        strangers = [self.harness.connect() for _ in range(line_count)]
         for stranger in strangers:
-            stranger.say_bytes(begun)
-        self.assertFalse(any(visit.is_ending for visit in strangers))
+            stranger.send_bytes(partial_line)
+        self.assertFalse(any(connection.is_ending for connection in strangers))
 
-        elsewhere, member = self.listening.visit("192.0.2.2"), self.listening.visit()
-        for visit in (elsewhere, member):
-            visit.say_bytes(b"{")
+        elsewhere, member = self.harness.connect("192.0.2.2"), self.harness.connect()
+        for connection in (elsewhere, member):
+            connection.send_bytes(b"{")
 
-        self.assertEqual(sum(visit.is_ending for visit in strangers), 1)
+        self.assertEqual(sum(connection.is_ending for connection in strangers), 1)
         self.assertFalse(elsewhere.is_ending or member.is_ending or process.is_ending)
-        for visit in strangers[1:]:
-            visit.lose()
-        self.listening.visit().say_bytes(begun)
+        for connection in strangers[1:]:
+            connection.lose()
+        self.harness.connect().send_bytes(partial_line)
         self.assertFalse(member.is_ending)
 
     def test_refusals_are_logged_once_and_escaped(self) -> None:
         """Untrusted text is escaped in the log, and repeats are not logged."""
         for _ in range(3):
-            self.listening.visit().say_bytes(b"\x16\x03")
-        theirs = identity(cluster="a\nb\x1b[31m")
+            self.harness.connect().send_bytes(b"\x16\x03")
+        remote = identity(cluster="a\nb\x1b[31m")
         for _ in range(2):
-            visit = self.listening.visit()
-            visit.begin_hello(theirs)
+            connection = self.harness.connect()
+            connection.send_hello(remote)
 
-        warnings = self.listening.warnings()
+        warnings = self.harness.warnings()
         self.assertEqual(len(warnings), 2)
         self.assertTrue(all(w.isprintable() and w.isascii() for w in warnings))
 
-    def test_refusals_are_few(self) -> None:
+    def test_rejection_log_is_rate_limited(self) -> None:
         """Rejections are logged at a limited rate, even if each is different."""
-        for number in range(10 * STRANGERS_LINES_PER_MINUTE_MAX):
-            self.listening.visit().begin_hello(identity(cluster=f"shop{number}"))
-        self.host.says_no = "s1r1 is an old copy"
-        self.listening.visit().begin_hello(identity())
-        warnings = self.listening.warnings()
-        self.assertEqual(len(warnings), STRANGERS_LINES_PER_MINUTE_MAX + 1)
+        for number in range(10 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX):
+            self.harness.connect().send_hello(identity(cluster=f"shop{number}"))
+        self.responder.rejection = "s1r1 is an old copy"
+        self.harness.connect().send_hello(identity())
+        warnings = self.harness.warnings()
+        self.assertEqual(len(warnings), UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX + 1)
 
-        self.listening.pass_time(60)
-        self.listening.visit().begin_hello(identity())
+        self.harness.pass_time(60)
+        self.harness.connect().send_hello(identity())
 
-        self.assertIn(self.host.says_no, self.listening.warnings()[-1])
+        self.assertIn(self.responder.rejection, self.harness.warnings()[-1])
 
 
-class ProvenTests(ListenerTestCase):
+class AuthenticatedTests(ListenerTestCase):
     """Connections that authenticate with the cluster's secret."""
 
     def test_peer_messages(self) -> None:
         """An authenticated member's messages reach the responder with its name."""
-        visit = self.listening.visit().meet(identity())
+        connection = self.harness.connect().authenticate(identity())
         messages = [Heartbeat(1, 2, 3), HeartbeatReply(1, 3)]
-        visit.say(*map(encode_message, messages))
+        connection.send_lines(*map(encode_message, messages))
 
-        self.assertEqual(self.host.met, ["s1r1"])
-        self.assertEqual(self.host.messages, [("s1r1", m) for m in messages])
-        self.assertEqual(visit.heard(), [])
+        self.assertEqual(self.responder.connected_peers, ["s1r1"])
+        self.assertEqual(self.responder.messages, [("s1r1", m) for m in messages])
+        self.assertEqual(connection.read_replies(), [])
 
-    def test_peer_that_speaks_nonsense(self) -> None:
+    def test_invalid_peer_message(self) -> None:
         """An invalid Raft message closes the connection."""
-        visit = self.listening.visit().meet(identity())
-        visit.say(PING, encode_message(Heartbeat(1, 2, 3)))
+        connection = self.harness.connect().authenticate(identity())
+        connection.send_lines(PING, encode_message(Heartbeat(1, 2, 3)))
 
-        self.assertTrue(visit.is_ending)
-        self.assertEqual(self.host.messages, [])
+        self.assertTrue(connection.is_ending)
+        self.assertEqual(self.responder.messages, [])
 
     def test_wrong_secret(self) -> None:
         """A peer with the wrong secret is rejected, and its messages are dropped."""
-        visit = self.listening.visit()
-        visit.shake(identity(), (b"other",))
-        visit.say(encode_message(Heartbeat(1, 2, 3)))
+        connection = self.harness.connect()
+        connection.send_proof(identity(), (b"other",))
+        connection.send_lines(encode_message(Heartbeat(1, 2, 3)))
 
-        self.assertEqual(visit.codes(), [(None, "forbidden")])
-        self.assertTrue(visit.is_ending)
-        self.assertEqual((self.host.met, self.host.messages), ([], []))
+        self.assertEqual(connection.codes(), [(None, "forbidden")])
+        self.assertTrue(connection.is_ending)
+        self.assertEqual(
+            (self.responder.connected_peers, self.responder.messages), ([], [])
+        )
 
-    def test_unwelcome_member(self) -> None:
+    def test_rejected_member(self) -> None:
         """The responder's reason for a rejection is sent to the peer and logged."""
-        self.host.says_no = "s1r1 is an old copy"
-        visit = self.listening.visit()
-        visit.begin_hello(identity())
+        self.responder.rejection = "s1r1 is an old copy"
+        connection = self.harness.connect()
+        connection.send_hello(identity())
 
-        self.assertEqual(visit.heard()[0]["error"]["message"], self.host.says_no)
-        self.assertIn(self.host.says_no, self.listening.warnings()[0])
+        self.assertEqual(
+            connection.read_replies()[0]["error"]["message"], self.responder.rejection
+        )
+        self.assertIn(self.responder.rejection, self.harness.warnings()[0])
 
     def test_not_ready_yet(self) -> None:
         """A peer that connects too early gets ``unavailable``, and no warning."""
-        self.host.is_ready = False
-        visit = self.listening.visit()
-        visit.begin_hello(identity())
+        self.responder.is_ready = False
+        connection = self.harness.connect()
+        connection.send_hello(identity())
 
-        self.assertEqual(visit.codes(), [(None, "unavailable")])
-        self.assertTrue(visit.is_ending)
-        self.assertEqual(self.listening.warnings(), [])
-        self.host.is_ready = True
-        self.listening.visit().meet(identity())
+        self.assertEqual(connection.codes(), [(None, "unavailable")])
+        self.assertTrue(connection.is_ending)
+        self.assertEqual(self.harness.warnings(), [])
+        self.responder.is_ready = True
+        self.harness.connect().authenticate(identity())
 
     def test_messages_need_a_proof(self) -> None:
         """A Raft message without a handshake is treated as a client's bad request."""
-        visit = self.listening.visit()
-        visit.say(encode_message(Heartbeat(1, 2, 3)))
+        connection = self.harness.connect()
+        connection.send_lines(encode_message(Heartbeat(1, 2, 3)))
 
-        self.assertEqual(visit.codes(), [(None, "bad_request")])
-        self.assertEqual(self.host.messages, [])
+        self.assertEqual(connection.codes(), [(None, "bad_request")])
+        self.assertEqual(self.responder.messages, [])
 
     def test_later_connection_replaces_the_former(self) -> None:
         """A member's new connection aborts its previous one."""
-        former = self.listening.visit().meet(identity())
-        later = self.listening.visit().meet(identity())
+        former = self.harness.connect().authenticate(identity())
+        later = self.harness.connect().authenticate(identity())
 
         self.assertTrue(former.transport.aborted)
-        former.say(encode_message(Heartbeat(1, 2, 3)))
+        former.send_lines(encode_message(Heartbeat(1, 2, 3)))
         former.lose()
-        self.assertEqual(self.host.messages, [])
-        later.say(encode_message(Heartbeat(2, 2, 3)))
-        self.assertEqual(len(self.host.messages), 1)
+        self.assertEqual(self.responder.messages, [])
+        later.send_lines(encode_message(Heartbeat(2, 2, 3)))
+        self.assertEqual(len(self.responder.messages), 1)
 
     def test_trusted_requests(self) -> None:
         """Only the requests of authenticated clients are trusted."""
         client = identity("lb0", group="lb", purpose="client")
-        visit = self.listening.visit().meet(client)
-        visit.ask(1, "locate", {"username": "ann"})
-        self.listening.visit().ask(1, "locate", {"username": "ann"})
+        connection = self.harness.connect().authenticate(client)
+        connection.send_request(1, "locate", {"username": "ann"})
+        self.harness.connect().send_request(1, "locate", {"username": "ann"})
 
-        self.assertEqual([trusted for _, trusted in self.host.asked], [True, False])
+        self.assertEqual(
+            [trusted for _, trusted in self.responder.requests], [True, False]
+        )
 
     def test_codes_that_an_older_process_does_not_know(self) -> None:
         """New error codes are translated for an older process."""
-        self.host.answers["checkout"] = refuse("cart_changed")
-        heard = []
+        self.responder.answers["checkout"] = refuse("cart_changed")
+        replies = []
         for newest in (versions.FIRST, versions.NEWEST):
             self.patch(versions, "NEWEST", newest)
             client = identity("lb0", group="lb", purpose="client")
-            visit = self.listening.visit().meet(client)
-            visit.ask(1, "checkout")
-            heard.append(visit.heard()[-1]["error"]["code"])
+            connection = self.harness.connect().authenticate(client)
+            connection.send_request(1, "checkout")
+            replies.append(connection.read_replies()[-1]["error"]["code"])
 
-        self.assertEqual(heard, ["conflict", "cart_changed"])
+        self.assertEqual(replies, ["conflict", "cart_changed"])
 
     def test_trusted_connection_remembers_no_session(self) -> None:
         """One user's login must not serve another's request of the same balancer."""
-        self.host.answers["login"] = lambda _: {"session": "s1.a", "user": "ann"}
+        self.responder.answers["login"] = lambda _: {"session": "s1.a", "user": "ann"}
         client = identity("lb0", group="lb", purpose="client")
-        visit = self.listening.visit().meet(client)
-        visit.ask(1, "login", {"username": "ann", "password": "hunter22"})
-        visit.ask(2, "get_cart")
+        connection = self.harness.connect().authenticate(client)
+        connection.send_request(1, "login", {"username": "ann", "password": "hunter22"})
+        connection.send_request(2, "get_cart")
 
-        self.assertIsNone(self.host.asked[-1][0].session)
+        self.assertIsNone(self.responder.requests[-1][0].session)
 
     def test_proven_connections_may_be_silent(self) -> None:
         """Trusted connections have no idle timeout: followers rarely talk to each
         other.
         """
-        peer = self.listening.visit().meet(identity())
-        client = self.listening.visit().meet(identity("lb0", purpose="client"))
+        peer = self.harness.connect().authenticate(identity())
+        client = self.harness.connect().authenticate(identity("lb0", purpose="client"))
         self.clock.advance(IDLE_SECONDS_MAX * 10)
 
         self.assertFalse(peer.is_ending or client.is_ending)
 
 
-class EndTests(ListenerTestCase):
+class ShutdownTests(ListenerTestCase):
     """Draining and closing."""
 
     def test_drain(self) -> None:
         """A drain answers the requests in flight, and rejects new ones."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        drained = self.listening.listener.drain()
-        visit.ask(2, "get_cart")
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        drained = self.harness.listener.drain()
+        connection.send_request(2, "get_cart")
         self.assertNoResult(drained)
-        self.assertEqual(visit.codes(), [(2, "unavailable")])
+        self.assertEqual(connection.codes(), [(2, "unavailable")])
 
-        self.host.waiting[0].callback({})
+        self.responder.waiting[0].callback({})
 
         self.successResultOf(drained)
-        self.assertEqual(visit.codes(), [(1, "ok")])
+        self.assertEqual(connection.codes(), [(1, "ok")])
 
     def test_close(self) -> None:
         """Every connection is closed, and aborted if the close takes too long."""
-        prompt, slow = self.listening.visit(), self.listening.visit()
-        closed = self.listening.listener.close()
+        prompt, slow = self.harness.connect(), self.harness.connect()
+        closed = self.harness.listener.close()
         self.assertTrue(prompt.transport.disconnecting)
         prompt.lose()
         self.assertNoResult(closed)
-        self.listening.pass_time(CLOSE_SECONDS_MAX + 0.5)
+        self.harness.pass_time(CLOSE_SECONDS_MAX + 0.5)
         self.assertTrue(slow.transport.aborted)
         slow.lose()
 
@@ -768,46 +807,49 @@ class EndTests(ListenerTestCase):
 
     def test_abort(self) -> None:
         """After an abort, nothing more is sent or processed."""
-        visit, peer = self.listening.visit(), self.listening.visit().meet(identity())
-        visit.ask(1, "get_cart")
-        self.listening.listener.abort()
-        self.host.waiting[0].callback({})
-        visit.say(PING)
-        peer.say(encode_message(Heartbeat(1, 2, 3)))
+        connection, peer = (
+            self.harness.connect(),
+            self.harness.connect().authenticate(identity()),
+        )
+        connection.send_request(1, "get_cart")
+        self.harness.listener.abort()
+        self.responder.waiting[0].callback({})
+        connection.send_lines(PING)
+        peer.send_lines(encode_message(Heartbeat(1, 2, 3)))
 
-        self.assertTrue(visit.transport.aborted and peer.transport.aborted)
-        self.assertEqual(visit.heard(), [])
-        self.assertEqual(self.host.messages, [])
-        self.assertIsNone(self.listening.visit().protocol)
+        self.assertTrue(connection.transport.aborted and peer.transport.aborted)
+        self.assertEqual(connection.read_replies(), [])
+        self.assertEqual(self.responder.messages, [])
+        self.assertIsNone(self.harness.connect().protocol)
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_half_closed(self) -> None:
         """A half-closed client gets its replies before the connection is closed."""
-        visit = self.listening.visit()
-        visit.ask(1, "get_cart")
-        visit.ask(2, "watch_inventory")
-        visit.heard()
-        half = IHalfCloseableProtocol(visit.protocol)
+        connection = self.harness.connect()
+        connection.send_request(1, "get_cart")
+        connection.send_request(2, "watch_inventory")
+        connection.read_replies()
+        half = IHalfCloseableProtocol(connection.protocol)
         half.readConnectionLost()
-        self.assertFalse(visit.is_ending)
+        self.assertFalse(connection.is_ending)
 
-        self.host.waiting[0].callback({})
+        self.responder.waiting[0].callback({})
 
-        self.assertEqual(visit.codes(), [(1, "ok")])
-        self.assertTrue(visit.transport.disconnecting)
+        self.assertEqual(connection.codes(), [(1, "ok")])
+        self.assertTrue(connection.transport.disconnecting)
 
-        slow = self.listening.visit()
+        slow = self.harness.connect()
         assert slow.protocol is not None
-        self.host.answers["whoami"] = lambda _: {"user": "ann"}
+        self.responder.answers["whoami"] = lambda _: {"user": "ann"}
         slow.protocol.pauseProducing()
-        for at in range(3):
-            slow.ask(at, "whoami")
+        for index in range(3):
+            slow.send_request(index, "whoami")
         IHalfCloseableProtocol(slow.protocol).readConnectionLost()
         slow.protocol.resumeProducing()
         self.assertEqual(slow.codes(), [(0, "ok"), (1, "ok"), (2, "ok")])
         self.assertTrue(slow.transport.disconnecting)
 
-        idle: Visit = self.listening.visit()
+        idle: FakeConnection = self.harness.connect()
         IHalfCloseableProtocol(idle.protocol).readConnectionLost()
         self.assertTrue(idle.transport.disconnecting)
 
@@ -815,38 +857,38 @@ class EndTests(ListenerTestCase):
         """A client's last line needs no line feed, but a peer's partial line is
         dropped.
         """
-        visit = self.listening.visit()
-        visit.say_bytes(PING + b"\n" + b'{"id":2,"call":"get_cart"}')
-        IHalfCloseableProtocol(visit.protocol).readConnectionLost()
-        self.assertFalse(visit.is_ending)
+        connection = self.harness.connect()
+        connection.send_bytes(PING + b"\n" + b'{"id":2,"call":"get_cart"}')
+        IHalfCloseableProtocol(connection.protocol).readConnectionLost()
+        self.assertFalse(connection.is_ending)
 
-        self.host.waiting[0].callback({})
+        self.responder.waiting[0].callback({})
 
-        self.assertEqual(visit.codes(), [(1, "ok"), (2, "ok")])
-        self.assertTrue(visit.transport.disconnecting)
+        self.assertEqual(connection.codes(), [(1, "ok"), (2, "ok")])
+        self.assertTrue(connection.transport.disconnecting)
 
-        only = self.listening.visit()
-        only.say_bytes(PING)
+        only = self.harness.connect()
+        only.send_bytes(PING)
         IHalfCloseableProtocol(only.protocol).readConnectionLost()
         self.assertEqual(only.codes(), [(1, "ok")])
         self.assertTrue(only.transport.disconnecting)
 
-        bad = self.listening.visit()
-        bad.say_bytes(b'{"id":1,"call":"pi')
+        bad = self.harness.connect()
+        bad.send_bytes(b'{"id":1,"call":"pi')
         IHalfCloseableProtocol(bad.protocol).readConnectionLost()
         self.assertEqual(bad.codes(), [(None, "bad_request")])
         self.assertTrue(bad.transport.disconnecting)
 
-        peer = self.listening.visit().meet(identity())
-        peer.say_bytes(encode_message(Heartbeat(1, 2, 3))[:-5])
+        peer = self.harness.connect().authenticate(identity())
+        peer.send_bytes(encode_message(Heartbeat(1, 2, 3))[:-5])
         IHalfCloseableProtocol(peer.protocol).readConnectionLost()
-        self.assertEqual(self.host.messages, [])
-        self.assertEqual(self.listening.warnings(), [])
+        self.assertEqual(self.responder.messages, [])
+        self.assertEqual(self.harness.warnings(), [])
 
     def test_over_a_pump(self) -> None:
         """A client over Twisted's simulated stream is answered and closed in order."""
         client = AccumulatingProtocol()
-        server = self.listening.listener.factory.buildProtocol(None)
+        server = self.harness.listener.factory.buildProtocol(None)
         pump = iosim.connect(
             server,
             iosim.FakeTransport(server, isServer=True),
@@ -855,8 +897,8 @@ class EndTests(ListenerTestCase):
         )
         client.transport.write(PING + b"\n" + b'{"id":2,"call":"get_cart"}\n')
         pump.flush()
-        self.host.waiting[0].callback({"version": 1})
-        closed = self.listening.listener.close()
+        self.responder.waiting[0].callback({"version": 1})
+        closed = self.harness.listener.close()
         pump.flush()
 
         self.successResultOf(closed)

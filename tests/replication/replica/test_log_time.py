@@ -7,7 +7,7 @@ from twisted.logger import LogEvent, formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.replica.log_time import JUMP_SECONDS_MAX, LogTime
-from tests.replication.replica.listening import logger
+from tests.replication.replica.listener_harness import logger
 
 NOW = 1_700_000_000
 DAY = 86_400
@@ -25,11 +25,11 @@ class Machine:
     def wall(self) -> float:
         return NOW + self.clock.seconds() + self.wrong_by
 
-    def hears(self, member: str, wrong_by: float) -> None:
+    def receive_clock(self, member: str, wrong_by: float) -> None:
         right = NOW + self.clock.seconds()
-        self.time.heard(member, int(1000 * (right + wrong_by)))
+        self.time.on_follower_clock(member, int(1000 * (right + wrong_by)))
 
-    def said(self) -> list[str]:
+    def log_lines(self) -> list[str]:
         return [str(formatEvent(event)) for event in self.events]
 
 
@@ -39,27 +39,27 @@ class LogTimeTests(SynchronousTestCase):
         for members, others in ((3, (0.2, -0.3)), (3, (0.2,)), (5, (0.1, 0.2))):
             leader = Machine(members, wrong_by=DAY)
             for number, wrong_by in enumerate(others):
-                leader.hears(f"m{number}", wrong_by)
+                leader.receive_clock(f"m{number}", wrong_by)
 
             leader.clock.advance(100)
 
             self.assertLess(abs(leader.time.now() - NOW - 100), 2)
-            (said,) = leader.said()
-            self.assertIn("is 86400 s ahead of the group's clocks", said)
+            (line,) = leader.log_lines()
+            self.assertIn("is 86400 s ahead of the group's clocks", line)
 
     def test_another_wrong_clock(self) -> None:
         """One follower's wrong clock, fast or slow, does not move the group's time."""
         leader = Machine(3)
-        leader.hears("c", 0.4)
+        leader.receive_clock("c", 0.4)
         for wrong_by in (-DAY, DAY):
-            leader.hears("b", wrong_by)
+            leader.receive_clock("b", wrong_by)
             self.assertLess(abs(leader.time.now() - NOW), 2)
-        self.assertEqual(leader.said(), [])
+        self.assertEqual(leader.log_lines(), [])
 
     def test_follower(self) -> None:
         """A follower adopts its leader's time, but reports its own wall clock."""
         follower = Machine(3, wrong_by=DAY)
-        follower.time.told(1000 * NOW)
+        follower.time.on_leader_clock(1000 * NOW)
         follower.clock.advance(7)
 
         self.assertEqual(follower.time.now(), NOW + 7)
@@ -85,7 +85,7 @@ class LogTimeTests(SynchronousTestCase):
 
         self.assertEqual(alone.time.now(), before)
         alone.time.now()
-        (said,) = alone.said()
-        self.assertIn("ahead of what it was, and is not believed", said)
+        (line,) = alone.log_lines()
+        self.assertIn("ahead of what it was, and is not believed", line)
         alone.wrong_by -= DAY
         self.assertEqual(alone.time.now(), before)

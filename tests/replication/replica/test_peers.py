@@ -28,9 +28,9 @@ from cartnet.replication.raft.messages import (
 from cartnet.replication.replica import peers
 from cartnet.replication.replica.listener import Listener
 from cartnet.replication.replica.peers import Peers
-from cartnet.replication.rpc.handshake import Identity, NotYet, peer_mismatch
+from cartnet.replication.rpc.handshake import Identity, PeerNotReady, peer_mismatch
 from cartnet.verification.simulator.world import World
-from tests.replication.replica.listening import (
+from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
     SECRETS,
     identity,
@@ -43,7 +43,7 @@ GROUP = group_of_addresses(
 A_WHILE = 0.1
 
 
-class Member:
+class FakePeer:
     """A fake peer with a real listener, which records what it receives."""
 
     secrets = SECRETS
@@ -52,28 +52,28 @@ class Member:
         self.world, self.name = world, name
         self.group = GROUP
         self.fields: dict[str, Any] = {}
-        self.says_no: str | None = None
+        self.rejection: str | None = None
         self.is_ready = True
         self.messages: list[PeerMessage] = []
-        self.met: list[str] = []
+        self.connected_peers: list[str] = []
         self.events: list[LogEvent] = []
         self.port: IListeningPort | None = None
         self.address = GROUP.member(name).address
-        self.seams = world.host(name, self.address).seams
+        self.environment = world.host(name, self.address).environment
         self.listener: Listener
 
-    def start(self) -> Member:
+    def start(self) -> FakePeer:
         self.listener = Listener(
-            self, self.seams, logger(self.events), request_timeout=REQUEST_TIMEOUT
+            self, self.environment, logger(self.events), request_timeout=REQUEST_TIMEOUT
         )
         self.serve(self.listener.factory)
         return self
 
     def serve(self, factory: Factory) -> None:
-        listening = self.seams.network.server(self.address).listen(factory)
-        listening.addCallback(self._listens)
+        listening = self.environment.network.server(self.address).listen(factory)
+        listening.addCallback(self._on_listening)
 
-    def _listens(self, port: IListeningPort) -> None:
+    def _on_listening(self, port: IListeningPort) -> None:
         self.port = port
 
     def kill(self) -> None:
@@ -85,15 +85,15 @@ class Member:
     def identity(self) -> Identity:
         return identity(self.name, members=GROUP.members_hash, **self.fields)
 
-    def unwelcome(self, theirs: Identity) -> str | None:
+    def rejection_reason(self, remote: Identity) -> str | None:
         if not self.is_ready:
-            raise NotYet(f"{self.name} is still reading its file")
-        return self.says_no or peer_mismatch(self.identity(), theirs, None)
+            raise PeerNotReady(f"{self.name} is still reading its file")
+        return self.rejection or peer_mismatch(self.identity(), remote, None)
 
-    def peer_connected(self, theirs: Identity) -> None:
-        self.met.append(theirs.replica)
+    def on_inbound_peer(self, remote: Identity) -> None:
+        self.connected_peers.append(remote.replica)
 
-    def peer_message(self, sender: str, message: PeerMessage) -> None:
+    def on_peer_message(self, sender: str, message: PeerMessage) -> None:
         assert sender == "s1r0"
         self.messages.append(message)
 
@@ -101,7 +101,7 @@ class Member:
         raise AssertionError("nobody asks")
 
 
-class Mute(Protocol):
+class SilentProtocol(Protocol):
     """Accepts connections, but never reads or writes."""
 
     @override
@@ -109,38 +109,38 @@ class Mute(Protocol):
         cast("Any", self.transport).pauseProducing()
 
 
-class Dialling:
+class PeerEventRecorder:
     """The outbound connections of ``s1r0``, and a record of their events."""
 
     secrets = SECRETS
 
     def __init__(self, world: World, group: Group = GROUP) -> None:
-        self.told: list[tuple[str, str]] = []
+        self.peer_events: list[tuple[str, str]] = []
         self.identities: list[Identity] = []
         self.events: list[LogEvent] = []
         self.peers = Peers(
             self,
             group,
             "s1r0",
-            world.host("s1r0", GROUP.members[0].address).seams,
+            world.host("s1r0", GROUP.members[0].address).environment,
             logger(self.events),
         )
 
     def identity(self) -> Identity:
         return identity("s1r0", members=GROUP.members_hash)
 
-    def mismatch(self, theirs: Identity, name: str) -> str | None:
-        return peer_mismatch(self.identity(), theirs, name)
+    def mismatch(self, remote: Identity, name: str) -> str | None:
+        return peer_mismatch(self.identity(), remote, name)
 
-    def peer_up(self, name: str, theirs: Identity) -> None:
-        self.told.append(("up", name))
-        self.identities.append(theirs)
+    def on_peer_up(self, name: str, remote: Identity) -> None:
+        self.peer_events.append(("up", name))
+        self.identities.append(remote)
 
-    def peer_lost(self, name: str) -> None:
-        self.told.append(("lost", name))
+    def on_peer_lost(self, name: str) -> None:
+        self.peer_events.append(("lost", name))
 
-    def peer_absent(self, name: str) -> None:
-        self.told.append(("absent", name))
+    def on_peer_crashed(self, name: str) -> None:
+        self.peer_events.append(("absent", name))
 
     def logged(self) -> list[str]:
         return [str(e["log_format"]).format(**e) for e in self.events]
@@ -149,18 +149,18 @@ class Dialling:
 class PeersTestCase(SynchronousTestCase):
     def setUp(self) -> None:
         self.world = World(1)
-        self.members = {name: Member(self.world, name) for name in ("s1r1", "s1r2")}
-        self.dialling = Dialling(self.world)
-        self.peers = self.dialling.peers
+        self.members = {name: FakePeer(self.world, name) for name in ("s1r1", "s1r2")}
+        self.recorder = PeerEventRecorder(self.world)
+        self.peers = self.recorder.peers
 
     def run_for(self, seconds: float = A_WHILE) -> None:
         self.world.clock.run_for(seconds)
 
-    def told(self) -> list[tuple[str, str]]:
+    def take_events(self) -> list[tuple[str, str]]:
         """Return and clear the recorded peer events."""
-        told = self.dialling.told[:]
-        self.dialling.told.clear()
-        return told
+        events = self.recorder.peer_events[:]
+        self.recorder.peer_events.clear()
+        return events
 
     def connect(self) -> None:
         """Connect to ``s1r1``, which claims to lead."""
@@ -168,23 +168,23 @@ class PeersTestCase(SynchronousTestCase):
         self.members["s1r1"].start()
         self.peers.start()
         self.run_for()
-        self.assertEqual(self.told(), [("up", "s1r1")])
+        self.assertEqual(self.take_events(), [("up", "s1r1")])
 
 
 class ConnectionTests(PeersTestCase):
     """Connecting and reconnecting."""
 
-    def test_everybody_meets(self) -> None:
+    def test_all_peers_connect(self) -> None:
         """Each peer is dialled, and both sides learn the other's identity."""
         for member in self.members.values():
             member.start()
         self.peers.start()
         self.run_for()
 
-        self.assertEqual(sorted(self.told()), [("up", "s1r1"), ("up", "s1r2")])
-        self.assertEqual(self.members["s1r1"].met, ["s1r0"])
+        self.assertEqual(sorted(self.take_events()), [("up", "s1r1"), ("up", "s1r2")])
+        self.assertEqual(self.members["s1r1"].connected_peers, ["s1r0"])
         self.assertEqual(
-            sorted(theirs.replica for theirs in self.dialling.identities),
+            sorted(remote.replica for remote in self.recorder.identities),
             ["s1r1", "s1r2"],
         )
 
@@ -192,24 +192,24 @@ class ConnectionTests(PeersTestCase):
         """A peer that starts late is reached within the longest backoff delay."""
         self.peers.start()
         self.run_for(10)
-        self.assertEqual(self.told(), [])
+        self.assertEqual(self.take_events(), [])
         self.members["s1r1"].start()
         self.run_for(RECONNECT_SECONDS_MAX + A_WHILE)
 
-        self.assertEqual(self.told(), [("up", "s1r1")])
+        self.assertEqual(self.take_events(), [("up", "s1r1")])
 
-    def test_pauses_grow(self) -> None:
+    def test_backoff(self) -> None:
         """A peer that stays down is dialled with backoff."""
         dials = 0
-        seams = self.world.host("s1r0").seams
-        client: Callable[[str], Any] = seams.network.client
+        environment = self.world.host("s1r0").environment
+        client: Callable[[str], Any] = environment.network.client
 
         def counted(address: str) -> Any:
             nonlocal dials
             dials += 1
             return client(address)
 
-        self.patch(seams.network, "client", counted)
+        self.patch(environment.network, "client", counted)
         self.peers.start()
         self.run_for(10)
 
@@ -222,10 +222,10 @@ class ConnectionTests(PeersTestCase):
         self.peers.start()
         self.run_for(10)
         self.members["s1r1"].start()
-        self.peers.peer_called("s1r1")
+        self.peers.connect_now("s1r1")
         self.run_for(RECONNECT_SECONDS_MAX / 10)
 
-        self.assertEqual(self.told(), [("up", "s1r1")])
+        self.assertEqual(self.take_events(), [("up", "s1r1")])
 
     def test_messages(self) -> None:
         """Messages arrive in order; without a connection they are dropped."""
@@ -253,10 +253,10 @@ class ConnectionTests(PeersTestCase):
 
     def assert_ended(self) -> None:
         self.assertFalse(self.peers.send("s1r1", Heartbeat(1, 0, 0)))
-        self.peers.peer_called("s1r1")
+        self.peers.connect_now("s1r1")
         self.run_for(5)
-        self.assertEqual(self.told(), [])
-        self.assertEqual(self.members["s1r1"].listener.connections, 0)
+        self.assertEqual(self.take_events(), [])
+        self.assertEqual(self.members["s1r1"].listener.connection_count, 0)
 
     def test_close(self) -> None:
         """A close delivers what was sent, and is followed by no events or dials."""
@@ -285,7 +285,7 @@ class CrashTests(PeersTestCase):
         self.members["s1r1"].kill()
         self.run_for(RECONNECT_SECONDS_MAX / 10)
 
-        self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
+        self.assertEqual(self.take_events(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_port_goes_last(self) -> None:
         """A reset during the new connection attempt also counts as a crash."""
@@ -295,7 +295,7 @@ class CrashTests(PeersTestCase):
         self.members["s1r1"].kill()
         self.run_for(RECONNECT_SECONDS_MAX / 10)
 
-        self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
+        self.assertEqual(self.take_events(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_restart(self) -> None:
         """A peer that is back at once, but no longer leads, is reported as crashed."""
@@ -306,7 +306,7 @@ class CrashTests(PeersTestCase):
         self.run_for()
 
         self.assertEqual(
-            self.told(), [("lost", "s1r1"), ("absent", "s1r1"), ("up", "s1r1")]
+            self.take_events(), [("lost", "s1r1"), ("absent", "s1r1"), ("up", "s1r1")]
         )
 
     def test_restart_that_is_not_ready(self) -> None:
@@ -317,34 +317,34 @@ class CrashTests(PeersTestCase):
         self.members["s1r1"].start()
         self.run_for()
 
-        self.assertEqual(self.told(), [("lost", "s1r1"), ("absent", "s1r1")])
+        self.assertEqual(self.take_events(), [("lost", "s1r1"), ("absent", "s1r1")])
 
     def test_cut_connection(self) -> None:
         """A peer that still leads after a reconnect is not reported as crashed."""
         self.connect()
-        for end in self.world.network.ends("s1r1"):
+        for end in self.world.network.transports("s1r1"):
             end.reset()
         self.run_for()
 
-        self.assertEqual(self.told(), [("lost", "s1r1"), ("up", "s1r1")])
+        self.assertEqual(self.take_events(), [("lost", "s1r1"), ("up", "s1r1")])
 
     def test_hang(self) -> None:
         """A peer that hangs is not reported as crashed."""
         self.connect()
         member = self.members["s1r1"]
         member.kill()
-        member.serve(Factory.forProtocol(Mute))
+        member.serve(Factory.forProtocol(SilentProtocol))
         self.run_for(HELLO_SECONDS_MAX + 1)
 
-        self.assertEqual(self.told(), [("lost", "s1r1")])
+        self.assertEqual(self.take_events(), [("lost", "s1r1")])
 
-    def test_later_failures_say_nothing(self) -> None:
+    def test_crash_is_reported_once(self) -> None:
         """Only the first attempt after a lost connection can report a crash."""
         self.connect()
         self.members["s1r1"].kill()
         self.run_for(10)
 
-        self.assertEqual(self.told().count(("absent", "s1r1")), 1)
+        self.assertEqual(self.take_events().count(("absent", "s1r1")), 1)
 
 
 class MismatchTests(PeersTestCase):
@@ -357,28 +357,28 @@ class MismatchTests(PeersTestCase):
         self.peers.start()
         self.run_for(5)
 
-        self.assertEqual(self.told(), [])
-        mine = [line for line in self.dialling.logged() if "not met" in line]
-        self.assertEqual(len(mine), 1, mine)
-        self.assertIn('cluster "demo", here "shop"', mine[0])
-        theirs = [str(e["log_format"]).format(**e) for e in member.events]
-        self.assertEqual(len(theirs), 1, theirs)
+        self.assertEqual(self.take_events(), [])
+        local_lines = [line for line in self.recorder.logged() if "not met" in line]
+        self.assertEqual(len(local_lines), 1, local_lines)
+        self.assertIn('cluster "demo", here "shop"', local_lines[0])
+        remote = [str(e["log_format"]).format(**e) for e in member.events]
+        self.assertEqual(len(remote), 1, remote)
 
         member.fields["cluster"] = "other"
         self.run_for(5)
-        mine = [line for line in self.dialling.logged() if "not met" in line]
-        self.assertEqual(len(mine), 2, mine)
+        local_lines = [line for line in self.recorder.logged() if "not met" in line]
+        self.assertEqual(len(local_lines), 2, local_lines)
 
-    def test_it_comes_right(self) -> None:
+    def test_rejection_is_retried(self) -> None:
         """A rejected connection is retried, and succeeds once the cause is gone."""
         member = self.members["s1r1"].start()
-        member.says_no = "s1r0 is an old copy"
+        member.rejection = "s1r0 is an old copy"
         self.peers.start()
         self.run_for(2)
-        member.says_no = None
+        member.rejection = None
         self.run_for(RECONNECT_SECONDS_MAX + A_WHILE)
 
-        self.assertEqual(self.told(), [("up", "s1r1")])
+        self.assertEqual(self.take_events(), [("up", "s1r1")])
 
     def test_not_ready_yet(self) -> None:
         """A peer that is still starting is retried soon, and logged only once."""
@@ -386,15 +386,15 @@ class MismatchTests(PeersTestCase):
         member.is_ready = False
         self.peers.start()
         self.run_for(0.03)
-        self.assertEqual(self.told(), [])
+        self.assertEqual(self.take_events(), [])
         member.is_ready = True
         self.run_for(A_WHILE)
 
-        self.assertEqual(self.told(), [("up", "s1r1")])
-        levels = {e["log_level"] for e in self.dialling.events}
+        self.assertEqual(self.take_events(), [("up", "s1r1")])
+        levels = {e["log_level"] for e in self.recorder.events}
         self.assertEqual(levels, {LogLevel.info})
-        said = [line for line in self.dialling.logged() if "still reading" in line]
-        self.assertEqual(len(said), 1, said)
+        lines = [line for line in self.recorder.logged() if "still reading" in line]
+        self.assertEqual(len(lines), 1, lines)
 
     def test_another_member_answers(self) -> None:
         """A replica that answers at another member's address is rejected."""
@@ -404,9 +404,9 @@ class MismatchTests(PeersTestCase):
         self.peers.start()
         self.run_for(2)
 
-        self.assertEqual(self.told(), [])
+        self.assertEqual(self.take_events(), [])
         self.assertIn(
-            "s1r2 answers at the address of s1r1", "\n".join(self.dialling.logged())
+            "s1r2 answers at the address of s1r1", "\n".join(self.recorder.logged())
         )
 
     def test_other_secret(self) -> None:
@@ -417,7 +417,7 @@ class MismatchTests(PeersTestCase):
         self.peers.start()
         self.run_for(2)
 
-        self.assertEqual(self.told(), [])
-        logged = "\n".join(self.dialling.logged())
+        self.assertEqual(self.take_events(), [])
+        logged = "\n".join(self.recorder.logged())
         self.assertIn("the secret differs", logged)
         self.assertNotIn("quite another", logged)

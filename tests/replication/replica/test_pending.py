@@ -7,10 +7,10 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import PROPOSALS_WAITING_MAX
-from cartnet.replication.replica.pending import Proposals
-from cartnet.replication.storage.transaction import Applied
+from cartnet.replication.replica.pending import PendingProposals
+from cartnet.replication.storage.transaction import AppliedEntry
 
 TIMEOUT = 3.0
 
@@ -20,28 +20,28 @@ class ProposalsTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.clock: Any = Clock()
-        self.proposals = Proposals(self.clock, TIMEOUT)
+        self.proposals = PendingProposals(self.clock, TIMEOUT)
 
     def propose(self, index: int, term: int) -> Deferred[Any]:
-        answered = self.proposals.add(Raw(b"{}"))
+        deferred = self.proposals.add(Raw(b"{}"))
         self.assertEqual(len(self.proposals.payloads()), 1)
-        self.proposals.proposed(index, term)
-        return answered
+        self.proposals.mark_proposed(index, term)
+        return deferred
 
-    def code(self, answered: Deferred[Any]) -> str:
-        refused = self.failureResultOf(answered, Refused).value
-        assert isinstance(refused, Refused)
-        return refused.code
+    def code(self, deferred: Deferred[Any]) -> str:
+        error = self.failureResultOf(deferred, ApiError).value
+        assert isinstance(error, ApiError)
+        return error.code
 
     def test_applied(self) -> None:
         """A command gets the result of its own entry, and not that of another index."""
-        answered = self.propose(7, term=2)
-        self.proposals.applied([Applied(6, 2, "another")])
-        self.assertNoResult(answered)
+        deferred = self.propose(7, term=2)
+        self.proposals.on_applied([AppliedEntry(6, 2, "another")])
+        self.assertNoResult(deferred)
 
-        self.proposals.applied([Applied(7, 2, "its own")])
+        self.proposals.on_applied([AppliedEntry(7, 2, "its own")])
 
-        self.assertEqual(self.successResultOf(answered), "its own")
+        self.assertEqual(self.successResultOf(deferred), "its own")
         self.assertEqual(len(self.proposals), 0)
 
     def test_counted(self) -> None:
@@ -51,32 +51,32 @@ class ProposalsTests(SynchronousTestCase):
         lost = self.propose(9, term=2)
         self.clock.advance(0.02)
 
-        self.proposals.applied([Applied(7, 2, None)])
-        self.proposals.applied([Applied(8, 2, None)])
-        self.proposals.applied([Applied(9, 3, None)])
+        self.proposals.on_applied([AppliedEntry(7, 2, None)])
+        self.proposals.on_applied([AppliedEntry(8, 2, None)])
+        self.proposals.on_applied([AppliedEntry(9, 3, None)])
 
         self.assertEqual(self.code(lost), "unavailable")
-        self.assertEqual(self.proposals.answered, 2)
+        self.assertEqual(self.proposals.completed_count, 2)
         latencies = self.proposals.latencies
         median = latencies.quantile(self.clock.seconds(), 0.5)
         self.assertApproximates(median, 0.02, 0.001)
 
     def test_overwritten(self) -> None:
         """A logged proposal fails only once another entry takes its index."""
-        answered = self.propose(7, term=2)
-        self.proposals.refuse_waiting(lambda: Refused("not_leader", "elsewhere"))
-        self.assertNoResult(answered)
+        deferred = self.propose(7, term=2)
+        self.proposals.fail_queued(lambda: ApiError("not_leader", "elsewhere"))
+        self.assertNoResult(deferred)
 
-        self.proposals.applied([Applied(7, 3, None)])
+        self.proposals.on_applied([AppliedEntry(7, 3, None)])
 
-        self.assertEqual(self.code(answered), "unavailable")
+        self.assertEqual(self.code(deferred), "unavailable")
 
-    def test_applied_after_two_offices(self) -> None:
+    def test_overwritten_proposal_may_commit(self) -> None:
         """An overwritten proposal still succeeds if another leader commits it."""
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
-        self.proposals.applied([Applied(7, 2, "the first")])
+        self.proposals.on_applied([AppliedEntry(7, 2, "the first")])
 
         self.assertEqual(self.successResultOf(first), "the first")
         self.assertEqual(self.code(second), "unavailable")
@@ -87,59 +87,59 @@ class ProposalsTests(SynchronousTestCase):
         first = self.propose(7, term=2)
         second = self.propose(7, term=4)
 
-        self.proposals.applied([Applied(7, 4, "the second")])
+        self.proposals.on_applied([AppliedEntry(7, 4, "the second")])
 
         self.assertEqual(self.code(first), "unavailable")
         self.assertEqual(self.successResultOf(second), "the second")
 
-    def test_passed_by_a_snapshot(self) -> None:
+    def test_covered_by_a_snapshot(self) -> None:
         """Proposals that a snapshot covers have an unknown outcome."""
-        passed = [self.propose(7, term=2), self.propose(7, term=4)]
+        covered = [self.propose(7, term=2), self.propose(7, term=4)]
         after = self.propose(8, term=4)
 
-        self.proposals.passed(7)
+        self.proposals.fail_as_unknown(7)
 
-        self.assertEqual([self.code(answered) for answered in passed], ["timeout"] * 2)
+        self.assertEqual([self.code(deferred) for deferred in covered], ["timeout"] * 2)
         self.assertNoResult(after)
-        self.proposals.applied([Applied(8, 4, "applied")])
+        self.proposals.on_applied([AppliedEntry(8, 4, "applied")])
         self.assertEqual(self.successResultOf(after), "applied")
 
     def test_late(self) -> None:
         """An overdue proposal gets ``timeout``, and its late result is dropped."""
-        answered = self.propose(7, term=2)
+        deferred = self.propose(7, term=2)
         self.clock.advance(TIMEOUT)
 
         self.proposals.expire()
 
-        self.assertEqual(self.code(answered), "timeout")
-        self.proposals.applied([Applied(7, 2, "too late")])
+        self.assertEqual(self.code(deferred), "timeout")
+        self.proposals.on_applied([AppliedEntry(7, 2, "too late")])
 
     def test_not_proposed(self) -> None:
         """A queued proposal fails with ``not_leader`` when leadership is lost."""
-        answered = self.proposals.add(Raw(b"{}"))
+        deferred = self.proposals.add(Raw(b"{}"))
 
-        self.proposals.refuse_waiting(lambda: Refused("not_leader", "elsewhere"))
+        self.proposals.fail_queued(lambda: ApiError("not_leader", "elsewhere"))
 
-        self.assertEqual(self.code(answered), "not_leader")
+        self.assertEqual(self.code(deferred), "not_leader")
         self.assertEqual(self.proposals.payloads(), [])
 
     def test_late_before_it_was_proposed(self) -> None:
         """A proposal that times out in the queue is never proposed."""
-        answered = self.proposals.add(Raw(b"{}"))
+        deferred = self.proposals.add(Raw(b"{}"))
         self.clock.advance(TIMEOUT)
 
         self.proposals.expire()
 
-        self.assertEqual(self.code(answered), "timeout")
+        self.assertEqual(self.code(deferred), "timeout")
         self.assertEqual(self.proposals.payloads(), [])
 
     def test_bounded(self) -> None:
         """The limit on pending proposals includes those already in the log."""
         for _ in range(PROPOSALS_WAITING_MAX):
             self.proposals.add(Raw(b"{}"))
-        self.proposals.proposed(1, 2)
+        self.proposals.mark_proposed(1, 2)
 
-        with self.assertRaises(Refused) as raised:
+        with self.assertRaises(ApiError) as raised:
             self.proposals.add(Raw(b"{}"))
 
         self.assertEqual(raised.exception.code, "overloaded")

@@ -5,23 +5,23 @@ from typing import Any, Final, cast
 from twisted.logger import Logger
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import DRAIN_SECONDS_MAX, HELLO_AGAIN_SECONDS, STOP_SECONDS_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import DRAIN_SECONDS_MAX, HELLO_RETRY_SECONDS, STOP_SECONDS_MAX
 from cartnet.config.configuration import parse
-from cartnet.config.placement import Plan
+from cartnet.config.placement import ProcessPlan
 from cartnet.replication.raft.messages import Heartbeat, PeerMessage
 from cartnet.replication.replica.interfaces import Responder
 from cartnet.replication.replica.listener import Listener
 from cartnet.replication.replica.peers import Peers
 from cartnet.replication.rpc.handshake import Identity
-from cartnet.server.roles import Replicas
-from cartnet.verification.simulator.cluster import SMALL, SimulatedCluster
-from tests.replication.replica.listening import REQUEST_TIMEOUT
+from cartnet.server.roles import ReplicaFactory
+from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
+from tests.replication.replica.listener_harness import REQUEST_TIMEOUT
 
-A_WHILE: Final = HELLO_AGAIN_SECONDS / 10
+A_WHILE: Final = HELLO_RETRY_SECONDS / 10
 """Long enough for all messages to arrive, but too short for a repeated hello."""
 
-PATIENT = SMALL + "\n[timing]\nrequest_timeout = 20\n"
+PATIENT = SMALL_CONFIGURATION + "\n[timing]\nrequest_timeout = 20\n"
 
 
 class ReplicaTests(SynchronousTestCase):
@@ -36,9 +36,11 @@ class ReplicaTests(SynchronousTestCase):
     def test_own_calls_take_no_arguments(self) -> None:
         """``status`` and ``heartbeat`` reject any arguments."""
         for call in ("status", "heartbeat"):
-            self.cluster.do(self.client.call_member("lb0", call, {}))
-            with self.assertRaises(Refused) as raised:
-                self.cluster.do(self.client.call_member("lb0", call, {"of": "lb1"}))
+            self.cluster.run_until_complete(self.client.call_member("lb0", call, {}))
+            with self.assertRaises(ApiError) as raised:
+                self.cluster.run_until_complete(
+                    self.client.call_member("lb0", call, {"of": "lb1"})
+                )
             self.assertEqual(raised.exception.code, "bad_request")
 
     def test_time_after_a_sleep(self) -> None:
@@ -51,36 +53,40 @@ class ReplicaTests(SynchronousTestCase):
         self.assertEqual(replica.now(), before + 3_600)
         self.assertNotIn("has jumped", "".join(self.cluster.logs.lines))
 
-    def test_namesake(self) -> None:
+    def test_duplicate_name(self) -> None:
         """A misconfigured empty replica with a member's name disturbs no connection."""
         cluster, address = self.cluster, "10.0.1.9:5005"
         cluster.run_for(3)
         mistaken = parse(PATIENT.replace("10.0.1.1:5005", address), "mistaken")
-        seams = cluster.world.host("namesake", address).seams
+        environment = cluster.world.host("namesake", address).environment
         logs = cast("Any", cluster.logs)
-        namesake = Replicas(Plan(mistaken, ("s1r0",)), seams, logs).make("s1r0")
+        duplicate = ReplicaFactory(
+            ProcessPlan(mistaken, ("s1r0",)), environment, logs
+        ).make("s1r0")
         cluster.logs.lines.clear()
 
-        namesake.listen()
-        namesake.start()
+        duplicate.listen()
+        duplicate.start()
         cluster.run_for(2)
 
-        said = "".join(cluster.logs.lines)
-        self.assertEqual(said.count("lost the connection"), 0)
-        self.assertIn("s1r0 has other members of group s1 configured", said)
+        logged = "".join(cluster.logs.lines)
+        self.assertEqual(logged.count("lost the connection"), 0)
+        self.assertIn("s1r0 has other members of group s1 configured", logged)
 
     def test_stop_waits_once(self) -> None:
         """A stop does not wait again for a drain that has already timed out."""
         self.cluster.kill("s1r0", "s1r1", "s1r2")
-        held: list[Any] = []
+        results: list[Any] = []
         account = {"username": "ada", "password": "correct horse"}
-        self.client.call("create_account", account, resend=False).addBoth(held.append)
+        self.client.call("create_account", account, resend=False).addBoth(
+            results.append
+        )
         self.cluster.run_for(1)
         replica = self.cluster.replicas.pop("lb0")
         drained = replica.drain()
         self.cluster.run_for(DRAIN_SECONDS_MAX)
         self.assertNoResult(drained)
-        self.assertEqual(held, [])
+        self.assertEqual(results, [])
 
         stopped = replica.stop()
         self.cluster.run_for(STOP_SECONDS_MAX - DRAIN_SECONDS_MAX)
@@ -88,7 +94,7 @@ class ReplicaTests(SynchronousTestCase):
         self.successResultOf(stopped)
 
 
-class Founder:
+class FakeFounder:
     """A fake ``s1r0`` that announces whichever founders the test sets."""
 
     def __init__(self, cluster: SimulatedCluster) -> None:
@@ -97,10 +103,12 @@ class Founder:
         self.dialled = 0
         self._group = cluster.topology.group("s1")
         member = self._group.member("s1r0")
-        seams = cluster.world.host(member.name, member.address).seams
-        listener = Listener(cast("Responder", self), seams, Logger(), REQUEST_TIMEOUT)
-        seams.network.server(member.address).listen(listener.factory)
-        self.peers = Peers(self, self._group, "s1r0", seams, Logger())
+        environment = cluster.world.host(member.name, member.address).environment
+        listener = Listener(
+            cast("Responder", self), environment, Logger(), REQUEST_TIMEOUT
+        )
+        environment.network.server(member.address).listen(listener.factory)
+        self.peers = Peers(self, self._group, "s1r0", environment, Logger())
         self.peers.start()
 
     def identity(self) -> Identity:
@@ -116,44 +124,44 @@ class Founder:
             founders=self.founders,
         )
 
-    def unwelcome(self, identity: Identity, name: str = "") -> str | None:
+    def rejection_reason(self, identity: Identity, name: str = "") -> str | None:
         return None
 
-    mismatch = unwelcome
+    mismatch = rejection_reason
 
-    def peer_connected(self, identity: Identity) -> None:
+    def on_inbound_peer(self, identity: Identity) -> None:
         self.dialled += 1
-        self.file_met = identity.file or ""
+        self.seen_file = identity.file or ""
 
-    def peer_up(self, name: str, identity: Identity) -> None:
+    def on_peer_up(self, name: str, identity: Identity) -> None:
         """Ignore the event."""
 
-    def peer_lost(self, name: str) -> None:
+    def on_peer_lost(self, name: str) -> None:
         """Ignore the event."""
 
-    def peer_absent(self, name: str) -> None:
+    def on_peer_crashed(self, name: str) -> None:
         """Ignore the event."""
 
-    def peer_message(self, sender: str, message: PeerMessage) -> None:
+    def on_peer_message(self, sender: str, message: PeerMessage) -> None:
         """Ignore the message."""
 
 
-class UnfoundedTests(SynchronousTestCase):
+class MissedBootstrapTests(SynchronousTestCase):
     """A replica that missed its group's bootstrap."""
 
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(1)
-        self.founder = Founder(self.cluster)
+        self.founder = FakeFounder(self.cluster)
         self.cluster.start("s1r2")
         self.cluster.run_for(A_WHILE)
 
-    def test_asks_who_speaks_of_the_log(self) -> None:
+    def test_raft_message_triggers_reconnect(self) -> None:
         """It drops a Raft message, and reconnects at once to learn the founders."""
         replica = self.cluster.replicas["s1r2"]
         self.assertEqual((self.founder.dialled, replica.status().role), (1, "learner"))
         names = self.cluster.topology.group("s1").names
         files = {name: f"file of {name}" for name in names}
-        self.founder.founders = {**files, "s1r2": self.founder.file_met}
+        self.founder.founders = {**files, "s1r2": self.founder.seen_file}
         heartbeat = Heartbeat(term=7, commit_index=0, round=1)
 
         self.founder.peers.send("s1r2", heartbeat)

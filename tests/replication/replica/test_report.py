@@ -10,21 +10,25 @@ from twisted.logger import LogEvent, formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import LAG_NOTED_ENTRIES, STOPPED_NOTED_SECONDS, TICK_SECONDS
+from cartnet.base.limits import (
+    LAG_WARNING_ENTRIES,
+    QUORUM_LOST_WARNING_SECONDS,
+    TICK_SECONDS,
+)
 from cartnet.replication.cluster.topology import Group, Member
-from cartnet.replication.raft.messages import AppendEntriesReply, Dispute, Life
-from cartnet.replication.replica.bootstrap import Formation
-from cartnet.replication.replica.config import Membership
+from cartnet.replication.raft.messages import AppendEntriesReply, Dispute, Incarnation
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.driver import Driver
-from cartnet.replication.replica.report import Report
+from cartnet.replication.replica.report import StatusReporter
 from cartnet.replication.replica.status import Heartbeat, Lag
-from cartnet.replication.replica.version_upgrade import Upgrading
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.rpc.handshake import Identity
-from cartnet.replication.storage.transaction import Applied
+from cartnet.replication.storage.transaction import AppliedEntry
 from tests.replication.raft.replicas import TICKS, Replica
-from tests.replication.replica.listening import logger
+from tests.replication.replica.listener_harness import logger
 
-PATIENCE = round(STOPPED_NOTED_SECONDS / TICK_SECONDS)
+PATIENCE = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
 MEMBERS = (Member("a", "127.0.0.1:1"), Member("b", "127.0.0.1:2"))
 
 
@@ -37,12 +41,12 @@ class ReportTests(SynchronousTestCase):
         self.raft = self.replica.raft
         self.raft.peer_connected("b")
         self.events: list[LogEvent] = []
-        self.looks = 0
+        self.size_checks = 0
         nothing = cast("Any", None)
         self.clock: Any = Clock()
         storage = cast("Any", SimpleNamespace(glance=nothing))
         self.driver = Driver(self.raft, storage, self.clock, nothing, 3.0, 100, nothing)
-        membership = Membership(
+        config = ReplicaConfig(
             cluster="c",
             group=Group("g", "shard", MEMBERS),
             name="a",
@@ -53,20 +57,22 @@ class ReportTests(SynchronousTestCase):
             log_kept=100,
         )
         founders = {"a": "a1", "b": "b1"}
-        self.formation = Formation("a", ("a", "b"), Life("a1", 1, "now"), founders, {})
-        self.upgrading = Upgrading(
-            membership,
+        self.bootstrap = Bootstrap(
+            "a", ("a", "b"), Incarnation("a1", 1, "now"), founders, {}
+        )
+        self.upgrader = VersionUpgrader(
+            config,
             self.driver,
-            self.formation,
+            self.bootstrap,
             versions.NEWEST,
             logger(self.events),
             nothing,
         )
-        self.report = Report(
-            membership,
+        self.report = StatusReporter(
+            config,
             self.driver,
-            self.formation,
-            self.upgrading,
+            self.bootstrap,
+            self.upgrader,
             self.file_bytes,
             lambda: 3,
             self.clock,
@@ -74,7 +80,7 @@ class ReportTests(SynchronousTestCase):
         )
 
     def file_bytes(self) -> int:
-        self.looks += 1
+        self.size_checks += 1
         return 4096
 
     def lead(self) -> None:
@@ -85,10 +91,10 @@ class ReportTests(SynchronousTestCase):
         self.acknowledge()
 
     def write(self) -> None:
-        self.replica.speak()
+        self.replica.take_messages()
         while self.replica.begin_write() is not None:
             self.replica.finish_write()
-            self.replica.speak()
+            self.replica.take_messages()
 
     def acknowledge(self) -> None:
         reply = AppendEntriesReply(self.raft.term, match_index=self.raft.log.last_index)
@@ -96,10 +102,10 @@ class ReportTests(SynchronousTestCase):
         self.write()
 
     @property
-    def said(self) -> list[str]:
-        said = [formatEvent(event) for event in self.events]
+    def log_lines(self) -> list[str]:
+        lines = [formatEvent(event) for event in self.events]
         self.events.clear()
-        return said
+        return lines
 
     def test_heartbeat_asks_no_disk(self) -> None:
         """A heartbeat agrees with the status, but does not touch the file system."""
@@ -107,17 +113,17 @@ class ReportTests(SynchronousTestCase):
 
         heartbeat = self.report.heartbeat()
 
-        self.assertEqual(self.looks, 0)
+        self.assertEqual(self.size_checks, 0)
         self.assertEqual(heartbeat, Heartbeat("a", self.raft.term, "leader", "a"))
         status = self.report.status()
-        self.assertEqual(self.looks, 1)
+        self.assertEqual(self.size_checks, 1)
         self.assertEqual(
             heartbeat,
             Heartbeat(status.name, status.term, status.role, status.leader),
         )
         self.assertEqual((status.database_bytes, status.connections), (4096, 3))
 
-    def test_pace_and_digest(self) -> None:
+    def test_statistics_and_digest(self) -> None:
         """A status includes the uptime, the newest digest and write statistics."""
         self.clock.advance(90.04)
         fresh = self.report.status()
@@ -128,10 +134,10 @@ class ReportTests(SynchronousTestCase):
         self.lead()
         proposals = self.driver._proposals
         proposals.add(msgspec.Raw(b'"x"'))
-        proposals.proposed(7, 1)
+        proposals.mark_proposed(7, 1)
         self.clock.advance(0.005)
-        proposals.applied([Applied(7, 1, None)])
-        self.raft.digests.recorded(7, "d7")
+        proposals.on_applied([AppliedEntry(7, 1, None)])
+        self.raft.digests.record_own(7, "d7")
 
         status = self.report.status()
         self.assertEqual((status.digest, status.digest_index), ("d7", 7))
@@ -146,34 +152,38 @@ class ReportTests(SynchronousTestCase):
         self.assertEqual(self.report.heartbeat().role, "learner")
         self.assertEqual(self.report.status().role, "learner")
 
-    def test_lost_majority_is_said_once(self) -> None:
+    def test_lost_majority_is_logged_once(self) -> None:
         """A lost majority appears in the status, and is logged once if it persists."""
         for file in ("b2", "b1", "b2"):
-            self.formation.met(Identity("c", "b", "peer", file=file), answered=True)
-            self.report.note_lost_files(PATIENCE - 1)
-            self.assertEqual(self.said, [])
-        why = "the file of b is not what the group knows"
-        self.assertIn(why, self.report.status().stopped or "")
+            self.bootstrap.record_handshake(
+                Identity("c", "b", "peer", file=file), is_outbound=True
+            )
+            self.report.log_lost_files(PATIENCE - 1)
+            self.assertEqual(self.log_lines, [])
+        reason = "the file of b is not what the group knows"
+        self.assertIn(reason, self.report.status().stopped or "")
 
         for _ in range(3):
-            self.report.note_lost_files(PATIENCE)
-        (line,) = self.said
-        self.assertIn(f"the group has stopped: {why}", line)
+            self.report.log_lost_files(PATIENCE)
+        (line,) = self.log_lines
+        self.assertIn(f"the group has stopped: {reason}", line)
         self.assertIn("Repairing a stopped group", line)
 
-        self.formation.met(Identity("c", "b", "peer", file="b1"), answered=True)
-        self.report.note_lost_files(1)
+        self.bootstrap.record_handshake(
+            Identity("c", "b", "peer", file="b1"), is_outbound=True
+        )
+        self.report.log_lost_files(1)
         self.assertIsNone(self.report.status().stopped)
 
-    def test_dispute_is_said_once(self) -> None:
+    def test_dispute_is_logged_once(self) -> None:
         """A digest dispute is shown in the status, and not logged repeatedly."""
         self.lead()
         two = Dispute(2, {"a": "0123456789abcdef" * 4, "b": "f" * 64})
         for dispute in (two, Dispute(3, two.digests)):
             self.raft.digests.dispute = dispute
-            self.report.disputed(dispute)
+            self.report.log_dispute(dispute)
 
-        (line,) = self.said
+        (line,) = self.log_lines
         for part in ("index 2,", "a has 0123456789abcdef...", "b has ffff", "operat"):
             self.assertIn(part, line)
         stopped = self.report.status().stopped
@@ -182,32 +192,32 @@ class ReportTests(SynchronousTestCase):
         self.assertFalse(self.raft.may_serve)
 
         more = Dispute(3, {**two.digests, "c": "0" * 64})
-        self.report.disputed(more)
-        self.assertIn("c has 0000", self.said[0])
+        self.report.log_dispute(more)
+        self.assertIn("c has 0000", self.log_lines[0])
 
         self.raft.digests.dispute = None
-        self.report.disputed(None)
-        self.assertIn("goes on", self.said[0])
+        self.report.log_dispute(None)
+        self.assertIn("goes on", self.log_lines[0])
         self.assertIsNone(self.report.status().stopped)
 
     def test_lag_is_noted_once(self) -> None:
         """A lagging follower is logged once, and again when it has caught up."""
         self.lead()
-        self.report.note_lags()
-        self.assertEqual(self.said, [])
+        self.report.log_lags()
+        self.assertEqual(self.log_lines, [])
 
-        self.raft.propose([msgspec.Raw(b'"x"')] * LAG_NOTED_ENTRIES)
-        self.report.note_lags()
-        self.report.note_lags()
-        self.assertEqual(self.said, [f"b is {LAG_NOTED_ENTRIES} entries behind"])
+        self.raft.propose([msgspec.Raw(b'"x"')] * LAG_WARNING_ENTRIES)
+        self.report.log_lags()
+        self.report.log_lags()
+        self.assertEqual(self.log_lines, [f"b is {LAG_WARNING_ENTRIES} entries behind"])
         last_index = self.raft.log.last_index
         (lag,) = self.report.status().peers
         self.assertEqual(
-            lag, Lag("b", last_index - LAG_NOTED_ENTRIES, LAG_NOTED_ENTRIES)
+            lag, Lag("b", last_index - LAG_WARNING_ENTRIES, LAG_WARNING_ENTRIES)
         )
 
         self.write()
         self.acknowledge()
-        self.report.note_lags()
-        self.report.note_lags()
-        self.assertEqual(self.said, ["b has caught up"])
+        self.report.log_lags()
+        self.report.log_lags()
+        self.assertEqual(self.log_lines, ["b has caught up"])

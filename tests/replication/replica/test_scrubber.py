@@ -16,20 +16,24 @@ from twisted.logger import LogEvent, Logger, formatEvent
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import MARKER_SECONDS, RECOUNT_SECONDS, RECOUNT_SHARE_MAX
-from cartnet.replication.replica.driver import Outdated
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import (
+    DIGEST_MARKER_SECONDS,
+    SCRUB_INTERVAL_SECONDS,
+    SCRUB_TIME_SHARE_MAX,
+)
+from cartnet.replication.replica.driver import OutdatedDatabase
 from cartnet.replication.replica.scrubber import (
     Scrubber,
-    Turns,
-    condemns_file,
-    is_disk_trouble,
+    ScrubSchedule,
+    is_disk_error,
+    requires_quarantine,
 )
 from cartnet.replication.storage.journal import Damaged
-from cartnet.replication.storage.storage import Closed
-from tests.replication.replica.listening import logger
+from cartnet.replication.storage.storage import StorageClosedError
+from tests.replication.replica.listener_harness import logger
 from tests.replication.storage.doubles import InlineDisk, sqlite, storage
-from tests.replication.storage.limited import no_descriptors
+from tests.replication.storage.resource_limits import no_descriptors
 
 
 class FailureTests(SynchronousTestCase):
@@ -46,25 +50,25 @@ class FailureTests(SynchronousTestCase):
         except sqlite3.Error:
             full = Failure()
 
-        self.assertTrue(is_disk_trouble(full))
-        self.assertFalse(condemns_file(full))
+        self.assertTrue(is_disk_error(full))
+        self.assertFalse(requires_quarantine(full))
 
     def test_damage(self) -> None:
         """A bad checksum, a divergence or SQLite corruption requires quarantine."""
         for error in (
             Damaged("an entry"),
-            Outdated("the tables"),
+            OutdatedDatabase("the tables"),
             sqlite3.DatabaseError("database disk image is malformed"),
         ):
-            self.assertTrue(condemns_file(Failure(error)), error)
-            self.assertFalse(is_disk_trouble(Failure(error)), error)
+            self.assertTrue(requires_quarantine(Failure(error)), error)
+            self.assertFalse(is_disk_error(Failure(error)), error)
 
     def test_our_own_mistake(self) -> None:
         """A programming error is neither a disk error nor damage."""
         broken = Failure(AssertionError("a belief"))
 
-        self.assertFalse(condemns_file(broken))
-        self.assertFalse(is_disk_trouble(broken))
+        self.assertFalse(requires_quarantine(broken))
+        self.assertFalse(is_disk_error(broken))
 
 
 class OverloadedLeader:
@@ -75,11 +79,11 @@ class OverloadedLeader:
         log=SimpleNamespace(last_index=1),
         preference=SimpleNamespace(checked=True),
     )
-    asked = 0
+    proposal_count = 0
 
     def propose(self, _: object) -> NoReturn:
-        self.asked += 1
-        raise Refused("overloaded", "too many writes wait")
+        self.proposal_count += 1
+        raise ApiError("overloaded", "too many writes wait")
 
 
 class MarkerTests(SynchronousTestCase):
@@ -92,45 +96,45 @@ class MarkerTests(SynchronousTestCase):
             cast("Any", driver),
             lambda: Deferred(),
             DeferredLock(),
-            Turns(0, 3, clock.seconds),
+            ScrubSchedule(0, 3, clock.seconds),
             clock,
             failures.append,
             Logger(),
         )
         scrubber.start()
 
-        clock.advance(MARKER_SECONDS)
+        clock.advance(DIGEST_MARKER_SECONDS)
         driver.raft.log.last_index = 10
-        clock.advance(MARKER_SECONDS)
+        clock.advance(DIGEST_MARKER_SECONDS)
 
-        self.assertEqual((driver.asked, failures), (2, []))
+        self.assertEqual((driver.proposal_count, failures), (2, []))
         scrubber.stop()
 
 
-class TurnTests(SynchronousTestCase):
+class ScheduleTests(SynchronousTestCase):
     def test_never_at_once(self) -> None:
         """Members scrub at different times, and within their time budget."""
-        for members, took in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
+        for members, duration in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
             spans = []
-            for place in range(members):
-                clock, own = Clock(), took * (1 + place / 50)
-                turns = Turns(place, members, clock.seconds)
+            for rank in range(members):
+                clock, own = Clock(), duration * (1 + rank / 50)
+                schedule = ScrubSchedule(rank, members, clock.seconds)
                 for _ in range(50):
                     clock.advance(own)
-                    rest = turns.next_seconds(own)
-                    self.assertLessEqual(own / (own + rest), RECOUNT_SHARE_MAX)
+                    rest = schedule.next_seconds(own)
+                    self.assertLessEqual(own / (own + rest), SCRUB_TIME_SHARE_MAX)
                     clock.advance(rest)
                     spans.append((clock.seconds(), clock.seconds() + own))
             for (_, end), (beginning, _) in pairwise(sorted(spans)):
                 self.assertLessEqual(end, beginning)
 
 
-class RecountTests(SynchronousTestCase):
+class ScrubTests(SynchronousTestCase):
     """The periodic scrub of a file's tables."""
 
     def setUp(self) -> None:
         self.clock = Clock()
-        self.recounts = DeferredLock()
+        self.scrub_lock = DeferredLock()
         self.failures: list[Failure] = []
         self.events: list[LogEvent] = []
         self.path = Path(self.mktemp())
@@ -140,12 +144,12 @@ class RecountTests(SynchronousTestCase):
     def tearDown(self) -> None:
         self.successResultOf(self.store.close())
 
-    def scrubber(self, recount: Any) -> Scrubber:
+    def scrubber(self, scrub: Any) -> Scrubber:
         scrubber = Scrubber(
             cast("Any", OverloadedLeader()),
-            recount,
-            self.recounts,
-            Turns(0, 3, self.clock.seconds),
+            scrub,
+            self.scrub_lock,
+            ScrubSchedule(0, 3, self.clock.seconds),
             self.clock,
             self.failures.append,
             logger(self.events),
@@ -158,76 +162,78 @@ class RecountTests(SynchronousTestCase):
         """A scrub that cannot open the file is logged, and the next one finds the
         damage.
         """
-        self.scrubber(self.store.recount)
+        self.scrubber(self.store.scrub)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE till SET sum = 7")
 
         with no_descriptors():
-            self.clock.advance(RECOUNT_SECONDS)
+            self.clock.advance(SCRUB_INTERVAL_SECONDS)
 
         self.assertEqual(self.failures, [])
-        said = [str(formatEvent(event)) for event in self.events]
-        self.assertEqual(len(said), 1, said)
-        self.assertIn("the tables cannot be recounted now, but later: ", said[0])
-        self.clock.advance(RECOUNT_SECONDS)
-        self.assertEqual([bool(each.check(Outdated)) for each in self.failures], [True])
+        lines = [str(formatEvent(event)) for event in self.events]
+        self.assertEqual(len(lines), 1, lines)
+        self.assertIn("the tables cannot be recounted now, but later: ", lines[0])
+        self.clock.advance(SCRUB_INTERVAL_SECONDS)
+        self.assertEqual(
+            [bool(each.check(OutdatedDatabase)) for each in self.failures], [True]
+        )
 
     def test_damaged(self) -> None:
         """A bad checksum fails the replica at once."""
-        self.scrubber(self.store.recount)
+        self.scrubber(self.store.scrub)
         with closing(sqlite.connect(self.path, isolation_level=None)) as connection:
             connection.execute("UPDATE hard_state SET commit_index = 7")
 
-        self.clock.advance(RECOUNT_SECONDS)
+        self.clock.advance(SCRUB_INTERVAL_SECONDS)
 
-        self.assertEqual([condemns_file(each) for each in self.failures], [True])
+        self.assertEqual([requires_quarantine(each) for each in self.failures], [True])
         self.assertEqual(self.events, [])
 
     def test_stopped(self) -> None:
         """A scrub that a shutdown interrupts is not reported."""
-        recounted: Deferred[Any] = Deferred()
-        scrubber = self.scrubber(lambda: recounted)
-        self.clock.advance(RECOUNT_SECONDS)
+        scrubbed: Deferred[Any] = Deferred()
+        scrubber = self.scrubber(lambda: scrubbed)
+        self.clock.advance(SCRUB_INTERVAL_SECONDS)
         scrubber.stop()
 
-        recounted.errback(Closed())
+        scrubbed.errback(StorageClosedError())
 
         self.assertEqual((self.failures, self.events), ([], []))
 
     def test_one_at_a_time(self) -> None:
         """A process runs one scrub at a time, even if replicas stop meanwhile."""
-        counts: list[Deferred[Any]] = [Deferred() for _ in range(4)]
-        begun: list[int] = []
+        scrubs: list[Deferred[Any]] = [Deferred() for _ in range(4)]
+        started: list[int] = []
 
-        def count(number: int) -> Deferred[Any]:
-            begun.append(number)
-            return counts[number]
+        def scrub(number: int) -> Deferred[Any]:
+            started.append(number)
+            return scrubs[number]
 
-        scrubbers = [self.scrubber(partial(count, number)) for number in range(4)]
-        self.clock.advance(RECOUNT_SECONDS)
-        self.assertEqual(begun, [0])
-        counts[0].callback(SimpleNamespace(difference=None))
-        self.assertEqual(begun, [0, 1])
+        scrubbers = [self.scrubber(partial(scrub, number)) for number in range(4)]
+        self.clock.advance(SCRUB_INTERVAL_SECONDS)
+        self.assertEqual(started, [0])
+        scrubs[0].callback(SimpleNamespace(difference=None))
+        self.assertEqual(started, [0, 1])
         scrubbers[2].stop()
         scrubbers[1].stop()
 
-        self.assertEqual((begun, self.failures, self.events), ([0, 1, 3], [], []))
+        self.assertEqual((started, self.failures, self.events), ([0, 1, 3], [], []))
 
     def test_large_tables(self) -> None:
         """Slow scrubs run less often."""
-        counts: list[Deferred[Any]] = []
+        scrubs: list[Deferred[Any]] = []
 
-        def count() -> Deferred[Any]:
-            counts.append(Deferred())
-            return counts[-1]
+        def scrub() -> Deferred[Any]:
+            scrubs.append(Deferred())
+            return scrubs[-1]
 
-        self.scrubber(count)
-        self.clock.advance(RECOUNT_SECONDS)
+        self.scrubber(scrub)
+        self.clock.advance(SCRUB_INTERVAL_SECONDS)
         self.clock.advance(20.0)
-        counts[0].callback(SimpleNamespace(difference=None))
-        rest = 20.0 / RECOUNT_SHARE_MAX - 20.0
-        self.clock.pump([RECOUNT_SECONDS] * int(rest / RECOUNT_SECONDS))
-        self.assertEqual(len(counts), 1)
+        scrubs[0].callback(SimpleNamespace(difference=None))
+        rest = 20.0 / SCRUB_TIME_SHARE_MAX - 20.0
+        self.clock.pump([SCRUB_INTERVAL_SECONDS] * int(rest / SCRUB_INTERVAL_SECONDS))
+        self.assertEqual(len(scrubs), 1)
 
-        self.clock.pump([RECOUNT_SECONDS] * 2)
-        self.assertEqual(len(counts), 2)
+        self.clock.pump([SCRUB_INTERVAL_SECONDS] * 2)
+        self.assertEqual(len(scrubs), 2)

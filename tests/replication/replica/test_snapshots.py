@@ -17,7 +17,7 @@ from twisted.logger import LogEvent, formatEvent
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.raft.log import Log
 from cartnet.replication.raft.messages import (
     AppendEntriesReply,
@@ -25,12 +25,12 @@ from cartnet.replication.raft.messages import (
     InstallSnapshotReply,
     PeerMessage,
 )
-from cartnet.replication.raft.progress import SNAPSHOT_PATIENCE
+from cartnet.replication.raft.progress import SNAPSHOT_ELECTION_TIMEOUTS
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.replica.driver import Driver
 from cartnet.replication.storage import snapshot
 from tests.replication.raft.replicas import TICKS
-from tests.replication.replica.listening import logger
+from tests.replication.replica.listener_harness import logger
 from tests.replication.storage.doubles import (
     OWNER,
     InlineDisk,
@@ -39,10 +39,10 @@ from tests.replication.storage.doubles import (
     storage,
     till,
 )
-from tests.replication.storage.limited import no_descriptors
+from tests.replication.storage.resource_limits import no_descriptors
 
 NAMES = ("a", "b", "c")
-PATIENCE = SNAPSHOT_PATIENCE * TICKS.election
+PATIENCE = SNAPSHOT_ELECTION_TIMEOUTS * TICKS.election
 SETTLED = 2 * TICKS.election
 """Enough ticks to recover from one lost message."""
 
@@ -52,14 +52,14 @@ class SlowDisk:
 
     def __init__(self) -> None:
         self.disk = InlineDisk()
-        self.marked = self.disk.marked
+        self.marked = self.disk.read_join_marker
         self.held = False
         self.waiting: deque[Callable[[], object]] = deque()
 
     def open(self, path: Path, *, read_only: bool) -> SlowWorker:
         return SlowWorker(self, self.disk.open(path, read_only=read_only))
 
-    def let_go(self) -> None:
+    def release(self) -> None:
         self.held = False
         while self.waiting:
             self.waiting.popleft()()
@@ -102,9 +102,9 @@ class Member:
             log=Log(recovered.term_runs, recovered.last_index, recovered.tail),
             hard_state=recovered.hard_state,
         )
-        surroundings = cast("Any", self)
+        callbacks = cast("Any", self)
         self.driver = Driver(
-            self.raft, self.storage, clock, surroundings, 3.0, 2, logger(self.events)
+            self.raft, self.storage, clock, callbacks, 3.0, 2, logger(self.events)
         )
 
     def till(self) -> tuple[int, int]:
@@ -112,7 +112,7 @@ class Member:
         self.storage.read(till).addCallback(found.append)
         return found[0]
 
-    def said(self) -> list[str]:
+    def log_lines(self) -> list[str]:
         return [str(formatEvent(event)) for event in self.events]
 
     # --- DriverCallbacks ------------------------------------------------------------
@@ -120,17 +120,19 @@ class Member:
     def send(self, voter: str, message: PeerMessage) -> None:
         self.sent.append((voter, message))
 
-    def failed_by(self, reason: Failure) -> None:
+    def on_failure(self, reason: Failure) -> None:
         self.failures.append(reason)
 
-    def not_leader(self) -> Refused:
-        return Refused("not_leader", "somebody else leads")
+    def not_leader_error(self) -> ApiError:
+        return ApiError("not_leader", "somebody else leads")
 
     def nothing(self, *_: object) -> None:
         """Ignore a callback."""
 
-    applied = installed = file_admitted = may_serve = disputed = standing = nothing
-    speaks = regrouped = nothing
+    on_applied = on_snapshot_installed = on_file_admitted = on_serving_changed = (
+        on_dispute_changed
+    ) = on_role_changed = nothing
+    on_version = on_membership_changed = nothing
 
 
 class SnapshotTests(SynchronousTestCase):
@@ -170,11 +172,11 @@ class SnapshotTests(SynchronousTestCase):
         self.cut_off.discard(name)
         for other in NAMES:
             if other != name and other not in self.cut_off:
-                self.meet(name, other)
-                self.meet(other, name)
+                self.report_connected(name, other)
+                self.report_connected(other, name)
 
-    def meet(self, name: str, other: str) -> None:
-        self.members[name].driver.tell(lambda raft: raft.peer_connected(other))
+    def report_connected(self, name: str, other: str) -> None:
+        self.members[name].driver.with_raft(lambda raft: raft.peer_connected(other))
 
     def pass_time(self, ticks: int) -> None:
         """Tick the connected members, and deliver their messages."""
@@ -182,12 +184,12 @@ class SnapshotTests(SynchronousTestCase):
             for name in NAMES:
                 if name not in self.cut_off:
                     self.members[name].driver.tick(1)
-            self.carry()
+            self.deliver()
             while self.clock.getDelayedCalls():
                 self.clock.advance(0)
-                self.carry()
+                self.deliver()
 
-    def carry(self) -> None:
+    def deliver(self) -> None:
         """Deliver the messages that the members have sent."""
         for member in self.members.values():
             sent, member.sent = member.sent, []
@@ -214,7 +216,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.b.till(), self.a.till())
         self.assertEqual(self.b.raft.applied_index, self.a.raft.applied_index)
 
-    def alter(self, by: int) -> None:
+    def corrupt(self, by: int) -> None:
         """Corrupt a row of replica a without updating its digest."""
         self.successResultOf(self.a.storage.flush())
         with closing(sqlite.connect(self.a.path, isolation_level=None)) as connection:
@@ -283,10 +285,10 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.parts, [0])
         self.a.driver.propose(msgspec.Raw(b"1"))
         self.pass_time(1)
-        self.meet("a", "b")
+        self.report_connected("a", "b")
         self.pass_time(1)
         self.assertEqual(self.parts, [0, 0])
-        self.b.disk.let_go()
+        self.b.disk.release()
 
         self.pass_time(SETTLED)
 
@@ -309,7 +311,7 @@ class SnapshotTests(SynchronousTestCase):
         self.pass_time(3 * TICKS.election)
         self.assertEqual(len(last), 4)
         self.assertTrue(self.b.raft.installing)
-        self.b.disk.let_go()
+        self.b.disk.release()
 
         self.pass_time(SETTLED)
 
@@ -331,7 +333,7 @@ class SnapshotTests(SynchronousTestCase):
             self.pass_time(PATIENCE)
         self.assertTrue(self.b.raft.installing)
         self.loses = lambda message: False
-        self.b.disk.let_go()
+        self.b.disk.release()
 
         self.pass_time(SETTLED)
 
@@ -342,17 +344,17 @@ class SnapshotTests(SynchronousTestCase):
 
     def test_damaged(self) -> None:
         """A corrupt snapshot is dropped, and a later good one is installed."""
-        self.alter(by=7)
+        self.corrupt(by=7)
         self.connect("b")
 
         self.pass_time(SETTLED)
 
         self.assertEqual(self.b.till(), (0, 0))
         self.assertEqual(self.parts.count(0), 1)
-        (said,) = self.b.said()
-        self.assertIn("the snapshot of a at ", said)
-        self.assertIn("the tables of a may be damaged", said)
-        self.alter(by=-7)
+        (line,) = self.b.log_lines()
+        self.assertIn("the snapshot of a at ", line)
+        self.assertIn("the tables of a may be damaged", line)
+        self.corrupt(by=-7)
         self.pass_time(PATIENCE)
         self.assert_caught_up()
 
@@ -364,8 +366,8 @@ class SnapshotTests(SynchronousTestCase):
             self.pass_time(SETTLED)
 
         self.assertEqual(self.parts, [])
-        (said,) = self.a.said()
-        self.assertIn("the tables cannot be copied for b now, but later: ", said)
+        (line,) = self.a.log_lines()
+        self.assertIn("the tables cannot be copied for b now, but later: ", line)
         self.assertTrue(self.a.raft.may_serve)
         self.pass_time(PATIENCE)
         self.assert_caught_up()

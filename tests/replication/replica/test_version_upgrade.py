@@ -11,23 +11,23 @@ from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.cluster.topology import Group, Member
-from cartnet.replication.raft.configurations import Rosters
+from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.log import Log
-from cartnet.replication.raft.messages import Entry, Life, Roster
-from cartnet.replication.replica.bootstrap import Formation
-from cartnet.replication.replica.config import Membership
-from cartnet.replication.replica.version_upgrade import Upgrading
+from cartnet.replication.raft.messages import ClusterConfiguration, Entry, Incarnation
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.rpc.handshake import Identity
 from tests.replication.raft.replicas import TICKS
-from tests.replication.replica.listening import logger
+from tests.replication.replica.listener_harness import logger
 
 MEMBERS = tuple(Member(name, f"127.0.0.1:{at}") for at, name in enumerate("abc"))
 OLD, NEW = versions.FIRST, versions.NEWEST
 
 
-class Leader:
+class FakeLeader:
     """A fake driver and Raft node for replica a.
 
     :ivar proposed: each proposed payload, with the Deferred of its result.
@@ -39,7 +39,9 @@ class Leader:
     def __init__(self) -> None:
         self.raft = self
         self.log = Log()
-        self.rosters = Rosters(Roster(dict.fromkeys("abc", ""), (), 3, 0))
+        self.rosters = ConfigurationHistory(
+            ClusterConfiguration(dict.fromkeys("abc", ""), (), 3, 0)
+        )
         self.proposed: list[tuple[bytes, Deferred[Any]]] = []
 
     def propose(self, payload: Any) -> Deferred[Any]:
@@ -47,60 +49,60 @@ class Leader:
         return self.proposed[-1][1]
 
 
-class UpgradingTests(SynchronousTestCase):
+class VersionUpgraderTests(SynchronousTestCase):
     """Replica a leads b and c, and supports the newest version."""
 
     def setUp(self) -> None:
-        self.leader = Leader()
+        self.leader = FakeLeader()
         self.events: list[LogEvent] = []
         self.failures: list[Failure] = []
-        membership = Membership(
+        config = ReplicaConfig(
             "c", Group("s1", "shard", MEMBERS), "a", b"", TICKS, True, 3.0, 100
         )
-        life = Life("a1", 1, "now")
-        self.formation = Formation("a", ("a", "b", "c"), life, {"a": "a1"}, {})
-        self.upgrading = Upgrading(
-            membership,
+        incarnation = Incarnation("a1", 1, "now")
+        self.bootstrap = Bootstrap("a", ("a", "b", "c"), incarnation, {"a": "a1"}, {})
+        self.upgrader = VersionUpgrader(
+            config,
             cast("Any", self.leader),
-            self.formation,
+            self.bootstrap,
             OLD,
             logger(self.events),
             self.failures.append,
         )
 
-    def meet(self, name: str, speaks: int) -> Identity:
+    def connect(self, name: str, speaks: int) -> Identity:
         identity = Identity("c", name, "peer", group="s1", speaks=speaks)
-        self.formation.met(identity, answered=True)
+        self.bootstrap.record_handshake(identity, is_outbound=True)
         return identity
 
-    def said(self) -> list[str]:
-        said = [str(formatEvent(event)) for event in self.events]
+    def log_lines(self) -> list[str]:
+        lines = [str(formatEvent(event)) for event in self.events]
         self.events.clear()
-        return said
+        return lines
 
     def test_waits_for_all(self) -> None:
         """The upgrade is proposed once every member supports it, and not before."""
-        self.meet("b", OLD)
-        self.upgrading.tick()
-        self.upgrading.tick()
+        self.connect("b", OLD)
+        self.upgrader.tick()
+        self.upgrader.tick()
         self.assertEqual(
-            self.upgrading.awaited, {"b": "speaks version 2", "c": "not connected"}
+            self.upgrader.blockers, {"b": "speaks version 2", "c": "not connected"}
         )
         self.assertEqual(
-            self.said(),
+            self.log_lines(),
             [
                 "the group speaks version 2; for version 7 it waits for"
                 " b (speaks version 2), c (not connected)"
             ],
         )
 
-        self.meet("c", NEW)
-        self.upgrading.tick()
+        self.connect("c", NEW)
+        self.upgrader.tick()
         self.assertEqual(self.leader.proposed, [])
-        self.formation.lost("b")
-        self.meet("b", NEW)
+        self.bootstrap.record_disconnect("b")
+        self.connect("b", NEW)
         for _ in range(3):
-            self.upgrading.tick()
+            self.upgrader.tick()
 
         ((entry, _),) = self.leader.proposed
         self.assertEqual(entry, b'{"upgrade":7}')
@@ -108,40 +110,40 @@ class UpgradingTests(SynchronousTestCase):
     def test_a_refused_entry(self) -> None:
         """A failed upgrade is proposed again until it is applied."""
         for name in "bc":
-            self.meet(name, NEW)
-        self.upgrading.tick()
-        self.leader.proposed[0][1].errback(Refused("unavailable", "deposed"))
+            self.connect(name, NEW)
+        self.upgrader.tick()
+        self.leader.proposed[0][1].errback(ApiError("unavailable", "deposed"))
 
-        self.upgrading.tick()
+        self.upgrader.tick()
         self.assertEqual(len(self.leader.proposed), 2)
-        self.upgrading.speaks(NEW)
+        self.upgrader.set_version(NEW)
         self.leader.proposed[1][1].callback(None)
-        self.upgrading.tick()
+        self.upgrader.tick()
 
         self.assertEqual(len(self.leader.proposed), 2)
-        self.assertEqual(self.said()[-1], "the group speaks version 7 now")
-        self.assertEqual((self.upgrading.awaited, self.failures), ({}, []))
+        self.assertEqual(self.log_lines()[-1], "the group speaks version 7 now")
+        self.assertEqual((self.upgrader.blockers, self.failures), ({}, []))
 
     def test_others_wait(self) -> None:
         """A follower proposes nothing, and reports no blockers."""
         self.leader.leads = self.leader.may_serve = False
-        self.upgrading.tick()
+        self.upgrader.tick()
 
-        self.assertEqual((self.leader.proposed, self.upgrading.awaited), ([], {}))
+        self.assertEqual((self.leader.proposed, self.upgrader.blockers), ([], {}))
 
-    def test_who_may_come_in(self) -> None:
+    def test_older_member_is_rejected(self) -> None:
         """An older member is accepted until the upgrade is proposed or in the log."""
-        older = self.meet("b", OLD)
-        self.assertIsNone(self.upgrading.too_old(older))
+        older = self.connect("b", OLD)
+        self.assertIsNone(self.upgrader.too_old_reason(older))
         self.leader.log.append(Entry(1, 1, Raw(b'{"upgrade":7}')))
-        self.assertIsNotNone(self.upgrading.too_old(older))
+        self.assertIsNotNone(self.upgrader.too_old_reason(older))
         self.leader.log.truncate_after(0)
-        self.assertIsNone(self.upgrading.too_old(older))
+        self.assertIsNone(self.upgrader.too_old_reason(older))
         for name in "bc":
-            self.meet(name, NEW)
+            self.connect(name, NEW)
 
-        self.upgrading.tick()
+        self.upgrader.tick()
 
-        reason = self.upgrading.too_old(older)
+        reason = self.upgrader.too_old_reason(older)
         self.assertIn("group s1 speaks version 7, the release of b only 2", str(reason))
-        self.assertIsNone(self.upgrading.too_old(self.meet("b", NEW)))
+        self.assertIsNone(self.upgrader.too_old_reason(self.connect("b", NEW)))

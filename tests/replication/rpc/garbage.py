@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from random import Random
 
-_SPICES = [
+_FRAGMENTS = [
     b"NaN", b"-Infinity", b"1e999", b"9" * 30, b"1.5", b"-1", b"true", b"null",
     b'"', b"\\", b'"\\ud800"', b'"\\u0000"', b"\x00", b"\xff", b"\xed\xa0\x80",
     b"[" * 40, b"]" * 40, b"{", b"}", b":", b",", b'"id":7,', b'{"a":1,"a":2}',
@@ -26,9 +26,9 @@ def lines_like(
                 case 0:
                     del line[at:]
                 case 1:
-                    line[at:at] = random.choice(_SPICES)
+                    line[at:at] = random.choice(_FRAGMENTS)
                 case 2:
-                    line[at : at + random.randrange(9)] = random.choice(_SPICES)
+                    line[at : at + random.randrange(9)] = random.choice(_FRAGMENTS)
                 case 3:
                     line[at : at + 1] = random.randbytes(random.randrange(4))
                 case 4:

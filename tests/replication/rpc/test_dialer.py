@@ -14,13 +14,13 @@ from typing_extensions import override
 
 from cartnet.base.limits import HELLO_SECONDS_MAX
 from cartnet.replication.replica.listener import Listener
-from cartnet.replication.rpc.dialer import Connection, dial
-from cartnet.replication.rpc.handshake import Handshake, HelloRefused
+from cartnet.replication.rpc.dialer import OutboundConnection, dial
+from cartnet.replication.rpc.handshake import Handshake, HandshakeError
 from cartnet.replication.rpc.replies import decode_reply
 from cartnet.replication.rpc.requests import encode_request
-from tests.replication.replica.listening import (
+from tests.replication.replica.listener_harness import (
     SECRETS,
-    Host,
+    FakeResponder,
     Transport,
     identity,
     logger,
@@ -29,8 +29,8 @@ from tests.replication.replica.listening import (
 
 
 def client_handshake(secrets: tuple[bytes, ...] = SECRETS) -> Handshake:
-    mine = identity("lb0", group="lb", purpose="client")
-    return Handshake("dialer", lambda: mine, "c", secrets, lambda theirs: None)
+    local = identity("lb0", group="lb", purpose="client")
+    return Handshake("dialer", lambda: local, "c", secrets, lambda remote: None)
 
 
 class DialTests(SynchronousTestCase):
@@ -40,11 +40,11 @@ class DialTests(SynchronousTestCase):
         self.clock = Clock()
         self.lines: list[bytes] = []
         self.lost: list[bool] = []
-        self.proven: Deferred[Connection] = Deferred()
-        self.connection = Connection(
+        self.authenticated: Deferred[OutboundConnection] = Deferred()
+        self.connection = OutboundConnection(
             client_handshake(),
             self.clock,
-            self.proven,
+            self.authenticated,
             self.lines.append,
             lambda: self.lost.append(True),
         )
@@ -53,23 +53,23 @@ class DialTests(SynchronousTestCase):
     def connect(self) -> None:
         self.connection.makeConnection(self.transport)
 
-    def prove(self) -> None:
+    def authenticate(self) -> None:
         """Complete the handshake, playing the listener."""
         self.connect()
         listener = Handshake(
-            "listener", lambda: identity("s1r0"), "l", SECRETS, lambda theirs: None
+            "listener", lambda: identity("s1r0"), "l", SECRETS, lambda remote: None
         )
         for _ in range(2):
-            said = self.transport.value().rstrip(b"\n")
+            sent = self.transport.value().rstrip(b"\n")
             self.transport.clear()
-            answer = listener.receive(said)
+            answer = listener.receive(sent)
             assert answer is not None
             self.connection.dataReceived(answer + b"\n")
 
     def test_proven(self) -> None:
         """After the handshake, each complete line is passed to the owner."""
-        self.prove()
-        connection = self.successResultOf(self.proven)
+        self.authenticate()
+        connection = self.successResultOf(self.authenticated)
         self.assertEqual(connection.peer.replica, "s1r0")
         self.connection.dataReceived(b"a\nb\nc")
 
@@ -78,14 +78,14 @@ class DialTests(SynchronousTestCase):
         self.connection.connectionLost(Failure(error.ConnectionDone()))
         self.assertEqual(self.lost, [True])
 
-    def test_the_others_refusal(self) -> None:
+    def test_rejection_by_listener(self) -> None:
         """The listener's error reply becomes the handshake's failure."""
         self.connect()
         self.connection.dataReceived(
             b'{"id":null,"error":{"code":"forbidden","message":"no\\u001b"}}\n'
         )
 
-        failure = self.failureResultOf(self.proven, HelloRefused)
+        failure = self.failureResultOf(self.authenticated, HandshakeError)
         self.assertEqual(failure.getErrorMessage(), "it says: no\\u001b")
         self.assertTrue(self.transport.aborted)
 
@@ -96,7 +96,7 @@ class DialTests(SynchronousTestCase):
             self.connect()
             self.connection.dataReceived(line + b"\n")
 
-            failure = self.failureResultOf(self.proven, HelloRefused)
+            failure = self.failureResultOf(self.authenticated, HandshakeError)
             self.assertTrue(failure.getErrorMessage().isprintable())
 
     def test_hang(self) -> None:
@@ -104,7 +104,7 @@ class DialTests(SynchronousTestCase):
         self.connect()
         self.clock.advance(HELLO_SECONDS_MAX)
 
-        self.failureResultOf(self.proven, error.TimeoutError)
+        self.failureResultOf(self.authenticated, error.TimeoutError)
         self.assertTrue(self.transport.aborted)
         self.connection.connectionLost(Failure(error.ConnectionAborted()))
         self.assertEqual(self.lost, [])
@@ -114,13 +114,13 @@ class DialTests(SynchronousTestCase):
         self.connect()
         self.connection.connectionLost(Failure(error.ConnectionDone()))
 
-        self.failureResultOf(self.proven, error.ConnectionDone)
+        self.failureResultOf(self.authenticated, error.ConnectionDone)
         self.assertEqual(self.lost, [])
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def test_pace(self) -> None:
+    def test_unsent_bytes(self) -> None:
         """Bytes that are sent while the transport is paused are counted."""
-        self.prove()
+        self.authenticate()
         self.connection.send(b"x" * 100)
         self.assertEqual(self.connection.unsent_bytes, 0)
         self.connection.pauseProducing()
@@ -145,12 +145,12 @@ class DialTests(SynchronousTestCase):
         )
 
 
-class _Stubborn(Protocol):
+class _SlowReader(Protocol):
     """Completes the handshake, then stops reading until it is resumed."""
 
     def __init__(self) -> None:
         self.handshake = Handshake(
-            "listener", lambda: identity("s1r0"), "l", SECRETS, lambda theirs: None
+            "listener", lambda: identity("s1r0"), "l", SECRETS, lambda remote: None
         )
         self.gone: Deferred[int] = Deferred()
         self.received = 0
@@ -183,17 +183,17 @@ class SocketTests(TestCase):
 
     async def connect(
         self, endpoint: TCP4ClientEndpoint, lines: list[bytes], line: Deferred[None]
-    ) -> Connection:
-        def heard(what: bytes) -> None:
-            lines.append(what)
+    ) -> OutboundConnection:
+        def received(data: bytes) -> None:
+            lines.append(data)
             line.callback(None)
 
         clock: Any = reactor
-        return await dial(endpoint, client_handshake(), clock, heard, lambda: None)
+        return await dial(endpoint, client_handshake(), clock, received, lambda: None)
 
     async def test_request(self) -> None:
         """An authenticated connection carries a request and its reply."""
-        host = Host()
+        host = FakeResponder()
         host.answers["whoami"] = lambda request: {"user": "ann"}
         clock: Any = reactor
         listener = Listener(host, seams(clock), logger([]), 3.0)
@@ -209,15 +209,15 @@ class SocketTests(TestCase):
         ok = decode_reply(lines[0]).ok
         assert ok is not None
         self.assertEqual(bytes(ok), b'{"user":"ann"}')
-        self.assertTrue(host.asked[0][1])
+        self.assertTrue(host.requests[0][1])
 
-    async def test_last_word(self) -> None:
+    async def test_half_close(self) -> None:
         """A client that half-closes after its requests still gets every reply."""
-        host = Host()
+        host = FakeResponder()
         clock: Any = reactor
         listener = Listener(host, seams(clock), logger([]), 3.0)
         endpoint = await self.listen(listener.factory)
-        heard: list[bytes] = []
+        received: list[bytes] = []
         gone: Deferred[None] = Deferred()
 
         class Hasty(Protocol):
@@ -229,7 +229,7 @@ class SocketTests(TestCase):
 
             @override
             def dataReceived(self, data: bytes) -> None:
-                heard.append(data)
+                received.append(data)
                 # The ping's reply shows that the first request has been dispatched.
                 if len(host.waiting) == 1 and b'"id":2' in data:
                     clock.callLater(0, host.waiting[0].callback, {"version": 1})
@@ -242,20 +242,20 @@ class SocketTests(TestCase):
         await gone
 
         self.assertEqual(
-            b"".join(heard), b'{"id":2,"ok":{}}\n{"id":1,"ok":{"version":1}}\n'
+            b"".join(received), b'{"id":2,"ok":{}}\n{"id":1,"ok":{"version":1}}\n'
         )
 
-    async def test_close_reaches_one_who_reads_late(self) -> None:
+    async def test_close_with_slow_reader(self) -> None:
         """All data arrives before the close, however late it is read."""
-        stubborn = _Stubborn()
-        endpoint = await self.listen(Factory.forProtocol(lambda: stubborn))
+        reader = _SlowReader()
+        endpoint = await self.listen(Factory.forProtocol(lambda: reader))
         connection = await self.connect(endpoint, [], Deferred())
         size = 4 * 1024 * 1024
         for _ in range(64):
             connection.send(b"x" * (size // 64 - 1))
         self.assertGreater(connection.unsent_bytes, 0)
         connection.close()
-        stream: Any = stubborn.transport
+        stream: Any = reader.transport
         stream.resumeProducing()
 
-        self.assertEqual(await stubborn.gone, size)
+        self.assertEqual(await reader.gone, size)

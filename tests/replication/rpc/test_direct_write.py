@@ -16,15 +16,15 @@ from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.replication.replica.fault_gate import Gate
+from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.gated_environment import GatedNetwork
-from cartnet.replication.rpc.direct_write import Outbox, Outlet
+from cartnet.replication.rpc.direct_write import DirectWriter, WriteBatcher
 from cartnet.server.system_environment import SocketNetwork
 
 reactor: Any = _reactor
 
 
-class OutletTests(TestCase):
+class DirectWriterTests(TestCase):
     """Writes over a real loopback connection."""
 
     async def connect(self) -> tuple[Any, socket.socket]:
@@ -48,7 +48,7 @@ class OutletTests(TestCase):
         """A line is sent without waiting for the reactor."""
         stream, other = await self.connect()
 
-        Outlet(stream).write(b"a line\n")
+        DirectWriter(stream).write(b"a line\n")
 
         self.assertEqual(other.recv(100), b"a line\n")
         stream.abortConnection()
@@ -56,7 +56,9 @@ class OutletTests(TestCase):
     async def test_dialled(self) -> None:
         """Batched data is sent before a close, but dropped by an abort."""
         for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):
-            network = GatedNetwork(SocketNetwork(reactor), Gate("", reactor, Logger()))
+            network = GatedNetwork(
+                SocketNetwork(reactor), FaultGate("", reactor, Logger())
+            )
             server = socket.create_server(("127.0.0.1", 0))
             self.addCleanup(server.close)
             endpoint = network.client(f"127.0.0.1:{server.getsockname()[1]}")
@@ -81,11 +83,11 @@ class OutletTests(TestCase):
     async def test_slow_reader(self) -> None:
         """A slow reader gets all the data in order, before the close."""
         stream, other = await self.connect()
-        outlet = Outlet(stream)
+        writer = DirectWriter(stream)
         lines = [b"%0999d\n" % number for number in range(10_000)]
 
         for line in lines:
-            outlet.write(line)
+            writer.write(line)
         stream.loseConnection()
 
         with other.makefile("rb") as file:
@@ -94,13 +96,13 @@ class OutletTests(TestCase):
     async def test_gathered(self) -> None:
         """The batcher sends everything in order, except what was dropped."""
         stream, other = await self.connect()
-        outbox, outlet = Outbox(), Outlet(stream)
+        batcher, writer = WriteBatcher(), DirectWriter(stream)
         lines = [b"%0999d\n" % number for number in range(10_000)]
 
-        outbox.write(outlet, b"dropped\n")
-        outbox.drop(outlet)
+        batcher.write(writer, b"dropped\n")
+        batcher.drop(writer)
         for line in lines:
-            outbox.write(outlet, line)
+            batcher.write(writer, line)
         await deferLater(reactor, 0, stream.loseConnection)
 
         with other.makefile("rb") as file:
@@ -109,11 +111,11 @@ class OutletTests(TestCase):
     async def test_lost(self) -> None:
         """A write to a lost connection does nothing, and does not raise."""
         stream, other = await self.connect()
-        outlet = Outlet(stream)
+        writer = DirectWriter(stream)
         stream.abortConnection()
         while stream.connected:
             await deferLater(reactor, 0)
 
-        outlet.write(b"a line\n")
+        writer.write(b"a line\n")
 
         self.assertRaises(ConnectionResetError, other.recv, 1)

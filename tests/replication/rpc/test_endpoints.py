@@ -20,7 +20,7 @@ SSL = "ssl:0:interface=127.0.0.1"
 class ListenTests(TestCase):
     """Valid endpoints are opened, and the others get a helpful error."""
 
-    def refused(self, text: str) -> str:
+    def error_for(self, text: str) -> str:
         with self.assertRaises(StartError) as raised:
             listen(reactor, text, ServerFactory(), "console")
         line = str(raised.exception)
@@ -40,7 +40,7 @@ class ListenTests(TestCase):
     def test_taken(self) -> None:
         """The error for a port in use says so."""
         with socket.create_server(("127.0.0.1", 0)) as held:
-            line = self.refused(f"tcp:{held.getsockname()[1]}:interface=127.0.0.1")
+            line = self.error_for(f"tcp:{held.getsockname()[1]}:interface=127.0.0.1")
 
         self.assertIn("in use; stop what holds it", line)
 
@@ -52,7 +52,7 @@ class ListenTests(TestCase):
             ("nonsense:80", "Unknown endpoint type: 'nonsense'"),
             ("unix:s:mode=rwx", "invalid literal for int() with base 8: 'rwx'"),
         ):
-            line = self.refused(text)
+            line = self.error_for(text)
             self.assertIn(words, line)
             self.assertIn("expected options that Twisted knows, as in tcp:", line)
 
@@ -69,6 +69,6 @@ class ListenTests(TestCase):
             (f"{SSL}:privateKey={letter}:certKey={letter}", "Error: "),
             (SSL, "server.pem: No such file"),
         ):
-            line = self.refused(text)
+            line = self.error_for(text)
             self.assertIn(words, line)
             self.assertIn("expected a key and its certificate", line)

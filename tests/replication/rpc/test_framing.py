@@ -40,7 +40,7 @@ class LineSplitterTests(SynchronousTestCase):
         got = [line for piece in chunks(stream, sizes) for line in splitter.feed(piece)]
 
         self.assertEqual(got, [line.removesuffix(b"\r") for line in lines])
-        self.assertTrue(splitter.unfinished)
+        self.assertTrue(splitter.partial_bytes)
 
     def test_one_carriage_return_is_dropped(self) -> None:
         """CRLF ends a line as LF does, and the CR may come in an earlier chunk."""
@@ -48,7 +48,7 @@ class LineSplitterTests(SynchronousTestCase):
 
         self.assertEqual(splitter.feed(b"a\r"), [])
         self.assertEqual(splitter.feed(b"\nb\r\r\n\n"), [b"a", b"b\r", b""])
-        self.assertFalse(splitter.unfinished)
+        self.assertFalse(splitter.partial_bytes)
 
     def test_longest_line_passes(self) -> None:
         """A line of exactly the limit is accepted, with LF and with CRLF."""
@@ -78,10 +78,10 @@ class LineSplitterTests(SynchronousTestCase):
                 splitter.feed(b"x" * 100)
 
         self.assertRaises(LineTooLong, feed_for_ever)
-        self.assertFalse(splitter.unfinished)
+        self.assertFalse(splitter.partial_bytes)
 
 
-class StrangerTests(SynchronousTestCase):
+class OtherProtocolTests(SynchronousTestCase):
     """Recognising other protocols that browsers can send to any port."""
 
     def test_http(self) -> None:

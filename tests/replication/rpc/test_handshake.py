@@ -9,14 +9,14 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.limits import HELLO_STRING_CHARACTERS_MAX
-from cartnet.replication.raft.messages import Life
+from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.rpc.handshake import (
     Handshake,
-    HelloRefused,
+    HandshakeError,
     Identity,
     Side,
     is_hello,
-    is_supervisors_hello,
+    is_supervisor_hello,
     peer_mismatch,
 )
 from tests.replication.rpc.garbage import lines_like
@@ -25,7 +25,7 @@ SECRETS = (b"a long random string",)
 
 
 def identity(replica: str = "s1r0", **fields: Any) -> Identity:
-    whole = {
+    merged = {
         "cluster": "demo",
         "group": "s1",
         "purpose": "peer",
@@ -34,12 +34,12 @@ def identity(replica: str = "s1r0", **fields: Any) -> Identity:
         "file": f"file of {replica}",
         **fields,
     }
-    return Identity(replica=replica, **whole)
+    return Identity(replica=replica, **merged)
 
 
 def side(
     which: Side,
-    mine: Identity,
+    local: Identity,
     *,
     secrets: tuple[bytes, ...] = SECRETS,
     challenge: str | None = None,
@@ -47,23 +47,23 @@ def side(
 ) -> Handshake:
     return Handshake(
         which,
-        lambda: mine,
-        challenge or f"challenge of {mine.replica}",
+        lambda: local,
+        challenge or f"challenge of {local.replica}",
         secrets,
-        lambda theirs: peer_mismatch(mine, theirs, dialled),
+        lambda remote: peer_mismatch(local, remote, dialled),
     )
 
 
-def shake(dialer: Handshake, listener: Handshake) -> list[bytes]:
+def run_handshake(dialer: Handshake, listener: Handshake) -> list[bytes]:
     """Run both sides to completion, and return all lines that were sent."""
-    said = [dialer.start()]
+    sent = [dialer.start()]
     turns = [listener, dialer]
     while not (dialer.done and listener.done):
-        answer = turns[0].receive(said[-1])
+        answer = turns[0].receive(sent[-1])
         turns.reverse()
         if answer is not None:
-            said.append(answer)
-    return said
+            sent.append(answer)
+    return sent
 
 
 class HandshakeTests(SynchronousTestCase):
@@ -76,21 +76,21 @@ class HandshakeTests(SynchronousTestCase):
             side("listener", identity("s1r1")),
         )
 
-        said = shake(dialer, listener)
+        sent = run_handshake(dialer, listener)
 
-        self.assertEqual(len(said), 4)
-        self.assertTrue(all(b"\n" not in line for line in said))
-        self.assertTrue(is_hello(said[0]))
+        self.assertEqual(len(sent), 4)
+        self.assertTrue(all(b"\n" not in line for line in sent))
+        self.assertTrue(is_hello(sent[0]))
         newest = versions.NEWEST
         self.assertEqual(dialer.peer, identity("s1r1", speaks=newest))
         self.assertEqual(listener.peer, identity(speaks=newest))
 
-    def test_strangers_hear_little(self) -> None:
+    def test_brief_hello_before_proof(self) -> None:
         """The listener sends a brief hello first, and its full one after the proof."""
-        mine = identity(
+        local = identity(
             "s1r1",
             starts=3,
-            lives={"s1r0": Life("f0", 1, "i")},
+            lives={"s1r0": Incarnation("f0", 1, "i")},
             founders={"s1r0": "f0", "s1r1": "f1"},
             met={"s1r0": "f0"},
             group_id="g",
@@ -98,20 +98,20 @@ class HandshakeTests(SynchronousTestCase):
         )
         for purpose in ("peer", "client", "supervisor"):
             dialer = side("dialer", identity(purpose=purpose))
-            listener = side("listener", mine)
+            listener = side("listener", local)
 
-            said = shake(dialer, listener)
+            sent = run_handshake(dialer, listener)
 
             brief = {"cluster": "demo", "replica": "s1r1", "purpose": "peer"}
             self.assertEqual(
-                msgspec.json.decode(said[1])["hello"],
+                msgspec.json.decode(sent[1])["hello"],
                 {**brief, "group": "s1", "leads": True},
             )
-            self.assertEqual(dialer.peer, replace(mine, speaks=versions.NEWEST))
+            self.assertEqual(dialer.peer, replace(local, speaks=versions.NEWEST))
 
     def test_proof_covers_the_late_hello(self) -> None:
         """Changing or removing the full hello invalidates the proof."""
-        said: dict[str, bytes] = {}
+        sent: dict[str, bytes] = {}
         for change in ("nothing", "file", "all"):
             dialer, listener = (
                 side("dialer", identity()),
@@ -123,21 +123,21 @@ class HandshakeTests(SynchronousTestCase):
             assert proof is not None
             answer = listener.receive(proof)
             assert answer is not None
-            said = {
+            sent = {
                 "nothing": answer,
                 "file": answer.replace(b"file of s1r1", b"file of s1r2"),
                 "all": answer.partition(b',"hello"')[0] + b"}",
             }
             if change == "nothing":
-                dialer.receive(said[change])
+                dialer.receive(sent[change])
             else:
-                self.assertRaises(HelloRefused, dialer.receive, said[change])
+                self.assertRaises(HandshakeError, dialer.receive, sent[change])
             self.assertEqual(dialer.done, change == "nothing")
 
     def test_other_members(self) -> None:
         """The dialer detects a different member list from the full hello."""
-        mine = identity()
-        dialer = side("dialer", mine)
+        local = identity()
+        dialer = side("dialer", local)
         listener = Handshake(
             "listener",
             lambda: identity("s1r1", members="def"),
@@ -146,8 +146,8 @@ class HandshakeTests(SynchronousTestCase):
             lambda _: None,
         )
 
-        with self.assertRaises(HelloRefused) as raised:
-            shake(dialer, listener)
+        with self.assertRaises(HandshakeError) as raised:
+            run_handshake(dialer, listener)
 
         self.assertIn("s1r1 has other members of group s1", str(raised.exception))
 
@@ -167,19 +167,19 @@ class HandshakeTests(SynchronousTestCase):
         assert answer is not None
         self.assertEqual(listener.peer.speaks, versions.FIRST)
         # That release rejects unknown fields, so the reply must have none.
-        said = msgspec.json.decode(answer)
+        sent = msgspec.json.decode(answer)
         known = msgspec.json.decode(hello)
-        self.assertEqual(said.keys(), known.keys())
-        self.assertLessEqual(said["hello"].keys(), known["hello"].keys())
+        self.assertEqual(sent.keys(), known.keys())
+        self.assertLessEqual(sent["hello"].keys(), known["hello"].keys())
 
     def test_without_a_secret(self) -> None:
         """The handshake works with the empty secret that a loopback cluster may use."""
-        shake(
+        run_handshake(
             side("dialer", identity(), secrets=(b"",)),
             side("listener", identity("s1r1"), secrets=(b"",)),
         )
 
-    def test_identity_is_that_of_the_moment(self) -> None:
+    def test_identity_is_current(self) -> None:
         """The identity is read when it is sent, not when the handshake is created."""
         leads = [False]
         listener = Handshake(
@@ -187,12 +187,12 @@ class HandshakeTests(SynchronousTestCase):
             lambda: identity("s1r1", leads=leads[0]),
             "b",
             SECRETS,
-            lambda theirs: None,
+            lambda remote: None,
         )
         leads[0] = True
         dialer = side("dialer", identity())
 
-        shake(dialer, listener)
+        run_handshake(dialer, listener)
 
         assert dialer.peer is not None
         self.assertTrue(dialer.peer.leads)
@@ -201,13 +201,13 @@ class HandshakeTests(SynchronousTestCase):
         """Hosts at adjacent steps of a secret rotation accept each other."""
         steps = [(b"old",), (b"old", b"new"), (b"new", b"old"), (b"new",)]
         for before, after in pairwise(steps):
-            for mine, theirs in ((before, after), (after, before)):
-                shake(
-                    side("dialer", identity(), secrets=mine),
-                    side("listener", identity("s1r1"), secrets=theirs),
+            for local, remote in ((before, after), (after, before)):
+                run_handshake(
+                    side("dialer", identity(), secrets=local),
+                    side("listener", identity("s1r1"), secrets=remote),
                 )
-        with self.assertRaises(HelloRefused):
-            shake(
+        with self.assertRaises(HandshakeError):
+            run_handshake(
                 side("dialer", identity(), secrets=steps[0]),
                 side("listener", identity("s1r1"), secrets=steps[-1]),
             )
@@ -216,8 +216,8 @@ class HandshakeTests(SynchronousTestCase):
         """Each side rejects a peer that does not know the secret."""
         dialer = side("dialer", identity(), secrets=(b"other",))
         listener = side("listener", identity("s1r1"))
-        with self.assertRaises(HelloRefused) as raised:
-            shake(dialer, listener)
+        with self.assertRaises(HandshakeError) as raised:
+            run_handshake(dialer, listener)
         self.assertEqual(str(raised.exception), "the secret differs from the one here")
         self.assertFalse(listener.done)
 
@@ -228,24 +228,24 @@ class HandshakeTests(SynchronousTestCase):
         assert hello is not None
         proof = dialer.receive(hello)
         assert proof is not None
-        self.assertRaises(HelloRefused, dialer.receive, proof)
+        self.assertRaises(HandshakeError, dialer.receive, proof)
         self.assertFalse(dialer.done)
 
-    def test_captured_lines_are_of_no_use(self) -> None:
+    def test_replay_is_rejected(self) -> None:
         """Lines that are replayed from an earlier connection are rejected."""
-        said = shake(
+        sent = run_handshake(
             side("dialer", identity(), challenge="1"),
             side("listener", identity("s1r1"), challenge="2"),
         )
 
         listener = side("listener", identity("s1r1"), challenge="3")
-        listener.receive(said[0])
-        self.assertRaises(HelloRefused, listener.receive, said[2])
+        listener.receive(sent[0])
+        self.assertRaises(HandshakeError, listener.receive, sent[2])
 
         dialer = side("dialer", identity(), challenge="4")
         dialer.start()
-        dialer.receive(said[1])
-        self.assertRaises(HelloRefused, dialer.receive, said[3])
+        dialer.receive(sent[1])
+        self.assertRaises(HandshakeError, dialer.receive, sent[3])
 
     def test_proofs_cannot_be_reflected(self) -> None:
         """A dialer's own proof, sent back to it, proves nothing."""
@@ -256,7 +256,7 @@ class HandshakeTests(SynchronousTestCase):
         proof = dialer.receive(hello)
         assert proof is not None
 
-        self.assertRaises(HelloRefused, dialer.receive, proof)
+        self.assertRaises(HandshakeError, dialer.receive, proof)
 
     def test_changed_hello_breaks_the_proof(self) -> None:
         """A hello that is modified in transit invalidates the proof."""
@@ -269,35 +269,37 @@ class HandshakeTests(SynchronousTestCase):
         proof = dialer.receive(hello)
         assert proof is not None
 
-        self.assertRaises(HelloRefused, listener.receive, proof)
+        self.assertRaises(HandshakeError, listener.receive, proof)
 
     def test_garbage(self) -> None:
         """Garbage never completes a handshake, and errors are short and printable."""
-        said = shake(side("dialer", identity()), side("listener", identity("s1r1")))
-        for line in lines_like([said[0], said[2]], count=10_000):
+        sent = run_handshake(
+            side("dialer", identity()), side("listener", identity("s1r1"))
+        )
+        for line in lines_like([sent[0], sent[2]], count=10_000):
             listener = side("listener", identity("s1r1"))
             try:
                 listener.receive(line)
                 listener.receive(line)
-            except HelloRefused as refused:
-                self.assertTrue(str(refused).isprintable(), line)
-                self.assertLess(len(str(refused)), 400)
+            except HandshakeError as error:
+                self.assertTrue(str(error).isprintable(), line)
+                self.assertLess(len(str(error)), 400)
             self.assertFalse(listener.done)
 
 
 class MismatchTests(SynchronousTestCase):
     """Mismatched identities, and the messages that describe them."""
 
-    def refusal(self, theirs: Identity, *, dialled: str | None = None) -> str:
+    def refusal(self, remote: Identity, *, dialled: str | None = None) -> str:
         listener = side("listener", identity("s1r1"), dialled=dialled)
-        with self.assertRaises(HelloRefused) as raised:
-            shake(side("dialer", theirs), listener)
+        with self.assertRaises(HandshakeError) as raised:
+            run_handshake(side("dialer", remote), listener)
         self.assertIsNone(listener.peer)
         return str(raised.exception)
 
-    def test_each_difference_is_told(self) -> None:
+    def test_each_difference_is_reported(self) -> None:
         """The message names the field that differs, and both values."""
-        for fields, says in [
+        for fields, expected in [
             ({"cluster": "shop"}, 'cluster "shop", here "demo"'),
             ({"group": "s2"}, 'group "s2", here "s1"'),
             (
@@ -308,7 +310,7 @@ class MismatchTests(SynchronousTestCase):
             ({"replica": "s1r1"}, "s1r1 runs elsewhere too"),
         ]:
             self.assertEqual(
-                self.refusal(identity(**{"replica": "s1r0", **fields})), says
+                self.refusal(identity(**{"replica": "s1r0", **fields})), expected
             )
         self.assertEqual(
             self.refusal(identity(), dialled="s1r2"),
@@ -317,21 +319,21 @@ class MismatchTests(SynchronousTestCase):
 
     def test_groups_that_were_formed_apart(self) -> None:
         """Group ids are compared only if both sides have one."""
-        mine = identity("s1r1", group_id="g1", founders={"s1r1": "f1"})
-        self.assertIsNone(peer_mismatch(mine, identity(), None))
+        local = identity("s1r1", group_id="g1", founders={"s1r1": "f1"})
+        self.assertIsNone(peer_mismatch(local, identity(), None))
         self.assertEqual(
-            peer_mismatch(mine, identity(group_id="g2"), None),
+            peer_mismatch(local, identity(group_id="g2"), None),
             'group id "g2", here "g1"',
         )
         # The founders may differ, because they change whenever a file is replaced.
         other = identity(founders={"s1r1": "f2"})
-        self.assertIsNone(peer_mismatch(mine, other, None))
+        self.assertIsNone(peer_mismatch(local, other, None))
 
     def test_another_version(self) -> None:
         """An unknown handshake version is reported, whatever the hello contains."""
         listener = side("listener", identity("s1r1"))
         hello = b'{"hello":{"new":1},"version":2,"more":[]}'
-        with self.assertRaises(HelloRefused) as raised:
+        with self.assertRaises(HandshakeError) as raised:
             listener.receive(hello)
         self.assertEqual(str(raised.exception), "protocol version 2, here 1")
 
@@ -344,11 +346,11 @@ class MismatchTests(SynchronousTestCase):
         """A supervisor's hello is recognised, and garbage never raises."""
         peers = side("dialer", identity()).start()
         line = side("dialer", identity(purpose="supervisor")).start()
-        self.assertTrue(is_supervisors_hello(line))
-        self.assertFalse(is_supervisors_hello(peers))
-        self.assertFalse(is_supervisors_hello(line.replace(b"s1r0", b"s1\xff")))
+        self.assertTrue(is_supervisor_hello(line))
+        self.assertFalse(is_supervisor_hello(peers))
+        self.assertFalse(is_supervisor_hello(line.replace(b"s1r0", b"s1\xff")))
         for other in lines_like([line, peers], count=10_000):
-            is_supervisors_hello(other)
+            is_supervisor_hello(other)
 
     def test_first_lines(self) -> None:
         """A hello is distinguished from a client's request."""

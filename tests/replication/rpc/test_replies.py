@@ -3,7 +3,7 @@ from __future__ import annotations
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.replication.rpc.replies import (
     BadReply,
     decode_reply,
@@ -34,7 +34,7 @@ class ReplyTests(SynchronousTestCase):
 
     def test_error(self) -> None:
         """An error keeps its code, its message and its details."""
-        line = encode_error(None, Refused("not_leader", "não\n", {"leader": None}))
+        line = encode_error(None, ApiError("not_leader", "não\n", {"leader": None}))
 
         self.assertNotIn(b"\n", line)
         reply = decode_reply(line)
@@ -74,7 +74,7 @@ class ReplyTests(SynchronousTestCase):
         """Any bytes either decode to a reply or raise BadReply."""
         samples = [
             encode_ok(1, {"a": [1, {"b": None}]}),
-            encode_error(None, Refused("timeout", "?", {"x": [1]})),
+            encode_error(None, ApiError("timeout", "?", {"x": [1]})),
             encode_event("w", {"revision": 1}),
         ]
         for line in [b"", b"{}", b'{"id":1}', *lines_like(samples, count=10_000)]:

@@ -8,15 +8,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import INTEGER_MAX, JSON_DEPTH_MAX, JSON_SIGNS_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX, JSON_DEPTH_MAX
 from cartnet.replication.rpc.requests import (
-    BadLine,
+    InvalidRequest,
     Request,
     decode_request,
     encode_request,
 )
-from cartnet.replication.rpc.strict_json import read_exactly
+from cartnet.replication.rpc.strict_json import parse_strictly
 from cartnet.shop.api.definitions import decode_arguments
 from tests.replication.rpc.garbage import lines_like
 
@@ -54,11 +54,11 @@ def outcome(line: bytes) -> tuple[Any, ...]:
     """Return a line's validated fields and arguments, or its id and error code."""
     try:
         request = decode_request(line)
-    except BadLine as bad:
-        return (bad.id, bad.refused.code)
+    except InvalidRequest as bad:
+        return (bad.id, bad.error.code)
     try:
         arguments = decode_arguments(request.call, request.args, trusted=False)
-    except Refused as refused:
+    except ApiError as refused:
         return (request.id, refused.code)
     return (*parsed(request).items(), arguments)
 
@@ -115,17 +115,19 @@ class RequestTests(SynchronousTestCase):
 class BadLineTests(SynchronousTestCase):
     """Invalid lines get ``bad_request``, with their id if it is usable."""
 
-    def assert_bad(self, line: bytes, request_id: int | str | None, says: str) -> None:
-        with self.assertRaises(BadLine) as raised:
+    def assert_bad(
+        self, line: bytes, request_id: int | str | None, expected: str
+    ) -> None:
+        with self.assertRaises(InvalidRequest) as raised:
             decode_request(line)
         self.assertEqual(raised.exception.id, request_id, line[:80])
         self.assertEqual(raised.exception.refused.code, "bad_request")
-        self.assertIn(says, raised.exception.refused.message)
+        self.assertIn(expected, raised.exception.refused.message)
         self.assertLess(len(raised.exception.refused.message), 300)
 
     def test_what_is_no_json_object(self) -> None:
         """A line that is not a JSON object gets an error without an id."""
-        for line, says in [
+        for line, expected in [
             (b"", "not JSON"),
             (b"hello", "not JSON"),
             (b'{"id": 1, "call": "pi', "not JSON"),
@@ -145,12 +147,12 @@ class BadLineTests(SynchronousTestCase):
             (b"[1]", "an object, not a list"),
             (b'"x"', 'an object, not "x"'),
         ]:
-            self.assert_bad(line, None, says)
+            self.assert_bad(line, None, expected)
 
     def test_what_is_no_request(self) -> None:
         """An error keeps the request's id, however wrong the other fields are."""
         deep = JSON_DEPTH_MAX + 1
-        for rest, says in [
+        for rest, expected in [
             (b"", "call is missing"),
             (b', "call": 5', "call must be"),
             (b', "call": ""', "call must be"),
@@ -181,8 +183,8 @@ class BadLineTests(SynchronousTestCase):
             (b', "more": ' + b"9" * 5_000, "beyond"),
             (b', "more": 1e999', "too large"),
         ]:
-            self.assert_bad(b'{"id": 7' + rest + b"}", 7, says)
-            self.assert_bad(b'{"id": "x:y"' + rest + b"}", "x:y", says)
+            self.assert_bad(b'{"id": 7' + rest + b"}", 7, expected)
+            self.assert_bad(b'{"id": "x:y"' + rest + b"}", "x:y", expected)
 
     def test_ids_that_nobody_can_use(self) -> None:
         """An invalid id is replaced by null in the error."""
@@ -192,7 +194,7 @@ class BadLineTests(SynchronousTestCase):
             b'1, "id": 1', b'1, "i\\u0064": 2',
         ]:  # fmt: skip
             line = b'{"id": ' + given_id + b', "call": "ping"}'
-            with self.assertRaises(BadLine) as raised:
+            with self.assertRaises(InvalidRequest) as raised:
                 decode_request(line)
             self.assertIsNone(raised.exception.id, line)
         self.assert_bad(b'{"call": "ping"}', None, "id is missing")
@@ -205,11 +207,11 @@ class BadLineTests(SynchronousTestCase):
         brackets = b'{"id": 7, "call": "ping", "key": "' + b"[{" * 30 + b'"}'
         self.assertEqual(decode_request(brackets).key, "[{" * 30)
 
-    def test_strangers_are_quoted_briefly(self) -> None:
+    def test_input_is_quoted_briefly(self) -> None:
         """An error quotes only a little of the input, in printable ASCII."""
         for name in ["\x1b[31m\r\x7f\x85", "x" * 100_000, "\u202e\ud83d\ude00"]:
             line = json.dumps({"id": 7, "call": "ping", name: 1}).encode()
-            with self.assertRaises(BadLine) as raised:
+            with self.assertRaises(InvalidRequest) as raised:
                 decode_request(line)
             message = raised.exception.refused.message
             self.assertTrue(message.isascii())
@@ -228,7 +230,7 @@ class GarbageTests(SynchronousTestCase):
             refused += rest[0] in ("bad_request", "forbidden")
         self.assertGreater(refused, 5_000)
 
-    def test_fast_way_takes_nothing_else(self) -> None:
+    def test_fast_and_strict_paths_agree(self) -> None:
         """The fast path and the strict path give the same result."""
         taken = 0
         for line in lines_like(SAMPLES, count=10_000, seed=8):
@@ -245,27 +247,27 @@ class GarbageTests(SynchronousTestCase):
     @given(st.binary(max_size=200))
     def test_bytes_never_break_it(self, line: bytes) -> None:
         """Random bytes raise only the expected exception."""
-        self.assertRaises(BadLine, decode_request, line)
+        self.assertRaises(InvalidRequest, decode_request, line)
 
 
-class ExactTests(SynchronousTestCase):
+class StrictParserTests(SynchronousTestCase):
     """The strict parser by itself."""
 
     @given(values)
     def test_reads_what_json_reads(self, value: Any) -> None:
         """Valid JSON is parsed to the same value as by the json module."""
-        exact = read_exactly(json.dumps(value).encode())
+        result = parse_strictly(json.dumps(value).encode())
 
-        self.assertEqual((exact.value, exact.fault), (value, None))
+        self.assertEqual((result.value, result.fault), (value, None))
 
-    def test_no_value_is_made_of_too_many(self) -> None:
+    def test_too_many_values(self) -> None:
         """A line with too many values is rejected, and only its id is parsed."""
         for value in [b"{}", b"[]", b"1", b'""', b'{"a":1,"a":1}', b'"\\n"']:
-            values = b",".join([value] * JSON_SIGNS_MAX)
-            exact = read_exactly(b'{"args":{"a":[' + values + b']},"id":7}')
+            values = b",".join([value] * JSON_DELIMITERS_MAX)
+            result = parse_strictly(b'{"args":{"a":[' + values + b']},"id":7}')
 
-            self.assertEqual(exact.value, {"id": 7})
-            self.assertIn("quotes, commas and brackets", str(exact.fault))
+            self.assertEqual(result.value, {"id": 7})
+            self.assertIn("quotes, commas and brackets", str(result.fault))
 
     def test_bad_lines_are_not_slow(self) -> None:
         """Pathological lines are parsed in linear time."""
@@ -276,4 +278,4 @@ class ExactTests(SynchronousTestCase):
             b"{" + b'"a":1,' * size + b'"a":1}',
             b'{"id":' + b"9" * size + b"}",
         ]:
-            self.assertRaises(BadLine, decode_request, line)
+            self.assertRaises(InvalidRequest, decode_request, line)

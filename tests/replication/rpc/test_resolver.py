@@ -13,8 +13,8 @@ from twisted.internet.error import DNSLookupError
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import LOOK_UP_SECONDS_MAX
-from cartnet.replication.rpc.resolver import Names, find_here
+from cartnet.base.limits import RESOLVE_SECONDS_MAX
+from cartnet.replication.rpc.resolver import HostResolver, find_local_hosts
 
 HERE: Final = ("203.0.113.1", "::1", "127.0.0.1")
 """The addresses of a local name, including one that is not local (RFC 5737)."""
@@ -22,11 +22,11 @@ HERE: Final = ("203.0.113.1", "::1", "127.0.0.1")
 ELSEWHERE: Final = ("203.0.113.2",)
 
 
-HEARD_SECONDS_MAX = 60.0
+THREAD_SECONDS_MAX = 60.0
 """A lookup thread that takes longer than this is considered hung."""
 
 
-class Server:
+class FakeNameServer:
     """A fake name server.
 
     :ivar known: the addresses that it returns, by name.
@@ -37,68 +37,68 @@ class Server:
     def __init__(self, **known: Sequence[str]) -> None:
         self.known = known
         self.silent: set[str] = set()
-        self.asked: list[str] = []
-        self._speaks = Event()
+        self.queries: list[str] = []
+        self._unblocked = Event()
 
     def look_up(self, host: str) -> Sequence[str]:
-        self.asked.append(host)
+        self.queries.append(host)
         if host in self.silent:
-            self._speaks.wait()
+            self._unblocked.wait()
         if host not in self.known:
             raise OSError("no such name")
         return self.known[host]
 
-    def speak(self) -> None:
-        self._speaks.set()
+    def unblock(self) -> None:
+        self._unblocked.set()
 
 
-class Loop(Clock):
+class FakeReactor(Clock):
     """A fake reactor with a clock, and a queue for ``callFromThread``."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._asked: SimpleQueue[Callable[[], None]] = SimpleQueue()
+        self._calls: SimpleQueue[Callable[[], None]] = SimpleQueue()
 
     def callFromThread(  # noqa: N802 # Twisted's name
         self, function: Callable[..., None], *args: Any
     ) -> None:
-        self._asked.put(partial(function, *args))
+        self._calls.put(partial(function, *args))
 
-    def hear(self) -> None:
+    def run_next_call(self) -> None:
         """Wait for the next call from a thread, and run it."""
-        self._asked.get(timeout=HEARD_SECONDS_MAX)()
+        self._calls.get(timeout=THREAD_SECONDS_MAX)()
 
 
-class NamesTests(SynchronousTestCase):
+class HostResolverTests(SynchronousTestCase):
     """Resolving names while the reactor runs."""
 
     def setUp(self) -> None:
-        self.server = Server(shop=("203.0.113.1", "2001:db8::1"))
-        self.addCleanup(self.server.speak)
-        self.loop = Loop()
-        self.names = Names(self.loop, self.server.look_up)
+        self.server = FakeNameServer(shop=("203.0.113.1", "2001:db8::1"))
+        self.addCleanup(self.server.unblock)
+        self.loop = FakeReactor()
+        self.names = HostResolver(self.loop, self.server.look_up)
 
     def addresses(self, host: str) -> Sequence[str]:
         """Resolve a name, and wait for the result."""
-        asked = self.names.addresses(host)
-        self.loop.hear()
-        return self.successResultOf(asked)
+        deferred = self.names.addresses(host)
+        self.loop.run_next_call()
+        return self.successResultOf(deferred)
 
     def test_addresses(self) -> None:
         """A name resolves to all its addresses, and an IP address to itself."""
         self.assertEqual(self.addresses("shop"), self.server.known["shop"])
         for address in ("203.0.113.7", "2001:db8::7"):
-            asked = self.names.addresses(address)
-            self.assertEqual(self.successResultOf(asked), (address,))
-        self.assertEqual(self.server.asked, ["shop"])
+            deferred = self.names.addresses(address)
+            self.assertEqual(self.successResultOf(deferred), (address,))
+        self.assertEqual(self.server.queries, ["shop"])
 
     def test_unknown(self) -> None:
         """A failed lookup is not cached."""
         for _ in range(2):
-            asked = self.names.addresses("nobody")
-            self.loop.hear()
-            self.failureResultOf(asked, DNSLookupError)
-        self.assertEqual(self.server.asked, ["nobody"] * 2)
+            deferred = self.names.addresses("nobody")
+            self.loop.run_next_call()
+            self.failureResultOf(deferred, DNSLookupError)
+        self.assertEqual(self.server.queries, ["nobody"] * 2)
 
     def test_silence(self) -> None:
         """A hung lookup is shared, and its callers get the last known addresses."""
@@ -107,7 +107,7 @@ class NamesTests(SynchronousTestCase):
         waiting = [self.names.addresses("shop") for _ in range(100)]
         absent = self.names.addresses("absent")
 
-        self.loop.advance(LOOK_UP_SECONDS_MAX)
+        self.loop.advance(RESOLVE_SECONDS_MAX)
 
         for each in (*waiting, self.names.addresses("shop")):
             self.assertEqual(self.successResultOf(each), last)
@@ -115,12 +115,12 @@ class NamesTests(SynchronousTestCase):
             self.failureResultOf(each, DNSLookupError)
         self.server.silent = set()
         self.server.known = {"shop": ("203.0.113.9",), "absent": ("203.0.113.8",)}
-        self.server.speak()
+        self.server.unblock()
         for _ in range(2):
-            self.loop.hear()
+            self.loop.run_next_call()
         self.assertEqual(self.addresses("shop"), ("203.0.113.9",))
         self.assertEqual(self.addresses("absent"), ("203.0.113.8",))
-        self.assertEqual(len(self.server.asked), 5)
+        self.assertEqual(len(self.server.queries), 5)
 
     def test_cancelled(self) -> None:
         """Cancelling one caller does not affect the others."""
@@ -129,25 +129,25 @@ class NamesTests(SynchronousTestCase):
 
         gone.cancel()
         self.failureResultOf(gone, CancelledError)
-        self.server.speak()
-        self.loop.hear()
+        self.server.unblock()
+        self.loop.run_next_call()
 
         self.assertEqual(self.successResultOf(patient), self.server.known["shop"])
         self.assertEqual(self.loop.getDelayedCalls(), [])
 
 
-class FindHereTests(SynchronousTestCase):
+class FindLocalHostsTests(SynchronousTestCase):
     """Finding at start-up which host names refer to this machine."""
 
     def setUp(self) -> None:
-        self.server = Server(here=HERE, elsewhere=ELSEWHERE, six=("::1",))
-        self.addCleanup(self.server.speak)
+        self.server = FakeNameServer(here=HERE, elsewhere=ELSEWHERE, six=("::1",))
+        self.addCleanup(self.server.unblock)
         self.waited: list[Sequence[str]] = []
 
     def find(
         self, *hosts: str, wait: Callable[[Sequence[str]], None] | None = None
     ) -> dict[str, str]:
-        return find_here(hosts, wait or self.waited.append, self.server.look_up)
+        return find_local_hosts(hosts, wait or self.waited.append, self.server.look_up)
 
     def test_addresses_here(self) -> None:
         """Each local host gets an address to listen on, preferably IPv4."""

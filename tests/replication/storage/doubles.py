@@ -15,17 +15,17 @@ from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage import join_marker
-from cartnet.replication.storage.database import library
+from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.storage import Owner, Storage
-from cartnet.shop.machines.results import Assigned
-from cartnet.shop.machines.state import Group
+from cartnet.shop.machines.results import ShardAssigned
+from cartnet.shop.machines.state import GroupRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk
-    from cartnet.replication.objects.machine import Answer, Machine
+    from cartnet.replication.objects.machine import CommandResult, Machine
 
 # Use the product's SQLite library, because two libraries do not share locks.
-sqlite: Any = importlib.import_module(library()[0])
+sqlite: Any = importlib.import_module(choose_library()[0])
 
 OWNER = Owner(
     cluster="demo",
@@ -46,14 +46,16 @@ class Contents(msgspec.Struct, frozen=True):
 class Till:
     """A state machine that sums and counts its commands, which are JSON integers."""
 
-    kinds = (Group, Contents)
+    kinds = (GroupRow, Contents)
 
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         amount = int(bytes(payload))
         held = tables.get(Contents, 1)
         assert held is not None
         tables.put(Contents(1, held.sum + amount, held.commands + 1))
-        return Assigned(shard=f"{index}:{amount}")
+        return ShardAssigned(shard=f"{index}:{amount}")
 
 
 def till(cursor: Cursor) -> tuple[int, int]:
@@ -122,13 +124,13 @@ class InlineDisk:
         self.workers.append(worker)
         return worker
 
-    def mark(self, path: Path, epoch: int) -> None:
+    def write_join_marker(self, path: Path, epoch: int) -> None:
         join_marker.write(path, epoch)
 
-    def marked(self, path: Path) -> int | None:
+    def read_join_marker(self, path: Path) -> int | None:
         return join_marker.read(path)
 
-    def rest(self) -> None:
+    def yield_to_threads(self) -> None:
         """Do nothing, because there is only one thread."""
 
 

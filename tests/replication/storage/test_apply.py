@@ -17,26 +17,31 @@ from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import digest, owner, schema
-from cartnet.replication.storage.storage import Recovered, Storage, Write, Written
+from cartnet.replication.storage.storage import (
+    RecoveredState,
+    Storage,
+    Write,
+    WriteResult,
+)
 from cartnet.shop.machines.commands import (
     AddToCart,
     BeginCheckout,
     Command,
     CreateAccount,
-    Found,
+    InitGroup,
     OpenSession,
-    Stamped,
+    TimestampedCommand,
 )
 from tests.replication.storage.doubles import InlineDisk, entry, read_flushed, storage
 
 
-def upgrading(version: int) -> bytes:
+def upgrade_command(version: int) -> bytes:
     return b'{"upgrade":%d}' % version
 
 
-UPGRADE = upgrading(versions.NEWEST)
+UPGRADE = upgrade_command(versions.NEWEST)
 SHOPPING: tuple[Command, ...] = (
-    Found("feed"),
+    InitGroup("feed"),
     CreateAccount("ada", "hash", None),
     OpenSession("ada", "hash", "session"),
     AddToCart("session", None, "A", 1),
@@ -44,7 +49,7 @@ SHOPPING: tuple[Command, ...] = (
 
 
 def commands(*made: Command, first: int = 1) -> tuple[Entry, ...]:
-    encoded = [msgspec.json.encode(Stamped(7, command)) for command in made]
+    encoded = [msgspec.json.encode(TimestampedCommand(7, command)) for command in made]
     return tuple(entry(at, 1, line) for at, line in enumerate(encoded, first))
 
 
@@ -60,7 +65,7 @@ def version(cursor: Cursor) -> int:
     return group.version(Tables(cursor))
 
 
-class ApplyingTests(SynchronousTestCase):
+class MigrationTests(SynchronousTestCase):
     """A shard replica before and after a migration."""
 
     def setUp(self) -> None:
@@ -68,45 +73,45 @@ class ApplyingTests(SynchronousTestCase):
         self.folder.mkdir()
         self.store, self.recovered = self.opened("s1r0")
 
-    def opened(self, name: str) -> tuple[Storage, Recovered]:
+    def opened(self, name: str) -> tuple[Storage, RecoveredState]:
         store = storage(self.folder / f"{name}.db", InlineDisk(), machine_for("shard"))
         recovered = self.successResultOf(store.open())
         self.addCleanup(store.close)
         return store, recovered
 
-    def apply(self, *entries: Entry, store: Storage | None = None) -> Written:
+    def apply(self, *entries: Entry, store: Storage | None = None) -> WriteResult:
         write = Write(HardState(1), entries, entries[-1].index, flush=True)
         return self.successResultOf((store or self.store).write(write))
 
     def read(self, query: Any, store: Storage | None = None) -> Any:
         return self.successResultOf(read_flushed(store or self.store, query))
 
-    def assert_sound(self, store: Storage | None = None) -> None:
+    def assert_intact(self, store: Storage | None = None) -> None:
         """Assert that a scrub finds the tables equal to their digest."""
-        found = self.successResultOf((store or self.store).recount())
+        found = self.successResultOf((store or self.store).scrub())
         self.assertIsNone(found.difference)
 
     def order(self, index: int) -> None:
         """Begin an order that sets a column added by a migration."""
         self.apply(*commands(BeginCheckout("session", None, None, 1), first=index))
 
-    def test_begins_as_the_first_release(self) -> None:
+    def test_new_database_has_the_first_schema(self) -> None:
         self.assertEqual(self.recovered.version, versions.FIRST)
         self.assertEqual(self.read(rows("machine")), [(1, None, 0)])
 
-    def test_upgrade(self) -> None:
+    def test_migration_adds_columns_that_the_digest_covers(self) -> None:
         self.apply(*commands(*SHOPPING))
         written = self.apply(entry(5, 1, UPGRADE))
         self.assertEqual(written.version, versions.NEWEST)
-        self.assert_sound()
+        self.assert_intact()
 
         self.order(6)
 
         (order,) = self.read(rows("orders"))
         self.assertEqual(order[:8], (6, "feed-6", "ada", None, None, None, None, 1))
-        self.assert_sound()
+        self.assert_intact()
 
-    def test_twice(self) -> None:
+    def test_repeated_migration_changes_nothing(self) -> None:
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         before = self.read(digest.digest_at)[1]
 
@@ -114,7 +119,7 @@ class ApplyingTests(SynchronousTestCase):
 
         self.assertEqual(self.read(digest.digest_at), (6, before))
 
-    def test_rows_from_before(self) -> None:
+    def test_added_columns_do_not_change_row_hashes(self) -> None:
         self.apply(*commands(*SHOPPING, BeginCheckout("session", None, None)))
         orders = self.read(rows("orders"))
         self.apply(entry(6, 1, UPGRADE))
@@ -129,22 +134,22 @@ class ApplyingTests(SynchronousTestCase):
             digest.row_hash(new), digest.row_hash(changed), "0 is a value"
         )
 
-    def test_one_version_after_the_other(self) -> None:
+    def test_stepwise_and_direct_migration_agree(self) -> None:
         steps = range(versions.FIRST + 1, versions.NEWEST + 1)
         other, _ = self.opened("other")
         self.apply(*commands(*SHOPPING))
         self.apply(*commands(*SHOPPING), store=other)
         for index, step in enumerate(steps, len(SHOPPING) + 1):
             whole = versions.NEWEST if step == steps[-1] else versions.FIRST
-            self.apply(entry(index, 1, upgrading(whole)))
-            self.apply(entry(index, 1, upgrading(step)), store=other)
+            self.apply(entry(index, 1, upgrade_command(whole)))
+            self.apply(entry(index, 1, upgrade_command(step)), store=other)
 
         self.assertEqual(
             self.read(digest.digest_at), self.read(digest.digest_at, other)
         )
         self.assertEqual(self.read(columns), self.read(columns, other))
 
-    def test_restart(self) -> None:
+    def test_migrated_database_reopens(self) -> None:
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         self.order(6)
         self.successResultOf(self.store.close())
@@ -152,9 +157,9 @@ class ApplyingTests(SynchronousTestCase):
         self.store, recovered = self.opened("s1r0")
 
         self.assertEqual(recovered.version, versions.NEWEST)
-        self.assert_sound()
+        self.assert_intact()
 
-    def test_snapshot(self) -> None:
+    def test_snapshot_migrates_a_lagging_replica(self) -> None:
         self.apply(*commands(*SHOPPING), entry(5, 1, UPGRADE))
         self.order(6)
         copy = self.successResultOf(self.store.snapshot())
@@ -172,11 +177,11 @@ class ApplyingTests(SynchronousTestCase):
         for table in ("machine", "orders", "accounts"):
             self.assertEqual(self.read(rows(table), behind), self.read(rows(table)))
         self.assertEqual(self.read(version, behind), versions.NEWEST)
-        self.assert_sound(behind)
+        self.assert_intact(behind)
         self.successResultOf(behind.close())
         self.opened("behind")
 
-    def test_columns(self) -> None:
+    def test_columns_match_the_struct_fields_in_order(self) -> None:
         self.apply(entry(1, 1, UPGRADE))
 
         found = self.read(columns)
@@ -196,7 +201,7 @@ def columns(cursor: Cursor) -> dict[str, list[str]]:
 
 
 class FormatTests(SynchronousTestCase):
-    def test_an_older_file(self) -> None:
+    def test_opening_an_older_file_updates_only_its_format(self) -> None:
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())

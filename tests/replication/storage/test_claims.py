@@ -15,7 +15,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet.replication.storage import join_marker
-from cartnet.replication.storage.lock import FileLock, Held
+from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import save, save_founders
 from cartnet.replication.storage.storage import Owner, StartError, Write
 from tests.replication.storage.doubles import OWNER, InlineDisk, sqlite, storage
@@ -39,14 +39,14 @@ class ClaimCase(SynchronousTestCase):
         self.folder = Path(self.mktemp())
         self.path = self.folder / "s1r0.db"
 
-    def made(self, owner: Owner = OWNER) -> None:
+    def create_database(self, owner: Owner = OWNER) -> None:
         """Create and close a database that belongs to ``owner``."""
         store = storage(self.path, InlineDisk(), owner=owner)
         store.claim()
         self.successResultOf(store.open())
         self.successResultOf(store.close())
 
-    def refused(self, owner: Owner = OWNER) -> str:
+    def claim_error(self, owner: Owner = OWNER) -> str:
         """Assert that the claim fails, and return the error message."""
         store = storage(self.path, InlineDisk(), owner=owner)
         line = str(self.assertRaises(StartError, store.claim))
@@ -55,7 +55,7 @@ class ClaimCase(SynchronousTestCase):
         self.successResultOf(store.close())
         return line
 
-    def claimed(self, owner: Owner = OWNER) -> None:
+    def assert_claimable(self, owner: Owner = OWNER) -> None:
         """Claim the database and release it again."""
         store = storage(self.path, InlineDisk(), owner=owner)
         store.claim()
@@ -63,13 +63,13 @@ class ClaimCase(SynchronousTestCase):
 
 
 class ClaimTests(ClaimCase):
-    def test_the_folder_is_made(self) -> None:
-        self.claimed()
+    def test_claim_creates_a_private_folder_but_no_database(self) -> None:
+        self.assert_claimable()
 
         self.assertEqual(stat.S_IMODE(self.folder.stat().st_mode), 0o700)
         self.assertFalse(self.path.exists())
 
-    def test_the_folder_outlasts_a_power_cut(self) -> None:
+    def test_new_folders_are_synced_in_their_parents(self) -> None:
         self.path = self.folder / "deeper" / "s1r0.db"
         synced: list[int] = []
         sync = os.fsync
@@ -80,25 +80,25 @@ class ClaimTests(ClaimCase):
 
         self.patch(os, "fsync", fsync)
 
-        self.claimed()
+        self.assert_claimable()
 
         above = (self.folder.parent, self.folder)
         self.assertEqual({folder.stat().st_ino for folder in above}, {*synced})
 
-    def test_its_own_file(self) -> None:
-        self.made()
+    def test_own_database_can_be_claimed_repeatedly(self) -> None:
+        self.create_database()
 
-        self.claimed()
-        self.claimed()
+        self.assert_claimable()
+        self.assert_claimable()
 
-    def test_an_empty_file(self) -> None:
+    def test_empty_file_counts_as_a_new_database(self) -> None:
         self.folder.mkdir()
         self.path.touch()
 
-        self.claimed()
+        self.assert_claimable()
 
-    def test_another_replica(self) -> None:
-        for number, (theirs, who) in enumerate(
+    def test_database_of_another_replica_is_rejected(self) -> None:
+        for number, (other_owner, description) in enumerate(
             (
                 (replace(OWNER, replica="s1r1"), "s1r1 of group s1 in cluster demo"),
                 (replace(OWNER, group="s2"), "s1r0 of group s2 in cluster demo"),
@@ -106,17 +106,19 @@ class ClaimTests(ClaimCase):
             )
         ):
             self.path = self.folder / f"{number}.db"
-            self.made(theirs)
+            self.create_database(other_owner)
 
-            line = self.refused()
+            line = self.claim_error()
 
-            self.assertIn(f"belongs to replica {who}, not to replica s1r0 of", line)
+            self.assertIn(
+                f"belongs to replica {description}, not to replica s1r0 of", line
+            )
 
-    def test_other_members(self) -> None:
-        self.made()
+    def test_different_members_are_listed_in_the_error(self) -> None:
+        self.create_database()
         members = (("s1r0", "127.0.0.1:5005"), ("s1r2", "127.0.0.1:5007"))
 
-        line = self.refused(replace(OWNER, members=members, members_hash="0"))
+        line = self.claim_error(replace(OWNER, members=members, members_hash="0"))
 
         self.assertIn(
             "s1r1 is 127.0.0.1:5006 there and no member in the configuration", line
@@ -126,123 +128,123 @@ class ClaimTests(ClaimCase):
         )
         self.assertNotIn("127.0.0.1:5005", line)
 
-    def test_more_members_than_founders(self) -> None:
+    def test_extra_members_are_rejected_unless_added_remotely(self) -> None:
         """The group may have added members without this replica, if it could."""
         members = tuple((f"s1r{n}", f"127.0.0.1:{5005 + n}") for n in range(4))
         more = replace(OWNER, members=members, members_hash="0")
         for count, format_, possible in (1, 6, False), (3, 2, False), (2, 6, True):
             self.path = self.folder / f"{count}-{format_}.db"
-            self.made()
+            self.create_database()
             with closing(sqlite.connect(self.path)) as connection, connection:
                 save_founders(connection.cursor(), dict(members[:count]))
                 save(connection.cursor(), "format", str(format_))
 
             if not possible:
-                self.assertIn("s1r3 is no member there", self.refused(more))
+                self.assertIn("s1r3 is no member there", self.claim_error(more))
                 join_marker.write(
                     self.path, 0
                 )  # Marks it as a copy from before a change.
-            self.claimed(more)
+            self.assert_claimable(more)
 
-    def test_under_another_name(self) -> None:
+    def test_renamed_replica_inherits_the_join_marker(self) -> None:
         """Omitting a ``-`` shifts the names, which must not cause a new bootstrap."""
         self.folder.mkdir()
         # This belongs to another shard.
         join_marker.write(self.folder / "s1r1r0.db", 0)
-        self.claimed()
+        self.assert_claimable()
         self.assertIsNone(join_marker.read(self.path))
 
         join_marker.write(self.folder / "s1r3.db", 0)
-        self.claimed()
+        self.assert_claimable()
         self.assertEqual(join_marker.read(self.path), 0)
 
-    def test_members_that_moved(self) -> None:
-        self.made()
+    def test_addresses_may_change_after_the_bootstrap(self) -> None:
+        self.create_database()
         members = (("s1r0", "127.0.0.1:5005"), ("s1r1", "10.0.0.7:5006"))
         moved = replace(OWNER, members=members, members_hash="0")
-        self.assertIn("s1r1 is 127.0.0.1:5006 there", self.refused(moved))
+        self.assertIn("s1r1 is 127.0.0.1:5006 there", self.claim_error(moved))
 
         connection = sqlite.connect(self.path, isolation_level=None)
         save(connection.cursor(), "founders", '{"s1r0": "07", "s1r1": "08"}')
         connection.close()
 
-        self.claimed(moved)
+        self.assert_claimable(moved)
 
-    def test_no_database(self) -> None:
+    def test_non_database_is_rejected_and_untouched(self) -> None:
         self.folder.mkdir()
         self.path.write_bytes(b"once upon a time " * 100)
 
-        self.assertIn("file is not a database", self.refused())
+        self.assertIn("file is not a database", self.claim_error())
         self.assertEqual(self.path.read_bytes(), b"once upon a time " * 100)
 
-    def test_another_programs_database(self) -> None:
+    def test_database_of_another_program_is_rejected(self) -> None:
         self.folder.mkdir()
         connection = sqlite.connect(self.path)
         connection.execute("CREATE TABLE meta (key TEXT, value TEXT)")
         connection.close()
 
-        self.assertIn("not one of cartnet's", self.refused())
+        self.assertIn("not one of cartnet's", self.claim_error())
 
-    def test_a_folder_in_its_place(self) -> None:
+    def test_folder_at_the_database_path_is_rejected(self) -> None:
         self.path.mkdir(parents=True)
 
-        self.assertIn("unable to open database file", self.refused())
+        self.assertIn("unable to open database file", self.claim_error())
 
-    def test_a_newer_format(self) -> None:
-        self.made()
+    def test_newer_format_error_names_its_release(self) -> None:
+        self.create_database()
         connection = sqlite.connect(self.path, isolation_level=None)
         save(connection.cursor(), "format", "9")
         save(connection.cursor(), "release", "7.0.0")
         connection.close()
 
-        line = self.refused()
+        line = self.claim_error()
         self.assertIn("has format 9, this release", line)
         self.assertIn("start it with cartnet 7.0.0", line)
 
-    def test_the_former_format(self) -> None:
-        self.made()
+    def test_obsolete_format_is_not_mistaken_for_damage(self) -> None:
+        self.create_database()
         connection = sqlite.connect(self.path, isolation_level=None)
         connection.execute("UPDATE meta SET value = '1' WHERE key = 'format'")
         connection.execute("DELETE FROM meta WHERE key = 'checksum'")
         connection.close()
 
-        line = self.refused()
+        line = self.claim_error()
         self.assertIn("has format 1, this release", line)
         self.assertIn("start it with the release that made it", line)
 
-    def test_a_damaged_file(self) -> None:
+    def test_damaged_database_can_be_claimed(self) -> None:
         """Damage, even to the owner's name, is left for ``open`` to report."""
-        self.made()
+        self.create_database()
         connection = sqlite.connect(self.path, isolation_level=None)
         connection.execute("UPDATE meta SET value = 's1r1' WHERE key = 'replica'")
         connection.close()
 
-        self.claimed()
+        self.assert_claimable()
 
         self.path.write_bytes(self.path.read_bytes()[:8192])
-        self.claimed()
+        self.assert_claimable()
 
-    def test_an_impossible_folder(self) -> None:
+    def test_unusable_folder_gives_a_one_line_error(self) -> None:
         self.folder.mkdir()
         (self.folder / "file").touch()
         self.path = self.folder / "file" / "s1r0.db"
 
-        line = self.refused()
+        line = self.claim_error()
 
         self.assertIn("cannot be made or written (", line)
         self.assertIn("change `data` in the configuration", line)
 
-    def test_another_program_writes(self) -> None:
-        self.made()
+    def test_busy_database_is_claimed_without_waiting(self) -> None:
+        self.create_database()
         other = sqlite.connect(self.path, isolation_level=None)
         self.addCleanup(other.close)
         other.execute("BEGIN IMMEDIATE")
 
-        self.claimed()
+        self.assert_claimable()
 
     def test_open_checks_too(self) -> None:
         """Opening detects a wrong owner without a claim, as on a simulated disk."""
-        self.made(replace(OWNER, replica="s1r1"))
+        self.create_database(replace(OWNER, replica="s1r1"))
 
         store = storage(self.path, InlineDisk())
 
@@ -257,11 +259,11 @@ class LockTests(ClaimCase):
         store = storage(self.path, InlineDisk())
         store.claim()
 
-        line = self.refused()
+        line = self.claim_error()
 
         self.assertIn(f"pid {os.getpid()} cluster demo replica s1r0", line)
         self.successResultOf(store.close())
-        self.claimed()
+        self.assert_claimable()
 
     def test_a_second_claim_touches_nothing(self) -> None:
         """A failed claim leaves this process's SQLite locks in place.
@@ -274,7 +276,7 @@ class LockTests(ClaimCase):
         self.successResultOf(store.open())
         self.successResultOf(store.write(Write()))
 
-        self.refused()
+        self.claim_error()
 
         leave = (
             "import sqlite3, sys; c = sqlite3.connect(sys.argv[1], timeout=0);"
@@ -299,19 +301,19 @@ class LockTests(ClaimCase):
             assert holder.stdout is not None
             try:
                 self.assertEqual(holder.stdout.readline(), "held\n")
-                self.assertIn(f"pid {holder.pid} ", self.refused())
+                self.assertIn(f"pid {holder.pid} ", self.claim_error())
             finally:
                 holder.send_signal(signal.SIGKILL)
                 holder.wait()
 
-        self.claimed()
+        self.assert_claimable()
 
     def test_a_lock_may_be_taken_again(self) -> None:
         """A released lock can be retaken, and its file names only the latest holder."""
         self.folder.mkdir()
         lock, other = (FileLock(self.folder / "lock") for _ in range(2))
         lock.acquire("a much longer line than the next one")
-        self.assertRaises(Held, other.acquire, "b")
+        self.assertRaises(LockHeldError, other.acquire, "b")
         self.assertFalse(other.held)
 
         lock.release()
@@ -320,5 +322,5 @@ class LockTests(ClaimCase):
 
         self.assertTrue(other.held)
         self.assertEqual((self.folder / "lock").read_text(), "b\n")
-        self.assertEqual(str(self.assertRaises(Held, lock.acquire, "a")), "b")
+        self.assertEqual(str(self.assertRaises(LockHeldError, lock.acquire, "a")), "b")
         other.release()

@@ -9,12 +9,17 @@ from typing import Any
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.raft.messages import HardState, Life
-from cartnet.replication.replica.scrubber import is_disk_trouble
+from cartnet.replication.raft.messages import HardState, Incarnation
+from cartnet.replication.replica.scrubber import is_disk_error
 from cartnet.replication.storage.digest import is_damage
-from cartnet.replication.storage.journal import NULL_COMMAND, Damaged, State, save
+from cartnet.replication.storage.journal import (
+    NULL_COMMAND,
+    Damaged,
+    JournalState,
+    save,
+)
 from cartnet.replication.storage.schema import OWN_TABLES
-from cartnet.replication.storage.storage import Recovered, Write
+from cartnet.replication.storage.storage import RecoveredState, Write
 from tests.replication.storage.doubles import (
     InlineDisk,
     entry,
@@ -23,7 +28,7 @@ from tests.replication.storage.doubles import (
     storage,
 )
 
-FORGOTTEN = "incoming"
+STAGING_TABLE = "incoming"
 """The table that is emptied on opening, so that damage to it does not matter."""
 
 FILE_HEAD_BYTES = 100
@@ -39,7 +44,7 @@ class DamageCase(SynchronousTestCase):
         store = storage(self.path, InlineDisk())
         self.successResultOf(store.open())
         entries = (*numbered(1, 3), entry(4, 2, NULL_COMMAND), entry(5, 2, b"5"))
-        founders, lives = {"s1r0": "07" * 16}, {"s1r1": Life("f1", 1, "now")}
+        founders, lives = {"s1r0": "07" * 16}, {"s1r1": Incarnation("f1", 1, "now")}
         self.successResultOf(
             store.write(
                 Write(HardState(3, "s1r1"), entries, 5, founders=founders, lives=lives)
@@ -47,20 +52,20 @@ class DamageCase(SynchronousTestCase):
         )
         self.successResultOf(store.write(Write(compact_through=2)))
         self.successResultOf(store.close())
-        self.whole = self.path.read_bytes()
+        self.intact_bytes = self.path.read_bytes()
 
-    def opened(self) -> Recovered | Failure:
+    def opened(self) -> RecoveredState | Failure:
         """Open and close the database, and return the state or the failure."""
         store = storage(self.path, InlineDisk())
         outcome: list[Any] = []
         store.open().addBoth(outcome.append)
         self.successResultOf(store.close())
-        recovered: Recovered | Failure = outcome[0]
+        recovered: RecoveredState | Failure = outcome[0]
         return recovered
 
-    def assert_found(self, statement: str) -> None:
+    def assert_detected(self, statement: str) -> None:
         """Assert that the effect of ``statement`` is reported as damage."""
-        self.path.write_bytes(self.whole)
+        self.path.write_bytes(self.intact_bytes)
         connection = sqlite.connect(self.path, isolation_level=None)
         try:
             connection.execute("PRAGMA ignore_check_constraints = ON")
@@ -81,8 +86,8 @@ class DamageCase(SynchronousTestCase):
 
 
 class ColumnTests(DamageCase):
-    def test_every_column(self) -> None:
-        for table in sorted(OWN_TABLES - {FORGOTTEN}):
+    def test_changed_value_or_type_in_any_column_is_detected(self) -> None:
+        for table in sorted(OWN_TABLES - {STAGING_TABLE}):
             # The first column is the key.
             columns = [row[1] for row in self.query(f"PRAGMA table_info({table})")]
             keys = [row[0] for row in self.query(f"SELECT {columns[0]} FROM {table}")]
@@ -95,13 +100,13 @@ class ColumnTests(DamageCase):
                     values.append("CAST(x'ff' AS TEXT)")
                 for value in values:
                     for key in keys:
-                        self.path.write_bytes(self.whole)
-                        self.assert_found(
+                        self.path.write_bytes(self.intact_bytes)
+                        self.assert_detected(
                             f"UPDATE {table} SET {column} = {value}"
                             f" WHERE {columns[0]} = {key!r}"
                         )
 
-    def test_every_row(self) -> None:
+    def test_deleted_row_is_detected(self) -> None:
         for table, rows in {
             "hard_state": "1",
             "log_base": "1",
@@ -109,15 +114,15 @@ class ColumnTests(DamageCase):
             "log": "idx = 3",
             "meta": "key IN ('starts', 'checksum', 'schema', 'format', 'founders')",
         }.items():
-            self.assert_found(f"DELETE FROM {table} WHERE {rows}")
+            self.assert_detected(f"DELETE FROM {table} WHERE {rows}")
 
-    def test_term_in_an_old_entry(self) -> None:
+    def test_changed_term_of_an_old_entry_is_detected(self) -> None:
         """Elections depend on terms, so even old entries are verified."""
-        self.assert_found("UPDATE log SET term = 2 WHERE idx = 3")
+        self.assert_detected("UPDATE log SET term = 2 WHERE idx = 3")
 
-    def test_vote(self) -> None:
-        self.assert_found("UPDATE hard_state SET vote = 's1r0'")
-        self.assert_found("UPDATE hard_state SET vote = NULL")
+    def test_invented_or_lost_vote_is_detected(self) -> None:
+        self.assert_detected("UPDATE hard_state SET vote = 's1r0'")
+        self.assert_detected("UPDATE hard_state SET vote = NULL")
         outcome = self.opened()
         assert isinstance(outcome, Failure)
         self.assertIn(
@@ -128,10 +133,10 @@ class ColumnTests(DamageCase):
     def test_older_hard_state(self) -> None:
         """A stale hard state with a valid checksum is detected by comparing the log."""
         for state in (
-            State(HardState(1), 5, 5),  # Behind the log's term, 2.
-            State(HardState(3, "s1r1"), 1, 1),  # Behind the log's base, 2.
+            JournalState(HardState(1), 5, 5),  # Behind the log's term, 2.
+            JournalState(HardState(3, "s1r1"), 1, 1),  # Behind the log's base, 2.
         ):
-            self.path.write_bytes(self.whole)
+            self.path.write_bytes(self.intact_bytes)
             connection = sqlite.connect(self.path, isolation_level=None)
             save(connection.cursor(), state)
             connection.close()
@@ -147,12 +152,12 @@ class ByteTests(DamageCase):
     def setUp(self) -> None:
         super().setUp()
         sound = self.opened()
-        assert isinstance(sound, Recovered)
+        assert isinstance(sound, RecoveredState)
         self.sound = sound
 
     def flip(self, at: int) -> Failure | None:
         """Flip one bit and open the file. Return the failure, if there is one."""
-        changed = bytearray(self.whole)
+        changed = bytearray(self.intact_bytes)
         changed[at] ^= 1 << at % 8
         self.path.write_bytes(changed)
         outcome = self.opened()
@@ -161,23 +166,23 @@ class ByteTests(DamageCase):
         self.assertEqual(outcome, self.sound, at)
         return None
 
-    def test_every_byte(self) -> None:
+    def test_every_byte_of_the_storage_tables(self) -> None:
         ((size,),) = self.query("PRAGMA page_size")
         for table, page in self.query("SELECT name, rootpage FROM sqlite_master"):
             if table not in OWN_TABLES:
                 continue
             for at in range((page - 1) * size, page * size):
-                if self.whole[at] or at % size < HEAD_BYTES:
+                if self.intact_bytes[at] or at % size < HEAD_BYTES:
                     found = self.flip(at)
                     self.assertTrue(
                         found is None or is_damage(found.value),
                         f"{table} {at}: {found!r}",
                     )
 
-    def test_every_definition(self) -> None:
+    def test_every_byte_of_the_schema(self) -> None:
         ((size,),) = self.query("PRAGMA page_size")
         for at in range(FILE_HEAD_BYTES, size):
-            if self.whole[at] or at < FILE_HEAD_BYTES + HEAD_BYTES:
+            if self.intact_bytes[at] or at < FILE_HEAD_BYTES + HEAD_BYTES:
                 found = self.flip(at)
                 self.assertTrue(
                     found is None or is_damage(found.value), f"{at}: {found!r}"
@@ -189,12 +194,12 @@ class ByteTests(DamageCase):
         ((page,),) = self.query(
             "SELECT rootpage FROM sqlite_master WHERE name = 'by_sum'"
         )
-        self.assert_sound_or_found(page)
+        self.assert_harmless_or_detected(page)
 
     def test_every_byte_about_free_pages(self) -> None:
         """Damage to the free list is detected, since it could reuse a live page."""
         self.edit("CREATE TABLE spare AS SELECT zeroblob(20000)", "DROP TABLE spare")
-        self.assert_sound_or_found(int.from_bytes(self.whole[32:36]))
+        self.assert_harmless_or_detected(int.from_bytes(self.intact_bytes[32:36]))
 
     def edit(self, *statements: str) -> None:
         """Run ``statements``, and use the result as the intact file."""
@@ -202,17 +207,17 @@ class ByteTests(DamageCase):
         for statement in statements:
             connection.execute(statement)
         connection.close()
-        self.whole = self.path.read_bytes()
+        self.intact_bytes = self.path.read_bytes()
         sound = self.opened()
-        assert isinstance(sound, Recovered)
+        assert isinstance(sound, RecoveredState)
         self.sound = sound
 
-    def assert_sound_or_found(self, page: int) -> None:
+    def assert_harmless_or_detected(self, page: int) -> None:
         """Assert that each flipped bit in ``page`` is harmless or detected."""
         ((size,),) = self.query("PRAGMA page_size")
         self.assertGreater(page, 0)
         for at in range((page - 1) * size, page * size):
-            if self.whole[at] or at % size < HEAD_BYTES:
+            if self.intact_bytes[at] or at % size < HEAD_BYTES:
                 found = self.flip(at)
                 if found is None:
                     sound = self.query("PRAGMA integrity_check")
@@ -220,12 +225,12 @@ class ByteTests(DamageCase):
                 else:
                     self.assertTrue(is_damage(found.value), f"{at}: {found!r}")
 
-    def test_every_byte_of_the_head(self) -> None:
+    def test_every_byte_of_the_file_header(self) -> None:
         """SQLite reports some of this damage as a disk error."""
         for at in range(FILE_HEAD_BYTES):
             found = self.flip(at)
             self.assertTrue(
-                found is None or is_damage(found.value) or is_disk_trouble(found),
+                found is None or is_damage(found.value) or is_disk_error(found),
                 f"{at}: {found!r}",
             )
 
@@ -234,7 +239,7 @@ class Killed(Exception):
     """Simulates the process being killed."""
 
 
-class SetAsideTests(DamageCase):
+class QuarantineTests(DamageCase):
     """A database that a power failure has left with its WAL."""
 
     def setUp(self) -> None:
@@ -260,24 +265,24 @@ class SetAsideTests(DamageCase):
             if path.exists()
         ]
 
-    def set_aside(self) -> None:
+    def quarantine(self) -> None:
         store = storage(self.path, InlineDisk())
         self.successResultOf(store.close())
-        store.set_aside()
+        store.quarantine()
 
-    def test_whole(self) -> None:
+    def test_all_files_are_moved_and_a_new_database_opens(self) -> None:
         held = len(self.files())
         self.assertGreater(held, 1)
 
-        self.set_aside()
+        self.quarantine()
 
         self.assertEqual(self.files(), [])
         self.assertEqual(len(self.files(".set-aside-1")), held)
         fresh = self.opened()
-        assert isinstance(fresh, Recovered)
+        assert isinstance(fresh, RecoveredState)
         self.assertEqual((fresh.last_index, fresh.starts), (0, 1))
 
-    def test_killed(self) -> None:
+    def test_interrupted_quarantine_leaves_no_older_copy(self) -> None:
         rename, renamed = Path.rename, list[Path]()
 
         def rename_once(source: Path, target: Path) -> Path:
@@ -288,11 +293,11 @@ class SetAsideTests(DamageCase):
 
         patch = self.patch(Path, "rename", rename_once)
         with self.assertRaises(Killed):
-            self.set_aside()
+            self.quarantine()
         patch.restore()
 
         self.assertGreater(len(self.files()), 0)
         fresh = self.opened()
-        assert isinstance(fresh, Recovered)
+        assert isinstance(fresh, RecoveredState)
         self.assertEqual((fresh.last_index, fresh.starts), (0, 1))
         self.assertEqual(self.query("PRAGMA integrity_check"), [("ok",)])

@@ -17,7 +17,7 @@ from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import digest, journal, owner
 from cartnet.replication.storage.digest import StateDamaged
-from cartnet.replication.storage.journal import State
+from cartnet.replication.storage.journal import JournalState
 from tests.replication.storage.doubles import sqlite
 
 VALUES = st.one_of(
@@ -63,16 +63,18 @@ class Shelf:
         self.cursor.execute("COMMIT")
 
     def difference(self) -> str | None:
-        return digest.compare(self.cursor).difference
+        return digest.scrub(self.cursor).difference
 
-    def kept(self) -> str:
+    def stored(self) -> str:
         return digest.digest_at(self.cursor)[1]
 
 
 class HashTests(SynchronousTestCase):
     @given(VALUES, VALUES)
     @settings(deadline=None)
-    def test_values_are_told_apart(self, one: object, other: object) -> None:
+    def test_hash_depends_on_value_type_and_table(
+        self, one: object, other: object
+    ) -> None:
         same = type(one) is type(other) and one == other
         self.assertEqual(
             digest.row_hash(("t", one)) == digest.row_hash(("t", other)), same
@@ -81,7 +83,9 @@ class HashTests(SynchronousTestCase):
 
     @given(st.dictionaries(st.integers(0, 5), st.text("ab", max_size=2)), st.data())
     @settings(deadline=None)
-    def test_order_and_batches(self, rows: dict[int, str], data: st.DataObject) -> None:
+    def test_digest_is_independent_of_order_and_batching(
+        self, rows: dict[int, str], data: st.DataObject
+    ) -> None:
         together, apart = Shelf(), Shelf()
         self.addCleanup(together.connection.close)
         self.addCleanup(apart.connection.close)
@@ -89,7 +93,7 @@ class HashTests(SynchronousTestCase):
         for place in data.draw(st.permutations(list(rows))):
             apart.put((place, "on the way"))
             apart.put((place, rows[place]))
-        self.assertEqual(together.kept(), apart.kept())
+        self.assertEqual(together.stored(), apart.stored())
 
 
 class FileTests(SynchronousTestCase):
@@ -114,21 +118,21 @@ class FileTests(SynchronousTestCase):
         finally:
             other.close()
 
-    def test_reopened(self) -> None:
-        kept = self.shelf.kept()
+    def test_digest_continues_after_reopening(self) -> None:
+        kept = self.shelf.stored()
         shelf = self.reopened()
-        self.assertEqual(shelf.kept(), kept)
+        self.assertEqual(shelf.stored(), kept)
         shelf.put((2, "3"))
-        self.assertNotEqual(shelf.kept(), kept)
+        self.assertNotEqual(shelf.stored(), kept)
         shelf.put((2, "2"))
-        self.assertEqual(shelf.kept(), kept)
+        self.assertEqual(shelf.stored(), kept)
 
-    def test_adopted(self) -> None:
-        kept = self.shelf.kept()
+    def test_missing_digest_table_is_recomputed(self) -> None:
+        kept = self.shelf.stored()
         self.edit("DROP TABLE digest")
-        self.assertEqual(self.reopened().kept(), kept)
+        self.assertEqual(self.reopened().stored(), kept)
 
-    def test_altered_row(self) -> None:
+    def test_altered_row_is_found_by_scrub_and_on_opening(self) -> None:
         self.edit("UPDATE shelf SET value = '3' WHERE value = '2'")
         difference = self.shelf.difference()
         assert difference is not None
@@ -137,7 +141,7 @@ class FileTests(SynchronousTestCase):
             self.reopened()
         self.shelf = Shelf()
 
-    def test_altered_digest(self) -> None:
+    def test_altered_or_missing_digest_is_reported(self) -> None:
         self.edit("UPDATE digest SET digest = substr(digest, 2) || 'x'")
         self.assertIsNotNone(self.shelf.difference())
         self.edit("DELETE FROM digest")
@@ -146,14 +150,14 @@ class FileTests(SynchronousTestCase):
         with self.assertRaisesRegex(StateDamaged, "missing"):
             digest.digest_at(self.shelf.cursor)
 
-    def test_bad_text(self) -> None:
+    def test_invalid_utf8_is_reported_as_damage(self) -> None:
         self.edit("UPDATE shelf SET value = CAST(x'ff' AS TEXT) WHERE value = '2'")
         difference = self.shelf.difference()
         assert difference is not None
         self.assertIn("damaged", difference)
 
-    def test_own_tables(self) -> None:
-        journal.save(self.shelf.cursor, State(HardState(9), 0, 0))
+    def test_storage_tables_do_not_affect_the_digest(self) -> None:
+        journal.save(self.shelf.cursor, JournalState(HardState(9), 0, 0))
         self.assertIsNone(self.shelf.difference())
 
     def test_damaged_index(self) -> None:
@@ -195,14 +199,14 @@ class FileTests(SynchronousTestCase):
             connection = sqlite.connect(self.path, isolation_level=None)
             cursor = connection.cursor()
             try:
-                if digest.compare(cursor).difference is None:
+                if digest.scrub(cursor).difference is None:
                     found = cursor.execute("SELECT * FROM shelf").fetchall()
                     self.assertEqual(found, rows, f"byte {at - start}")
             finally:
                 connection.close()
         self.shelf = Shelf()
 
-    def test_recorded(self) -> None:
+    def test_recorded_digests_keep_their_value_and_are_pruned(self) -> None:
         expected = []
         tables = self.shelf.tables
         for index in range(1, DIGESTS_KEPT_MAX + 4):
@@ -215,18 +219,19 @@ class FileTests(SynchronousTestCase):
             digest.save(tables.cursor, tables)
             self.shelf.cursor.execute("COMMIT")
             self.assertIsNone(self.shelf.difference())
-        recorded = digest.recorded(self.shelf.cursor)
+        recorded = digest.read_recorded(self.shelf.cursor)
         self.assertEqual(list(recorded), expected[-DIGESTS_KEPT_MAX:])
         self.assertEqual(
-            digest.recorded(self.shelf.cursor, expected[-2][0]), tuple(expected[-2:])
+            digest.read_recorded(self.shelf.cursor, expected[-2][0]),
+            tuple(expected[-2:]),
         )
 
-    def test_due(self) -> None:
-        self.assertTrue(digest.due(DIGEST_ENTRIES, b"[1]"))
-        self.assertTrue(digest.due(3, journal.NULL_COMMAND))
-        self.assertFalse(digest.due(3, b"[1]"))
+    def test_digest_is_due_at_intervals_and_after_no_ops(self) -> None:
+        self.assertTrue(digest.is_due(DIGEST_ENTRIES, b"[1]"))
+        self.assertTrue(digest.is_due(3, journal.NULL_COMMAND))
+        self.assertFalse(digest.is_due(3, b"[1]"))
 
-    def test_recount_ends(self) -> None:
+    def test_check_can_cancel_a_recomputation(self) -> None:
 
         class Enough(Exception):
             pass
@@ -235,4 +240,4 @@ class FileTests(SynchronousTestCase):
             raise Enough
 
         with self.assertRaises(Enough):
-            digest.recount(self.shelf.cursor, check)
+            digest.recompute(self.shelf.cursor, check)

@@ -18,7 +18,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import journal
-from cartnet.replication.storage.journal import Damaged, State
+from cartnet.replication.storage.journal import Damaged, JournalState
 from tests import examples
 from tests.replication.storage.doubles import entry, numbered
 
@@ -39,7 +39,7 @@ class JournalModel(RuleBasedStateMachine):
         self.connection = fresh()
         self.cursor: Any = self.connection.cursor()
         self.log: list[Entry] = []
-        self.state = State(HardState(), 0, 0)
+        self.state = JournalState(HardState(), 0, 0)
 
     def teardown(self) -> None:
         self.connection.close()
@@ -71,7 +71,7 @@ class JournalModel(RuleBasedStateMachine):
     def save(self, data: Any, term: int, vote: str | None) -> None:
         commit = data.draw(st.integers(self.state.commit_index, len(self.log)))
         applied = data.draw(st.integers(self.state.applied_index, commit))
-        self.state = State(HardState(term, vote), commit, applied)
+        self.state = JournalState(HardState(term, vote), commit, applied)
         journal.save(self.cursor, self.state)
 
     @rule()
@@ -131,7 +131,7 @@ class JournalTests(SynchronousTestCase):
             settings=examples(60, stateful_step_count=25),
         )
 
-    def test_a_committed_entry_stays(self) -> None:
+    def test_replacing_a_committed_entry_is_an_assertion_error(self) -> None:
         journal.append(self.cursor, numbered(1, 5), 0)
 
         self.assertRaises(AssertionError, journal.append, self.cursor, [entry(3, 2)], 3)
@@ -139,7 +139,7 @@ class JournalTests(SynchronousTestCase):
         journal.append(self.cursor, [entry(4, 2)], 3)
         self.assertEqual(journal.last(self.cursor), (4, 2))
 
-    def test_rows_are_cut(self) -> None:
+    def test_compaction_and_conflicts_split_shared_rows(self) -> None:
         journal.append(self.cursor, numbered(1, 9), 0)
         self.assertEqual(self.cursor.execute("SELECT idx FROM log").fetchall(), [(9,)])
 
@@ -153,7 +153,7 @@ class JournalTests(SynchronousTestCase):
         terms = [journal.unchecked_term(self.cursor, index) for index in range(3, 10)]
         self.assertEqual(terms, [None, 1, 1, 1, 2, 2, None])
 
-    def test_no_holes(self) -> None:
+    def test_non_contiguous_entries_are_not_written(self) -> None:
         journal.append(self.cursor, numbered(1, 2), 0)
 
         for wrong in ([entry(4)], [entry(3), entry(5)], [entry(3, term=0)]):

@@ -13,15 +13,15 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.base.limits import CHECKED_FIRST_BYTES_MAX
+from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.database import ThreadedDisk
 from cartnet.replication.storage.storage import (
-    Closed,
     Damaged,
     StateDamaged,
     Storage,
+    StorageClosedError,
     Write,
 )
 from tests.replication.storage.doubles import entry, numbered, sqlite, storage
@@ -39,7 +39,7 @@ class StartTests(TestCase):
         store = storage(self.path, ThreadedDisk(reactor))
         self.addCleanup(store.crash)
         store.claim()
-        with mock.patch.object(digest, "compare", wraps=digest.compare) as compare:
+        with mock.patch.object(digest, "scrub", wraps=digest.scrub) as compare:
             await store.open()
         return store, compare.called
 
@@ -55,21 +55,21 @@ class StartTests(TestCase):
 
     async def large(self) -> None:
         store, _ = await self.opened()
-        padded = entry(1, 1, b"1" * CHECKED_FIRST_BYTES_MAX)
+        padded = entry(1, 1, b"1" * STARTUP_SCRUB_BYTES_MAX)
         await store.write(Write(HardState(1), (padded,)))
         await store.crash()
 
-    async def test_small(self) -> None:
+    async def test_small_database_is_scrubbed_on_opening(self) -> None:
         await (await self.written()).close()
 
-        store, read = await self.opened()
+        store, was_scrubbed = await self.opened()
 
-        self.assertEqual((read, store.unchecked), (True, False))
+        self.assertEqual((was_scrubbed, store.is_unverified), (True, False))
 
-    async def test_small_and_changed(self) -> None:
+    async def test_free_pages_do_not_make_a_database_large(self) -> None:
         await (await self.written()).close()
         self.edit(
-            f"CREATE TABLE former AS SELECT zeroblob({CHECKED_FIRST_BYTES_MAX})",
+            f"CREATE TABLE former AS SELECT zeroblob({STARTUP_SCRUB_BYTES_MAX})",
             "DROP TABLE former",
             "UPDATE till SET sum = sum + 1",
         )
@@ -77,31 +77,31 @@ class StartTests(TestCase):
         with self.assertRaises(StateDamaged):
             await self.opened()
 
-    async def test_large(self) -> None:
+    async def test_large_database_is_unverified_until_scrubbed(self) -> None:
         await self.large()
 
-        store, read = await self.opened()
-        self.assertEqual((read, store.unchecked), (False, True))
-        await store.recount()
+        store, was_scrubbed = await self.opened()
+        self.assertEqual((was_scrubbed, store.is_unverified), (False, True))
+        await store.scrub()
 
-        self.assertFalse(store.unchecked)
+        self.assertFalse(store.is_unverified)
 
-    async def test_large_and_changed(self) -> None:
+    async def test_altered_large_database_stays_unverified(self) -> None:
         await self.large()
         self.edit("UPDATE till SET sum = sum + 1")
         store, _ = await self.opened()
 
-        self.assertIsNotNone((await store.recount()).difference)
-        self.assertTrue(store.unchecked)
+        self.assertIsNotNone((await store.scrub()).difference)
+        self.assertTrue(store.is_unverified)
 
-    async def test_large_with_another_term(self) -> None:
+    async def test_hard_state_of_a_large_database_is_verified_at_once(self) -> None:
         await self.large()
         self.edit("UPDATE hard_state SET term = 7")
 
         with self.assertRaises(Damaged):
             await self.opened()
 
-    async def test_one_at_a_time(self) -> None:
+    async def test_storage_closed_while_queued_does_not_scrub(self) -> None:
         stores = []
         for name in ("s1r0", "s1r1"):
             self.path = self.path.with_name(f"{name}.db")
@@ -110,21 +110,21 @@ class StartTests(TestCase):
             self.addCleanup(stores[-1].crash)
             stores[-1].claim()
         reached: Deferred[None] = Deferred()
-        let_go = threading.Event()
-        self.addCleanup(let_go.set)
+        release = threading.Event()
+        self.addCleanup(release.set)
 
-        def compare(*args: Any) -> digest.Comparison:
+        def compare(*args: Any) -> digest.ScrubResult:
             reactor.callFromThread(reached.callback, None)
-            let_go.wait()
-            return digest.Comparison(9, "", "")
+            release.wait()
+            return digest.ScrubResult(9, "", "")
 
-        with mock.patch.object(digest, "compare", compare):
+        with mock.patch.object(digest, "scrub", compare):
             first = stores[0].open()
             await reached
             second = stores[1].open()
             closed = stores[1].close()
-            let_go.set()
-            await self.assertFailure(second, Closed)
+            release.set()
+            await self.assertFailure(second, StorageClosedError)
             await closed
             self.assertEqual((await first).last_index, 9)
         await stores[0].close()

@@ -11,10 +11,10 @@ from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import NotInMemory
 from cartnet.replication.storage.read_ahead import newest_sessions, read_some
 from cartnet.replication.storage.storage import Write
-from cartnet.replication.storage.transaction import Writer
+from cartnet.replication.storage.transaction import WriterState
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.machines.commands import AddToCart, RemoveFromCart, Stamped
-from cartnet.shop.machines.state import Session
+from cartnet.shop.machines.commands import AddToCart, RemoveFromCart, TimestampedCommand
+from cartnet.shop.machines.state import SessionRow
 from tests.replication.storage.doubles import Contents, InlineDisk, entry, storage
 from tests.shop import feeding
 
@@ -29,49 +29,49 @@ def reading(tmp_path):
     disk = InlineDisk()
     store = storage(tmp_path / "till.db", disk)
     store.open()
-    reader, heard = disk.workers[-1], Deferred()
+    reader, released = disk.workers[-1], Deferred()
     run = reader.run
     reader.run = lambda job: run(job).addCallback(
-        lambda found: heard.addCallback(lambda _: found)
+        lambda found: released.addCallback(lambda _: found)
     )
     store.read_objects(total, Failure.raiseException)
-    yield store, lambda: heard.callback(None)
+    yield store, lambda: released.callback(None)
     store.close()
 
 
-def test_kept(reading):
+def test_read_objects_are_cached(reading):
     store, finish = reading
     with pytest.raises(NotInMemory):
-        store.glance(total)
+        store.read_cached(total)
     finish()
-    assert store.glance(total) == 0
+    assert store.read_cached(total) == 0
 
 
-def test_changed_meanwhile(reading):
+def test_read_does_not_overwrite_a_newer_object(reading):
     store, finish = reading
     store.write(Write(entries=(entry(1),), commit_index=1, flush=True))
     finish()
-    assert store.glance(total) == 1
+    assert store.read_cached(total) == 1
 
 
-def test_changed_and_forgotten_meanwhile(reading, monkeypatch):
+def test_read_is_not_cached_after_the_cache_was_cleared(reading, monkeypatch):
     store, finish = reading
     with monkeypatch.context() as patched:
-        patched.setattr(tables, "OBJECTS_KEPT_MAX", 0)
+        patched.setattr(tables, "OBJECTS_CACHED_MAX", 0)
         store.write(Write(entries=(entry(1),), commit_index=1, flush=True))
     finish()
     with pytest.raises(NotInMemory):
-        store.glance(total)
+        store.read_cached(total)
 
 
-def test_made_up_sessions_take_no_room(tmp_path):
+def test_unknown_sessions_are_not_cached(tmp_path):
     store = storage(tmp_path / "s.db", InlineDisk(), machine_for("shard"))
     store.open()
     store.read_objects(
-        lambda objects: objects.get(Session, "made up"), Failure.raiseException
+        lambda objects: objects.get(SessionRow, "made up"), Failure.raiseException
     )
     with pytest.raises(NotInMemory):
-        store.glance(lambda objects: objects.get(Session, "made up"))
+        store.read_cached(lambda objects: objects.get(SessionRow, "made up"))
     store.close()
 
 
@@ -81,12 +81,15 @@ def test_read_ahead_in_small_steps():
     sessions = [shard.log_in(name) for name in ("ada", "bob")]
     for number in range(KEYS_PER_USER_MAX):
         shard.do(RemoveFromCart(sessions[1], f"k{number}", "A"))
-    writer = Writer().begin(shard.replica.cursor)
+    writer = WriterState().begin(shard.replica.cursor)
     accounts.advance(writer.tables, shard.time)
-    add = encode(Stamped(shard.time, AddToCart(sessions[0], "new", "A", 1)))
+    add = encode(TimestampedCommand(shard.time, AddToCart(sessions[0], "new", "A", 1)))
     unread = newest_sessions(writer.cursor)
 
     read_some(writer, unread)
     assert unread == sessions[:1]
     read_some(writer, unread)
-    assert writer.objects.attempt(shard.replica.machine.apply, 9_999, add).version == 1
+    assert (
+        writer.objects.run_in_memory(shard.replica.machine.apply, 9_999, add).version
+        == 1
+    )

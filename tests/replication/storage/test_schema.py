@@ -21,7 +21,7 @@ class SchemaTests(SynchronousTestCase):
         owner.create(self.cursor, OWNER, bytes)
         journal.create(self.cursor)
         self.cursor.execute("CREATE TABLE digest (digest TEXT)")
-        schema.keep(self.cursor)
+        schema.save_definitions(self.cursor)
 
     def flip(self, table: str, old: str, new: str) -> None:
         """Corrupt a table's definition by editing ``sqlite_master`` directly."""
@@ -39,32 +39,32 @@ class SchemaTests(SynchronousTestCase):
             owner.check(self.cursor, OWNER, "s1r0.db")
             schema.check(self.cursor)
 
-    def test_sound(self) -> None:
+    def test_added_index_is_accepted(self) -> None:
         self.cursor.execute("CREATE INDEX by_term ON log (term)")
 
         schema.check(self.cursor)
 
-    def test_column(self) -> None:
+    def test_renamed_column_is_damage(self) -> None:
         self.flip("log", "command", "colmand")
 
         self.assert_damaged("log")
 
-    def test_table(self) -> None:
+    def test_renamed_table_is_damage(self) -> None:
         self.flip("hard_state", "hard_state", "hard_stave")
 
         self.assert_damaged("hard_state")
 
-    def test_new_table(self) -> None:
+    def test_unexpected_table_is_damage(self) -> None:
         self.cursor.execute("CREATE TABLE later (x)")
 
         self.assert_damaged("later")
 
-    def test_meta(self) -> None:
+    def test_altered_meta_table_is_damage(self) -> None:
         self.flip("meta", "value", "valve")
 
         self.assert_damaged("meta")
 
-    def test_dropped_digests(self) -> None:
+    def test_digest_table_may_be_dropped(self) -> None:
         self.cursor.execute("DROP TABLE digest")
 
         schema.check(self.cursor)

@@ -14,7 +14,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import digest, snapshot
-from cartnet.replication.storage.storage import Closed, Storage, Write
+from cartnet.replication.storage.storage import Storage, StorageClosedError, Write
 from tests.replication.storage.doubles import (
     InlineDisk,
     numbered,
@@ -23,11 +23,11 @@ from tests.replication.storage.doubles import (
     storage,
     till,
 )
-from tests.replication.storage.limited import no_room
+from tests.replication.storage.resource_limits import no_room
 
 
 class TakeTests(SynchronousTestCase):
-    def test_cut_off(self) -> None:
+    def test_failed_snapshot_closes_its_temporary_file(self) -> None:
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())
@@ -47,7 +47,7 @@ class TakeTests(SynchronousTestCase):
 
         self.assertEqual([file.closed for file in files], [True])
 
-    def test_no_room(self) -> None:
+    def test_full_disk_fails_when_the_snapshot_is_taken(self) -> None:
         path = Path(self.mktemp())
         store = storage(path, InlineDisk())
         self.successResultOf(store.open())
@@ -110,10 +110,10 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(
             self.successResultOf(read_flushed(self.store, till)), (total, count)
         )
-        found = self.successResultOf(self.store.recount())
+        found = self.successResultOf(self.store.scrub())
         self.assertEqual((found.applied_index, found.difference), (count, None))
 
-    def test_sound(self) -> None:
+    def test_valid_snapshot_installs_rows_and_storage_ids(self) -> None:
         self.assertTrue(self.install(self.copy.part(0)))
 
         self.assert_holds(15, 5)
@@ -123,7 +123,7 @@ class InstallTests(SynchronousTestCase):
         self.assertEqual(recovered.founders, {"s1r1": "f"})
         self.assertEqual((recovered.base_index, recovered.last_index), (5, 5))
 
-    def test_rows_that_no_table_takes(self) -> None:
+    def test_rows_that_do_not_fit_the_schema_are_discarded(self) -> None:
         unfit: tuple[Any, ...] = (
             [("till", [[1, None, 5]])],
             [("till", [[1, 16]])],
@@ -132,26 +132,26 @@ class InstallTests(SynchronousTestCase):
             [("till(one, sum, commands)", [[1, 16, 5]])],
         )
         for parts in unfit:
-            self.assertFalse(self.install_digested(parts), parts)
+            self.assertFalse(self.install_with_matching_digest(parts), parts)
             self.assert_holds(3, 2)
         self.assertTrue(self.install(self.copy.part(0)))
 
-    def test_a_later_releases_table(self) -> None:
+    def test_unknown_table_is_accepted_if_empty(self) -> None:
         rows = [("machine", [[1, None, 0]]), ("till", [[1, 16, 5]]), ("wishes", [])]
 
-        self.assertTrue(self.install_digested(rows))
+        self.assertTrue(self.install_with_matching_digest(rows))
 
         self.assert_holds(16, 5)
 
-    def install_digested(self, tables: Any) -> bool:
+    def install_with_matching_digest(self, tables: Any) -> bool:
         """Install ``tables`` with the digest that matches them."""
         hashes = [
             digest.row_hash((name, *row)) for name, rows in tables for row in rows
         ]
-        total = digest.in_hex(sum(hashes))
+        total = digest.to_hex(sum(hashes))
         return self.install(msgspec.json.encode(tables), expected=total)
 
-    def test_no_rows_at_all(self) -> None:
+    def test_malformed_part_is_discarded(self) -> None:
         for part in (
             b'{"till":1}',
             b'[["till",[[1.5,[]]]]]',
@@ -160,27 +160,27 @@ class InstallTests(SynchronousTestCase):
             self.assertFalse(self.install(part), part)
         self.assert_holds(3, 2)
 
-    def test_ended(self) -> None:
-        for wanted in (0, 1, 2):
-            looks = iter(range(wanted))
+    def test_cancelled_installation_changes_nothing(self) -> None:
+        for allowed in (0, 1, 2):
+            calls = iter(range(allowed))
 
-            def goes_on(looks: Iterator[int] = looks) -> None:
-                if next(looks, None) is None:
-                    raise Closed
+            def check(calls: Iterator[int] = calls) -> None:
+                if next(calls, None) is None:
+                    raise StorageClosedError
 
-            self.patch(self.store, "_check_goes_on", goes_on)
+            self.patch(self.store, "_raise_if_stopped", check)
             self.successResultOf(self.store.stage(0, self.copy.part(0)))
             installing = self.store.install(5, 1, {}, self.copy.digest, 2)
-            self.failureResultOf(installing, Closed)
+            self.failureResultOf(installing, StorageClosedError)
             self.successResultOf(self.store.close())
             self.store = storage(self.path, InlineDisk())
             self.successResultOf(self.store.open())
             self.assert_holds(3, 2)
 
-    def test_unsound(self) -> None:
+    def test_invalid_snapshot_leaves_the_database_usable(self) -> None:
         for row in ([1, 16, 5], [1, None, 5]):
-            unsound = msgspec.json.encode([("till", [row])])
-            self.assertFalse(self.install(unsound), row)
+            invalid = msgspec.json.encode([("till", [row])])
+            self.assertFalse(self.install(invalid), row)
 
         self.assert_holds(3, 2)
         self.successResultOf(

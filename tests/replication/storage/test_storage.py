@@ -22,14 +22,14 @@ from twisted.trial.unittest import SynchronousTestCase, TestCase
 from typing_extensions import override
 
 from cartnet.replication.raft.messages import HardState
-from cartnet.replication.storage.database import ThreadedDisk, library
+from cartnet.replication.storage.database import ThreadedDisk, choose_library
 from cartnet.replication.storage.storage import (
-    Closed,
     Fenced,
-    Recovered,
+    RecoveredState,
     Storage,
+    StorageClosedError,
     Write,
-    Written,
+    WriteResult,
 )
 from tests.replication.storage.doubles import (
     Till,
@@ -43,7 +43,7 @@ from tests.replication.storage.doubles import (
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
-    from cartnet.replication.objects.machine import Answer
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
 
 ENDLESS = (
@@ -69,37 +69,41 @@ class Signal:
     """A callable for any thread that fires a Deferred in the reactor thread."""
 
     def __init__(self) -> None:
-        self.heard: Deferred[None] = Deferred()
+        self.fired: Deferred[None] = Deferred()
 
     def __call__(self) -> None:
         reactor.callFromThread(  # type: ignore[attr-defined]  # a module to mypy
-            self.heard.callback, None
+            self.fired.callback, None
         )
 
 
-class Holding(Till):
+class BlockingTill(Till):
     """A state machine that blocks on the command 0 until it is released."""
 
     def __init__(self) -> None:
         self.reached = Signal()
-        self.let_go = threading.Event()
+        self.release = threading.Event()
 
     @override
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         if bytes(payload) == b"0":
             self.reached()
-            self.let_go.wait()
+            self.release.wait()
         return super().apply(tables, index, payload)
 
 
-class Endless(Till):
+class EndlessTill(Till):
     """A state machine that runs an endless query on the command 0."""
 
     def __init__(self) -> None:
         self.reached = Signal()
 
     @override
-    def apply(self, tables: Tables, index: int, payload: msgspec.Raw | bytes) -> Answer:
+    def apply(
+        self, tables: Tables, index: int, payload: msgspec.Raw | bytes
+    ) -> CommandResult:
         if bytes(payload) == b"0":
             endless(tables.cursor, self.reached)
         return super().apply(tables, index, payload)
@@ -124,12 +128,14 @@ class StorageCase(TestCase):
         store = storage(self.path, self.disk, machine)
         # Even a failing test must not leave a thread that keeps the process alive.
         self.addCleanup(store.crash)
-        if isinstance(machine, Holding):
-            self.addCleanup(machine.let_go.set)
+        if isinstance(machine, BlockingTill):
+            self.addCleanup(machine.release.set)
         store.claim()
         return store
 
-    async def opened(self, machine: Till | None = None) -> tuple[Storage, Recovered]:
+    async def opened(
+        self, machine: Till | None = None
+    ) -> tuple[Storage, RecoveredState]:
         store = self.claimed(machine)
         return store, await store.open()
 
@@ -162,7 +168,7 @@ class ThreadedTests(StorageCase):
         """Pipelined writes commit in the order in which they were requested."""
         store, _ = await self.opened()
 
-        written: list[Written] = await gatherResults(
+        written: list[WriteResult] = await gatherResults(
             [store.write(Write(HardState(1), numbered(n, n), n)) for n in range(1, 101)]
         )
 
@@ -205,7 +211,7 @@ class ThreadedTests(StorageCase):
         self.assertEqual(await read_flushed(store, till), (1, 1))
         await store.close()
 
-    async def test_a_query_sees_one_moment(self) -> None:
+    async def test_query_does_not_see_a_concurrent_write(self) -> None:
         store, _ = await self.opened()
         first, reached, written = Signal(), threading.Event(), []
         self.addCleanup(reached.set)
@@ -217,8 +223,8 @@ class ThreadedTests(StorageCase):
             return before, till(cursor)
 
         seen = read_flushed(store, query)
-        await first.heard
-        if self.disk_is_sound():
+        await first.fired
+        if self.has_two_connections():
             await store.write(Write(HardState(1), numbered(1, 1), 1))
         else:
             written.append(store.write(Write(HardState(1), numbered(1, 1), 1)))
@@ -229,59 +235,59 @@ class ThreadedTests(StorageCase):
         self.assertEqual(await read_flushed(store, till), (1, 1))
         await store.close()
 
-    async def test_a_cancelled_query_is_forgotten(self) -> None:
+    async def test_cancelled_query_fails_at_once_and_its_error_is_dropped(self) -> None:
         store, _ = await self.opened()
-        started, go_on = Signal(), threading.Event()
-        self.addCleanup(go_on.set)
+        started, resume = Signal(), threading.Event()
+        self.addCleanup(resume.set)
 
         def query(cursor: Cursor) -> None:
             started()
-            go_on.wait()
+            resume.wait()
             raise ValueError
 
-        asked = read_flushed(store, query)
-        await started.heard
-        asked.cancel()
-        await self.assertFailure(asked, CancelledError)
-        go_on.set()
+        pending = read_flushed(store, query)
+        await started.fired
+        pending.cancel()
+        await self.assertFailure(pending, CancelledError)
+        resume.set()
 
         self.assertEqual(await read_flushed(store, till), (0, 0))
         await store.close()
 
-    async def test_a_failed_write_ends_the_writing(self) -> None:
+    async def test_failed_write_fails_all_later_writes(self) -> None:
         store, _ = await self.opened()
         bad = store.write(Write(HardState(1), (entry(1, 1, b"oops"),), 1))
-        behind = store.write(Write(HardState(1)))
+        later = store.write(Write(HardState(1)))
 
         await self.assertFailure(bad, ValueError)
-        await self.assertFailure(behind, Fenced)
+        await self.assertFailure(later, Fenced)
         await store.close()
 
         self.assertEqual(await self.total(), (0, 0))
 
-    def disk_is_sound(self) -> bool:
+    def has_two_connections(self) -> bool:
         return True
 
 
 class CloseTests(StorageCase):
-    async def test_close_finishes_what_is_in_hand(self) -> None:
+    async def test_close_finishes_pending_writes_and_rejects_new_ones(self) -> None:
         store, _ = await self.opened()
-        heard = []
+        results = []
         for n in range(1, 31):
             store.write(Write(HardState(1), numbered(n, n), n)).addCallback(
-                lambda written: heard.append(written.applied_index)
+                lambda written: results.append(written.applied_index)
             )
 
         closed = store.close()
-        await self.assertFailure(store.write(Write()), Closed)
-        await self.assertFailure(read_flushed(store, till), Closed)
+        await self.assertFailure(store.write(Write()), StorageClosedError)
+        await self.assertFailure(read_flushed(store, till), StorageClosedError)
         await closed
         await store.close()
 
-        self.assertEqual(heard, list(range(1, 31)))
+        self.assertEqual(results, list(range(1, 31)))
         self.assertEqual(await self.total(), (465, 30))
 
-    async def test_close_before_open(self) -> None:
+    async def test_close_before_open_releases_the_lock(self) -> None:
         store = self.claimed()
         await store.close()
 
@@ -294,11 +300,11 @@ class CloseTests(StorageCase):
 
         await store.close()
 
-        with contextlib.suppress(Closed):
+        with contextlib.suppress(StorageClosedError):
             self.assertEqual((await opening).last_index, 0)
         self.assertEqual(await self.total(), (0, 0))
 
-    async def test_a_failed_open(self) -> None:
+    async def test_failed_open_leaves_no_thread(self) -> None:
         self.path.mkdir(parents=True)
         store = storage(self.path, self.disk)
 
@@ -307,24 +313,24 @@ class CloseTests(StorageCase):
 
 
 class CrashTests(StorageCase):
-    async def test_a_transaction_in_hand_is_undone(self) -> None:
-        machine = Holding()
+    async def test_crash_rolls_back_the_running_transaction_silently(self) -> None:
+        machine = BlockingTill()
         store, _ = await self.opened(machine)
         await store.write(Write(HardState(1), numbered(1, 2), 2))
-        heard: list[Any] = []
+        results: list[Any] = []
         entries = (entry(3, 1, b"7"), entry(4, 1, b"0"))
-        store.write(Write(HardState(4), entries, 4)).addBoth(heard.append)
-        store.write(Write(HardState(5))).addBoth(heard.append)
-        read_flushed(store, till).addBoth(heard.append)
-        await machine.reached.heard
+        store.write(Write(HardState(4), entries, 4)).addBoth(results.append)
+        store.write(Write(HardState(5))).addBoth(results.append)
+        read_flushed(store, till).addBoth(results.append)
+        await machine.reached.fired
 
         crashed = store.crash()
-        store.write(Write(HardState(6))).addBoth(heard.append)
-        read_flushed(store, till).addBoth(heard.append)
-        machine.let_go.set()
+        store.write(Write(HardState(6))).addBoth(results.append)
+        read_flushed(store, till).addBoth(results.append)
+        machine.release.set()
         await crashed
 
-        self.assertEqual(len([h for h in heard if not isinstance(h, tuple)]), 0)
+        self.assertEqual(len([h for h in results if not isinstance(h, tuple)]), 0)
         store, recovered = await self.opened()
         self.assertEqual(recovered.hard_state, HardState(1))
         self.assertEqual((recovered.last_index, recovered.commit_index), (2, 2))
@@ -332,56 +338,56 @@ class CrashTests(StorageCase):
         self.assertEqual(await read_flushed(store, till), (3, 2))
         await store.close()
 
-    async def test_a_crash_interrupts_the_statement_in_hand(self) -> None:
-        machine = Endless()
+    async def test_crash_interrupts_the_running_write(self) -> None:
+        machine = EndlessTill()
         store, _ = await self.opened(machine)
         store.write(Write(HardState(1), (entry(1, 1, b"0"),), 1))
-        await machine.reached.heard
+        await machine.reached.fired
 
         await store.crash()
 
         self.assertEqual(await self.total(), (0, 0))
 
-    async def test_a_crash_interrupts_the_query_in_hand(self) -> None:
+    async def test_crash_interrupts_the_running_query(self) -> None:
         store, _ = await self.opened()
         reached = Signal()
-        heard: list[object] = []
+        results: list[object] = []
         read_flushed(store, lambda cursor: endless(cursor, reached)).addBoth(
-            heard.append
+            results.append
         )
-        await reached.heard
+        await reached.fired
 
         await store.crash()
 
-        self.assertEqual(heard, [])
+        self.assertEqual(results, [])
         self.assertEqual(await self.total(), (0, 0))
 
-    async def test_a_crash_amid_writes(self) -> None:
+    async def test_crash_preserves_every_acknowledged_write(self) -> None:
         for crash_after in range(12):
             self.path = Path(self.mktemp()) / "s1r0.db"
             store, _ = await self.opened()
             crashed: Deferred[None] = Deferred()
-            heard: list[int] = []
+            results: list[int] = []
 
             def count(
-                written: Written,
+                written: WriteResult,
                 store: Storage = store,
-                heard: list[int] = heard,
+                results: list[int] = results,
                 crashed: Deferred[None] = crashed,
                 crash_after: int = crash_after,
             ) -> None:
-                heard.append(written.applied_index)
-                if len(heard) == crash_after + 1:
+                results.append(written.applied_index)
+                if len(results) == crash_after + 1:
                     store.crash().chainDeferred(crashed)
 
             for n in range(1, 41):
                 store.write(Write(HardState(1), numbered(n, n), n)).addCallback(count)
             await crashed
 
-            self.assertEqual(heard, list(range(1, crash_after + 2)))
+            self.assertEqual(results, list(range(1, crash_after + 2)))
             store, recovered = await self.opened()
             applied = recovered.commit_index
-            self.assertGreaterEqual(applied, heard[-1])
+            self.assertGreaterEqual(applied, results[-1])
             self.assertEqual(recovered.last_index, applied)
             await store.write(Write(commit_index=applied, sync=False))
             self.assertEqual(
@@ -391,10 +397,10 @@ class CrashTests(StorageCase):
 
     async def test_a_crash_while_closing(self) -> None:
         """A crash can interrupt a slow close, and both Deferreds fire."""
-        machine = Endless()
+        machine = EndlessTill()
         store, _ = await self.opened(machine)
         store.write(Write(HardState(1), (entry(1, 1, b"0"),), 1))
-        await machine.reached.heard
+        await machine.reached.fired
 
         closed = store.close()
         await store.crash()
@@ -406,12 +412,12 @@ class CrashTests(StorageCase):
     async def test_a_crash_while_opening(self) -> None:
         """The interrupted ``open`` never fires, and the file can be opened again."""
         store = self.claimed()
-        heard: list[object] = []
-        store.open().addBoth(heard.append)
+        results: list[object] = []
+        store.open().addBoth(results.append)
 
         await store.crash()
 
-        self.assertEqual(heard, [])
+        self.assertEqual(results, [])
         self.assertEqual(await self.total(), (0, 0))
 
     async def test_a_crash_before_opening(self) -> None:
@@ -431,11 +437,11 @@ class OneConnectionTests(ThreadedTests):
         return ThreadedDisk(
             reactor,  # type: ignore[arg-type]  # a module to mypy
             module=sqlite.__name__,
-            sound=False,
+            has_fix=False,
         )
 
     @override
-    def disk_is_sound(self) -> bool:
+    def has_two_connections(self) -> bool:
         return False
 
     async def test_there_is_one_connection(self) -> None:
@@ -463,18 +469,18 @@ class LibraryTests(SynchronousTestCase):
         kept = sys.modules.get("pysqlite3.dbapi2")
         sys.modules["pysqlite3.dbapi2"] = other  # type: ignore[assignment]  # None blocks it
         try:
-            return library()
+            return choose_library()
         finally:
             del sys.modules["pysqlite3.dbapi2"]
             if kept is not None:
                 sys.modules["pysqlite3.dbapi2"] = kept
 
-    def test_the_standard_library_where_it_is_sound(self) -> None:
+    def test_standard_library_is_preferred_if_fixed(self) -> None:
         newer = SimpleNamespace(sqlite_version_info=(3, 60, 0))
 
         self.assertEqual(self.chosen((3, 51, 3), newer), ("sqlite3", True))
 
-    def test_mended_branches(self) -> None:
+    def test_backported_fixes_are_recognised(self) -> None:
         for version, sound in (
             ((3, 44, 5), False),
             ((3, 44, 6), True),
@@ -484,12 +490,12 @@ class LibraryTests(SynchronousTestCase):
         ):
             self.assertEqual(self.chosen(version, None)[1], sound, version)
 
-    def test_another_where_it_is_not(self) -> None:
+    def test_pysqlite3_is_used_if_only_it_is_fixed(self) -> None:
         sound = SimpleNamespace(sqlite_version_info=(3, 51, 3))
 
         self.assertEqual(self.chosen((3, 51, 2), sound), ("pysqlite3.dbapi2", True))
 
-    def test_one_connection_where_there_is_none(self) -> None:
+    def test_one_connection_is_used_if_no_library_is_fixed(self) -> None:
         as_old = SimpleNamespace(sqlite_version_info=(3, 51, 1))
 
         self.assertEqual(self.chosen((3, 40, 1), as_old), ("sqlite3", False))

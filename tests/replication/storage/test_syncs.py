@@ -45,7 +45,7 @@ class SyncTests(TestCase):
 
         self.patch(os, "fsync", fsync)
 
-    async def test_behind_an_error(self) -> None:
+    async def test_failed_job_checks_for_a_failed_sync(self) -> None:
         await self.worker.run(write)
         with self.assertRaises(sqlite.OperationalError):
             await self.worker.run(fail)
@@ -55,7 +55,7 @@ class SyncTests(TestCase):
         with self.assertRaisesRegex(SyncFailed, "the disk is broken"):
             await self.worker.run(fail)
 
-    async def test_behind_a_checkpoint(self) -> None:
+    async def test_failed_checkpoint_sync_is_found_by_the_periodic_check(self) -> None:
         self.errors.append(errno.EIO)
 
         with self.assertRaises(SyncFailed):

@@ -46,7 +46,7 @@ class ChunkTests(SynchronousTestCase):
     @given(st.lists(VALUES, max_size=9))
     @example([b"\x00", None, b"\x131", 1, 1.0, "1", "a\x00b", "[1]", float("inf")])
     @settings(deadline=None)
-    def test_as_they_are(self, values: list[object]) -> None:
+    def test_values_keep_their_types(self, values: list[object]) -> None:
         """This includes blobs that happen to be valid JSONB."""
         for table in TABLES:
             with (
@@ -58,19 +58,19 @@ class ChunkTests(SynchronousTestCase):
                 plain = file.execute("SELECT * FROM t").fetchall()
                 self.assertEqual(repr(rows), repr(plain), table)
 
-    def test_one_search_a_chunk(self) -> None:
+    def test_each_chunk_seeks_by_key_without_sorting(self) -> None:
         for table in TABLES:
             with closing(filled(table, ["x"] * (SCAN_ROWS_AT_ONCE + 1))) as file:
-                said: list[str] = []
-                file.set_trace_callback(said.append)
+                statements: list[str] = []
+                file.set_trace_callback(statements.append)
                 list(table_scan.chunks(file.cursor(), "t"))
-                _, second = [sql for sql in said if sql.startswith("SELECT")]
+                _, second = [sql for sql in statements if sql.startswith("SELECT")]
                 marks = [0] * second.count("?")
                 plan = str(list(file.execute(f"EXPLAIN QUERY PLAN {second}", marks)))
                 self.assertRegex(plan, "SEARCH .* PRIMARY KEY")
                 self.assertNotIn("TEMP B-TREE", plan)
 
-    def test_keys_out_of_order(self) -> None:
+    def test_scan_ends_although_damaged_keys_are_out_of_order(self) -> None:
         path = Path(self.mktemp())
         table = "t (a, b, value TEXT PRIMARY KEY) WITHOUT ROWID"
         filled(table, [f"key{n}" for n in range(1, 10)], str(path)).close()

@@ -15,18 +15,23 @@ from cartnet.base.limits import APPLY_ENTRIES_MAX
 from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import NotInMemory, Tables
-from cartnet.replication.raft.messages import HardState, Life
+from cartnet.replication.raft.messages import HardState, Incarnation
 from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.storage import (
     Damaged,
     Fenced,
-    Recovered,
+    RecoveredState,
     Storage,
     Write,
 )
-from cartnet.replication.storage.transaction import Writer
-from cartnet.shop.machines.commands import AssignShard, Command, Found, Stamped
-from cartnet.shop.machines.state import Cart, Group, Order
+from cartnet.replication.storage.transaction import WriterState
+from cartnet.shop.machines.commands import (
+    AssignShard,
+    Command,
+    InitGroup,
+    TimestampedCommand,
+)
+from cartnet.shop.machines.state import CartRow, GroupRow, OrderRow
 from cartnet.shop.orders import rules as orders
 from tests.replication.storage.doubles import (
     InlineDisk,
@@ -40,11 +45,11 @@ from tests.replication.storage.doubles import (
 )
 
 
-class Cut(Exception):
+class PowerFailure(Exception):
     """Simulates a power failure."""
 
 
-class CutOff:
+class FailingConnection:
     """A connection wrapper that fails at a chosen step and at every later one.
 
     :ivar steps: the steps so far. Each statement has one before it and one after it.
@@ -60,11 +65,11 @@ class CutOff:
     def step(self) -> None:
         self.dead = self.dead or self.steps == self.cut_at
         if self.dead:
-            raise Cut
+            raise PowerFailure
         self.steps += 1
 
-    def cursor(self) -> CutOffCursor:
-        return CutOffCursor(self, self.connection.cursor())
+    def cursor(self) -> FailingCursor:
+        return FailingCursor(self, self.connection.cursor())
 
     @property
     def in_transaction(self) -> bool:
@@ -77,8 +82,8 @@ class CutOff:
         self.connection.close()
 
 
-class CutOffCursor:
-    def __init__(self, owner: CutOff, cursor: Any) -> None:
+class FailingCursor:
+    def __init__(self, owner: FailingConnection, cursor: Any) -> None:
         self._owner = owner
         self._cursor = cursor
 
@@ -108,15 +113,15 @@ class StorageCase(SynchronousTestCase):
         self.folder.mkdir(parents=True)
         self.path = self.folder / "s1r0.db"
 
-    def opened(self, path: Path | None = None) -> tuple[Storage, Recovered]:
+    def opened(self, path: Path | None = None) -> tuple[Storage, RecoveredState]:
         store = storage(path or self.path, InlineDisk())
         return store, self.successResultOf(store.open())
 
-    def reopened(self, store: Storage) -> tuple[Storage, Recovered]:
+    def reopened(self, store: Storage) -> tuple[Storage, RecoveredState]:
         self.successResultOf(store.close())
         return self.opened()
 
-    def ended(self, store: Storage) -> None:
+    def close(self, store: Storage) -> None:
         self.successResultOf(store.close())
 
 
@@ -135,15 +140,15 @@ class AtomicityTests(StorageCase):
         # Ignore the start count, which every opening increments.
         recovered = replace(recovered, starts=0)
         found = (recovered, self.successResultOf(read_flushed(store, till)))
-        self.ended(store)
+        self.close(store)
         return found
 
-    def cut_at(self, step: int, path: Path) -> CutOff:
+    def cut_at(self, step: int, path: Path) -> FailingConnection:
         """Perform a write that fails at ``step``, as if the process had died."""
-        cuts: list[CutOff] = []
+        cuts: list[FailingConnection] = []
 
-        def wrap(connection: Any) -> CutOff:
-            cuts.append(CutOff(connection))
+        def wrap(connection: Any) -> FailingConnection:
+            cuts.append(FailingConnection(connection))
             return cuts[0]
 
         store = storage(path, InlineDisk(wrap))
@@ -151,19 +156,19 @@ class AtomicityTests(StorageCase):
         cuts[0].steps, cuts[0].cut_at, cuts[0].committing = 0, step, False
         written = store.write(self.CUT)
         if cuts[0].dead:
-            self.failureResultOf(written, Cut)
+            self.failureResultOf(written, PowerFailure)
             # No write may follow a failed transaction.
             self.failureResultOf(store.write(Write()), Fenced)
         else:
             self.assertEqual(self.successResultOf(written).applied_index, 7)
             cuts[0].cut_at = -1
-        self.ended(store)
+        self.close(store)
         return cuts[0]
 
-    def test_whole_or_nothing(self) -> None:
+    def test_write_is_atomic_at_every_statement(self) -> None:
         store, _ = self.opened()
         self.successResultOf(store.write(self.BEFORE))
-        self.ended(store)
+        self.close(store)
         copy = self.folder / "copy.db"
         before = self.contents(self.path)
         self.assertEqual(before[1], (1 + 2, 2))
@@ -192,12 +197,12 @@ class AtomicityTests(StorageCase):
         self.assertGreater(len(seen), 30)
         self.assertEqual(seen[-2:], [(True, True), (False, True)])
 
-    def test_a_cut_write_may_be_repeated(self) -> None:
+    def test_retried_write_takes_effect_once(self) -> None:
         for step in range(1000):
             path = self.folder / f"{step}.db"
             store, _ = self.opened(path)
             self.successResultOf(store.write(self.BEFORE))
-            self.ended(store)
+            self.close(store)
             cut = self.cut_at(step, path)
 
             store, recovered = self.opened(path)
@@ -205,7 +210,7 @@ class AtomicityTests(StorageCase):
                 self.successResultOf(store.write(self.CUT))
 
             self.assertEqual(self.successResultOf(read_flushed(store, till)), (28, 7))
-            self.ended(store)
+            self.close(store)
             if not cut.dead:
                 return
         self.fail("the Write never ended")
@@ -224,9 +229,9 @@ class ApplyTests(StorageCase):
             self.assertEqual(recovered.applied_index, 3)
 
         self.assertEqual(self.successResultOf(read_flushed(store, till)), (6, 3))
-        self.ended(store)
+        self.close(store)
 
-    def test_tables_follow(self) -> None:
+    def test_tables_change_only_on_a_flush(self) -> None:
         store, _ = self.opened()
         self.successResultOf(store.write(Write(None, numbered(1, 3), 3)))
 
@@ -235,21 +240,21 @@ class ApplyTests(StorageCase):
 
         self.assertEqual(self.successResultOf(read_flushed(store, till)), (6, 3))
         self.assertTrue(store.flushed)
-        self.ended(store)
+        self.close(store)
 
-    def test_answers(self) -> None:
+    def test_each_entry_returns_its_result_in_order(self) -> None:
         store, _ = self.opened()
         entries = (entry(1, 1, b"null"), entry(2, 1, b"5"), entry(3, 2, b"6"))
 
         written = self.successResultOf(store.write(Write(None, entries, 3)))
 
-        told = [
+        results = [
             (a.index, a.term, getattr(a.answer, "shard", None)) for a in written.answers
         ]
-        self.assertEqual(told, [(1, 1, None), (2, 1, "2:5"), (3, 2, "3:6")])
+        self.assertEqual(results, [(1, 1, None), (2, 1, "2:5"), (3, 2, "3:6")])
         self.assertEqual(written.applied_index, 3)
         self.assertEqual(self.successResultOf(read_flushed(store, till)), (11, 2))
-        self.ended(store)
+        self.close(store)
 
     def test_a_long_backlog_is_applied_in_parts(self) -> None:
         """One transaction applies a bounded batch, and the next one continues."""
@@ -272,26 +277,26 @@ class ApplyTests(StorageCase):
             self.successResultOf(read_flushed(store, till)),
             (count * (count + 1) // 2, count),
         )
-        self.ended(store)
+        self.close(store)
 
-    def test_only_who_asks_applies(self) -> None:
+    def test_only_a_write_with_a_commit_index_applies_entries(self) -> None:
         """The caller of any other write would drop the results and admissions."""
         store, _ = self.opened()
         count = APPLY_ENTRIES_MAX + 5
         self.successResultOf(store.write(Write(None, numbered(1, count), count)))
 
-        for beside in (
+        for other in (
             Write(founders={"s1r0": "07" * 16}),
-            Write(lives={"s1r1": Life("f1", 1, "now")}),
+            Write(lives={"s1r1": Incarnation("f1", 1, "now")}),
             Write(compact_through=3, flush=True),
         ):
-            written = self.successResultOf(store.write(beside))
+            written = self.successResultOf(store.write(other))
             self.assertEqual(written.answers, ())
             self.assertEqual(written.applied_index, 0)
 
         rest = self.successResultOf(store.write(Write(commit_index=count)))
         self.assertEqual(len(rest.answers), 5)
-        self.ended(store)
+        self.close(store)
 
     def test_half_an_entry_is_never_written(self) -> None:
         """Closing after an entry has raised does not flush its partial changes."""
@@ -302,20 +307,20 @@ class ApplyTests(StorageCase):
         whole = Till.apply
         self.patch(Till, "apply", lambda *arguments: whole(*arguments) and 1 / 0)
         self.assertRaises(ZeroDivisionError, store.apply, numbered(2, 2), 2)
-        self.ended(store)
+        self.close(store)
 
         store, _ = self.opened()
         self.assertEqual(self.successResultOf(store.read(till)), (1, 1))
-        self.ended(store)
+        self.close(store)
 
-    def test_digests_where_older_members_have_them(self) -> None:
+    def test_older_format_keeps_its_digest_interval(self) -> None:
         """Otherwise older members would wait in vain for this one's digest."""
         store, _ = self.opened()
         written = self.successResultOf(
             store.write(Write(None, numbered(1, 1024), 1024))
         )
         self.assertEqual([index for index, _ in written.digests], [1024])
-        self.ended(store)
+        self.close(store)
 
     def test_a_lower_commit_index_changes_nothing(self) -> None:
         store, _ = self.opened()
@@ -325,7 +330,7 @@ class ApplyTests(StorageCase):
 
         store, recovered = self.reopened(store)
         self.assertEqual((recovered.commit_index, recovered.applied_index), (2, 2))
-        self.ended(store)
+        self.close(store)
 
     def test_a_damaged_entry_is_never_applied(self) -> None:
         """An entry that is damaged after its append fails the write, without effect."""
@@ -345,10 +350,10 @@ class ApplyTests(StorageCase):
         # Only the write reports the cause. A read could finish first, so it never
         # fires.
         self.assertNoResult(store.read_entries(1, 3, 1000))
-        self.ended(store)
+        self.close(store)
         again = storage(self.path, InlineDisk())
         self.failureResultOf(again.open(), Damaged)
-        self.ended(again)
+        self.close(again)
 
     def test_a_raising_machine_fails_the_write(self) -> None:
         """If the state machine raises, even the appended entries are rolled back."""
@@ -359,7 +364,7 @@ class ApplyTests(StorageCase):
         self.failureResultOf(failed, ValueError)
         store, recovered = self.reopened(store)
         self.assertEqual((recovered.last_index, recovered.applied_index), (0, 0))
-        self.ended(store)
+        self.close(store)
 
     def test_a_full_disk_fails_the_write(self) -> None:
         """A write that fails on a full disk leaves the database as it was."""
@@ -379,20 +384,24 @@ class ApplyTests(StorageCase):
         store, recovered = self.reopened(store)
         self.assertEqual((recovered.last_index, recovered.applied_index), (2, 2))
         self.assertEqual(self.successResultOf(read_flushed(store, till)), (3, 2))
-        self.ended(store)
+        self.close(store)
 
 
-class AtOnceTests(StorageCase):
+class CachedApplyTests(StorageCase):
     """Applying entries from the cache, without a transaction."""
 
     def setUp(self) -> None:
         super().setUp()
         self.patch(digest, "DIGEST_ENTRIES", 5)
-        commands: list[Command] = [Found("g"), AssignShard("ada", "s1")]
+        commands: list[Command] = [InitGroup("g"), AssignShard("ada", "s1")]
         commands += [AssignShard("ada", f"s{n}") for n in range(4)]
         commands += [AssignShard("bob", "s2"), AssignShard("ada", "s3")]
         self.entries = tuple(
-            entry(index, 1, msgspec.json.encode(Stamped(1_800_000_000, command)))
+            entry(
+                index,
+                1,
+                msgspec.json.encode(TimestampedCommand(1_800_000_000, command)),
+            )
             for index, command in enumerate(commands, 1)
         )
 
@@ -401,17 +410,17 @@ class AtOnceTests(StorageCase):
         self.successResultOf(store.open())
         return store
 
-    def test_as_by_transactions(self) -> None:
+    def test_results_match_those_of_transactions(self) -> None:
         slow, quick = self.store("slow.db"), self.store("quick.db")
         expected = self.successResultOf(slow.write(Write(None, self.entries, 8)))
         first = self.successResultOf(quick.write(Write(None, self.entries[:2], 2)))
-        beside = Write(None, self.entries[2:])
-        self.assertEqual(self.successResultOf(quick.write(beside)).answers, ())
+        other = Write(None, self.entries[2:])
+        self.assertEqual(self.successResultOf(quick.write(other)).answers, ())
 
         answers = list(first.answers) + list(quick.apply(self.entries[2:], 8))
 
         self.assertEqual(answers[-1].index, 5)
-        self.assertTrue(quick.owes_digest)
+        self.assertTrue(quick.is_digest_due)
         self.assertEqual(quick.apply(self.entries[5:], 8), ())
         self.assertFalse(quick.flushed)
         flushed = self.successResultOf(quick.flush())
@@ -426,39 +435,43 @@ class AtOnceTests(StorageCase):
             for store in (slow, quick)
         ]
         self.assertEqual(kept[0], kept[1])
-        self.ended(slow)
-        self.ended(quick)
+        self.close(slow)
+        self.close(quick)
 
 
-class GlanceTests(SynchronousTestCase):
+class CachedReadTests(SynchronousTestCase):
     """Reading the writer's cache from another thread."""
 
     def setUp(self) -> None:
         connection = sqlite.connect(":memory:")
         self.addCleanup(connection.close)
         cursor = connection.cursor()
-        create(cursor, (Group, Cart, Order))
-        self.writer = Writer().begin(cursor)
-        self.writer.tables.put(Cart("ada", 3))
+        create(cursor, (GroupRow, CartRow, OrderRow))
+        self.writer = WriterState().begin(cursor)
+        self.writer.tables.put(CartRow("ada", 3))
 
-    def glance(self, query: Callable[[Tables], object]) -> object:
-        return self.writer.glance(query)
+    def read_cached(self, query: Callable[[Tables], object]) -> object:
+        return self.writer.read_cached(query)
 
-    def test_in_memory(self) -> None:
-        self.assertEqual(self.glance(lambda t: t.get(Cart, "ada")), Cart("ada", 3))
+    def test_unflushed_objects_are_visible(self) -> None:
+        self.assertEqual(
+            self.read_cached(lambda t: t.get(CartRow, "ada")), CartRow("ada", 3)
+        )
 
-    def test_elsewhere(self) -> None:
+    def test_cache_miss_or_search_raises(self) -> None:
         for query in (
-            lambda t: t.get(Cart, "bob"),
-            lambda t: t.select(Cart, "TRUE"),
-            lambda t: t.search(Cart, "TRUE"),
+            lambda t: t.get(CartRow, "bob"),
+            lambda t: t.select(CartRow, "TRUE"),
+            lambda t: t.search(CartRow, "TRUE"),
             orders.finished_index,
         ):
-            self.assertRaises(NotInMemory, self.glance, query)
+            self.assertRaises(NotInMemory, self.read_cached, query)
 
-    def test_within_an_entry(self) -> None:
+    def test_read_that_overlaps_an_entry_raises(self) -> None:
         self.writer.entries_begun += 1
-        self.assertRaises(NotInMemory, self.glance, lambda t: t.get(Cart, "ada"))
+        self.assertRaises(
+            NotInMemory, self.read_cached, lambda t: t.get(CartRow, "ada")
+        )
         self.writer.entries_done += 1
 
         def query(tables: Tables) -> None:
@@ -466,7 +479,7 @@ class GlanceTests(SynchronousTestCase):
             self.writer.entries_done += 1
             raise AssertionError
 
-        self.assertRaises(NotInMemory, self.glance, query)
+        self.assertRaises(NotInMemory, self.read_cached, query)
 
 
 class SyncTests(StorageCase):
@@ -491,9 +504,9 @@ class SyncTests(StorageCase):
         self.assertEqual(
             [job.sync for job in disk.workers[0].jobs], [True, True, False, False, True]
         )
-        self.ended(store)
+        self.close(store)
 
-    def test_promises_are_synced(self) -> None:
+    def test_raft_state_cannot_be_written_without_a_sync(self) -> None:
         self.assertRaises(AssertionError, Write, None, numbered(1, 1), sync=False)
         self.assertRaises(AssertionError, Write, HardState(1), sync=False)
         self.assertRaises(AssertionError, Write, founders={}, sync=False)
@@ -501,30 +514,30 @@ class SyncTests(StorageCase):
 
 
 class RecoveryTests(StorageCase):
-    def test_a_fresh_file(self) -> None:
+    def test_new_database_has_only_its_owner_and_id(self) -> None:
         store, recovered = self.opened()
 
         self.assertEqual(
             recovered,
-            Recovered(HardState(), 0, (), (), 0, 0, "07" * 16, {}, None),
+            RecoveredState(HardState(), 0, (), (), 0, 0, "07" * 16, {}, None),
         )
-        self.ended(store)
+        self.close(store)
 
-    def test_everything_comes_back(self) -> None:
+    def test_all_state_survives_a_restart(self) -> None:
         store, fresh = self.opened()
         founders = {"s1r0": "aa", "s1r1": "bb"}
         entries = (*numbered(1, 4), *numbered(5, 6, term=2))
         self.successResultOf(
             store.write(Write(HardState(2, "s1r1"), entries, 3, founders=founders))
         )
-        lives = {"s1r1": Life("bb", 4, "drawn")}
+        lives = {"s1r1": Incarnation("bb", 4, "drawn")}
         self.successResultOf(store.write(Write(lives=lives)))
 
         store, recovered = self.reopened(store)
 
         self.assertEqual(
             recovered,
-            Recovered(
+            RecoveredState(
                 HardState(2, "s1r1"),
                 6,
                 ((1, 1), (5, 2)),
@@ -535,12 +548,12 @@ class RecoveryTests(StorageCase):
                 founders,
                 None,
                 starts=2,
-                lives=lives,
+                incarnations=lives,
             ),
         )
         found = self.successResultOf(store.read_entries(3, 5, 2))
         self.assertEqual(found, entries[2:4])
-        self.ended(store)
+        self.close(store)
 
     def test_a_lost_end_of_the_log_is_noticed(self) -> None:
         """A database that lacks committed entries does not open, even if they are
@@ -550,7 +563,7 @@ class RecoveryTests(StorageCase):
             path = self.path.with_name(f"of-{count}.db")
             store, _ = self.opened(path)
             self.successResultOf(store.write(Write(None, numbered(1, count), count)))
-            self.ended(store)
+            self.close(store)
             connection = InlineDisk().open(path, read_only=False)._connection
             connection.execute("DELETE FROM log WHERE idx = ?", (count,))
             connection.close()
@@ -559,23 +572,23 @@ class RecoveryTests(StorageCase):
 
             failure = self.failureResultOf(again.open(), Damaged)
             self.assertIn("committed entries are missing", str(failure.value))
-            self.ended(again)
+            self.close(again)
 
-    def test_old_terms_do_not_come_back(self) -> None:
+    def test_lower_term_is_an_assertion_error(self) -> None:
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(5))))
 
         self.failureResultOf(store.write(Write(HardState(4))), AssertionError)
-        self.ended(store)
+        self.close(store)
 
     def test_the_journal_reads_without_a_storage(self) -> None:
         """Tools can read a stopped replica's database with the journal's functions."""
         store, _ = self.opened()
         self.successResultOf(store.write(Write(HardState(1), numbered(1, 2), 1)))
-        self.ended(store)
+        self.close(store)
         connection = InlineDisk().open(self.path, read_only=True)._connection
         self.addCleanup(connection.close)
 
         state = journal.state(connection.cursor())
 
-        self.assertEqual(state, journal.State(HardState(1), 1, 1))
+        self.assertEqual(state, journal.JournalState(HardState(1), 1, 1))

@@ -4,19 +4,19 @@ from __future__ import annotations
 
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AllocatedLine,
     BeginCheckout,
     CancelOrder,
     CreateAccount,
+    CreateGuest,
     FinishCheckout,
-    OpenGuest,
-    OrderLine,
-    Taken,
 )
 from cartnet.shop.orders import rules as orders
 from tests.shop.feeding import START, shard
 
 CONTACT = '{"email":"guest@example.org"}'
-TAKEN = Taken((OrderLine("A", "Apple", 1, 100),), 100, START)
+TAKEN = Allocated((AllocatedLine("A", "Apple", 1, 100),), 100, START)
 
 
 def begin(group, session):
@@ -36,7 +36,7 @@ def find(group, order):
 
 def test_decided_orders_move_and_a_pending_one_stays():
     group = shard()
-    group.do(OpenGuest("~guest", "session"))
+    group.do(CreateGuest("~guest", "session"))
     unpaid, cancelled, by_staff = (place(group, "session") for _ in range(3))
     group.do(CancelOrder("session", None, cancelled))
     group.do(CancelOrder(None, None, by_staff, by="clerk"))

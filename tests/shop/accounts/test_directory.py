@@ -4,42 +4,42 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.objects.group import ahead, date, time_at
+from cartnet.replication.objects.group import clock_skew, time_at, to_wall_time
 from cartnet.replication.objects.machine import group_id
 from cartnet.shop.accounts import directory
-from cartnet.shop.machines.commands import AssignShard, Found, NoteAhead
-from cartnet.shop.machines.results import Assigned
+from cartnet.shop.machines.commands import AssignShard, InitGroup, RecordClockSkew
+from cartnet.shop.machines.results import ShardAssigned
 from tests.shop.feeding import Group
 
 
 class DirectoryTests(SynchronousTestCase):
     """A username is assigned to one shard permanently (S9)."""
 
-    def test_first_home_stands(self) -> None:
+    def test_first_assignment_wins(self) -> None:
         group = Group("balancer")
 
         first = group.do(AssignShard("ada", "s2"))
         second = group.do(AssignShard("ada", "s1"))
 
-        self.assertEqual(first, Assigned("s2"))
-        self.assertEqual(second, Assigned("s2"))
+        self.assertEqual(first, ShardAssigned("s2"))
+        self.assertEqual(second, ShardAssigned("s2"))
         self.assertEqual(group.read(lambda c: directory.locate(c, "ada")), "s2")
 
-    def test_unknown(self) -> None:
+    def test_unassigned_username_has_no_shard(self) -> None:
         group = Group("balancer")
 
         self.assertIsNone(group.read(lambda c: directory.locate(c, "ada")))
 
 
-class FoundTests(SynchronousTestCase):
+class GroupStateTests(SynchronousTestCase):
     """The id and the log time of a group."""
 
-    def test_first_id_stands(self) -> None:
+    def test_first_id_wins(self) -> None:
         """If two leaders initialise a group, the first id in the log wins."""
         for kind in ("balancer", "shard", "inventory"):
             group = Group(kind, "first")
 
-            group.do(Found("second"))
+            group.do(InitGroup("second"))
 
             self.assertEqual(group.read(group_id), "first")
 
@@ -54,22 +54,24 @@ class FoundTests(SynchronousTestCase):
         ((_, _, log_time, *_),) = group.replica.rows("machine")
         self.assertEqual(log_time, time)
 
-    def test_log_time_goes_on(self) -> None:
+    def test_clock_skew_is_compensated(self) -> None:
         """After the clocks are corrected, log time advances and dates are right."""
         group = Group("balancer")
-        right, group.time = group.time, group.time + 5_000
+        real_time, group.time = group.time, group.time + 5_000
         group.do(AssignShard("ada", "s1"))
-        group.time = right
-        noted, by = group.read(lambda cursor: ahead(cursor, right))
+        group.time = real_time
+        noted, by = group.read(lambda cursor: clock_skew(cursor, real_time))
         self.assertEqual((noted, by), (0, 5_000))
 
-        group.do(NoteAhead(by))
-        group.time = right + 10
+        group.do(RecordClockSkew(by))
+        group.time = real_time + 10
         group.do(AssignShard("bob", "s1"))
 
-        at = group.read(lambda cursor: time_at(cursor, right + 10))
-        self.assertEqual(at, right + 5_010)
-        self.assertEqual(group.read(lambda cursor: date(cursor, at)), right + 10)
+        at = group.read(lambda cursor: time_at(cursor, real_time + 10))
+        self.assertEqual(at, real_time + 5_010)
         self.assertEqual(
-            group.read(lambda cursor: ahead(cursor, right + 10)), (5_000, 0)
+            group.read(lambda cursor: to_wall_time(cursor, at)), real_time + 10
+        )
+        self.assertEqual(
+            group.read(lambda cursor: clock_skew(cursor, real_time + 10)), (5_000, 0)
         )

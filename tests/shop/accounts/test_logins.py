@@ -7,7 +7,7 @@ from typing import Any
 from argon2 import PasswordHasher
 
 from cartnet.base import versions
-from cartnet.base.limits import LOGIN_FAILURES_FREE
+from cartnet.base.limits import LOGIN_FAILURES_BEFORE_DELAY
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.passwords import Argon2Hasher, is_weak
 from cartnet.shop.machines.commands import CreateAccount
@@ -16,26 +16,26 @@ from tests.shop.api.test_shard_handlers import ADA, LEADER, ShardTestCase
 NEW = "another password"
 
 
-class OwnPasswordTests(ShardTestCase):
+class ChangePasswordTests(ShardTestCase):
     """A user changes their own password."""
 
     def change(self, session: str, password: str = ADA["password"]) -> str:
         """Try to change the password, and return the username or the error code."""
         change = {"password": password, "new_password": NEW}
         if password != ADA["password"]:
-            return self.refused("change_password", change, session=session).code
+            return self.error_of("change_password", change, session=session).code
         return str(self.ok("change_password", change, session=session)["user"])
 
-    def test_changed(self) -> None:
+    def test_change_requires_the_old_password(self) -> None:
         """A change needs the old password, and ends all other sessions."""
-        here, there = self.login(), self.ok("login", ADA)["session"]
-        self.assertEqual(self.change(here, "wrong password"), "forbidden")
+        current, other = self.login(), self.ok("login", ADA)["session"]
+        self.assertEqual(self.change(current, "wrong password"), "forbidden")
 
-        self.assertEqual(self.change(here), "ada")
+        self.assertEqual(self.change(current), "ada")
 
-        self.assertEqual(self.ok("whoami", session=here)["user"], "ada")
-        self.assertEqual(self.refused("whoami", session=there).code, "unauthenticated")
-        self.assertEqual(self.refused("login", ADA).code, "unauthenticated")
+        self.assertEqual(self.ok("whoami", session=current)["user"], "ada")
+        self.assertEqual(self.error_of("whoami", session=other).code, "unauthenticated")
+        self.assertEqual(self.error_of("login", ADA).code, "unauthenticated")
         self.ok("login", {**ADA, "password": NEW})
 
     def test_guessing_is_slowed_down(self) -> None:
@@ -43,13 +43,15 @@ class OwnPasswordTests(ShardTestCase):
         session = self.login()
         codes = [
             self.change(session, "wrong password")
-            for _ in range(LOGIN_FAILURES_FREE + 1)
+            for _ in range(LOGIN_FAILURES_BEFORE_DELAY + 1)
         ]
 
-        self.assertEqual(codes, ["forbidden"] * LOGIN_FAILURES_FREE + ["rate_limited"])
+        self.assertEqual(
+            codes, ["forbidden"] * LOGIN_FAILURES_BEFORE_DELAY + ["rate_limited"]
+        )
 
 
-class RenewedHashTests(ShardTestCase):
+class RehashTests(ShardTestCase):
     """A weak hash is replaced at login, the only time that the password is known."""
 
     def setUp(self) -> None:
@@ -59,31 +61,31 @@ class RenewedHashTests(ShardTestCase):
         double.hash, double.verify = Argon2Hasher().hash, Argon2Hasher().verify
         hasher = PasswordHasher(time_cost=1, memory_cost=8, parallelism=1)
         self.weak = hasher.hash(ADA["password"])
-        made = CreateAccount("ada", self.weak, None)
-        self.successResultOf(self.shop.shard.members[LEADER].propose(made))
+        command = CreateAccount("ada", self.weak, None)
+        self.successResultOf(self.shop.shard.members[LEADER].propose(command))
 
-    def kept(self) -> str:
+    def stored_hash(self) -> str:
         account = self.shop.shard.query(lambda tables: accounts.find(tables, "ada"))
         assert account is not None
         return account.password_hash
 
-    def test_login(self) -> None:
+    def test_login_rehashes_a_weak_password(self) -> None:
         """A login rehashes the password once, and ends no other session."""
-        self.shop.shard.version = versions.HANDLED
+        self.shop.shard.version = versions.V4_FULFILMENT
         before = self.ok("login", ADA)["session"]
-        self.assertEqual(self.kept(), self.weak)
+        self.assertEqual(self.stored_hash(), self.weak)
         self.shop.shard.version = versions.NEWEST
 
         after = self.ok("login", ADA)["session"]
 
-        renewed = self.kept()
+        renewed = self.stored_hash()
         self.assertFalse(is_weak(renewed))
         for session in (before, after):
             self.assertEqual(self.ok("whoami", session=session)["user"], "ada")
         self.ok("login", ADA)
-        self.assertEqual(self.kept(), renewed)
+        self.assertEqual(self.stored_hash(), renewed)
 
-    def test_two_at_once(self) -> None:
+    def test_concurrent_rehashing_logins_both_succeed(self) -> None:
         self.shop.shard.holds = True
         logins = [self.shop.send(LEADER, "login", ADA) for _ in range(2)]
         self.shop.shard.commit()

@@ -6,7 +6,7 @@ from argon2 import Type, extract_parameters
 from twisted.internet.defer import Deferred, execute
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     HASHES_AT_ONCE_MAX,
     HASHES_WAITING_MAX,
@@ -16,7 +16,7 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from tests.shop.memory import FastHasher, counting_bytes
 
 
-class Threads:
+class FakeThreads:
     """Fake threads, which finish only when the test lets them."""
 
     def __init__(self) -> None:
@@ -39,33 +39,33 @@ class Argon2Tests(SynchronousTestCase):
         """All hashes use Argon2id with 19 MiB, two passes and one lane."""
         hasher = Argon2Hasher()
 
-        made = hasher.hash("correct horse", b"0123456789abcdef")
+        new_hash = hasher.hash("correct horse", b"0123456789abcdef")
 
-        for password_hash in (made, hasher.dummy):
+        for password_hash in (new_hash, hasher.dummy):
             parameters = extract_parameters(password_hash)
             self.assertEqual(parameters.type, Type.ID)
             self.assertEqual(parameters.memory_cost, 19 * 1024)
             self.assertEqual(parameters.time_cost, 2)
             self.assertEqual(parameters.parallelism, 1)
             self.assertEqual(parameters.hash_len, 32)
-        self.assertTrue(hasher.verify(made, "correct horse"))
-        self.assertFalse(hasher.verify(made, "Correct horse"))
+        self.assertTrue(hasher.verify(new_hash, "correct horse"))
+        self.assertFalse(hasher.verify(new_hash, "Correct horse"))
         self.assertFalse(hasher.verify("not a hash", "correct horse"))
 
     def test_long_passwords(self) -> None:
         """Even the last character of the longest password is significant."""
         hasher, longest = Argon2Hasher(), "é" * PASSWORD_CHARACTERS_MAX
-        made = hasher.hash(longest, b"0123456789abcdef")
+        new_hash = hasher.hash(longest, b"0123456789abcdef")
 
-        self.assertTrue(hasher.verify(made, longest))
-        self.assertFalse(hasher.verify(made, f"{longest[:-1]}e"))
+        self.assertTrue(hasher.verify(new_hash, longest))
+        self.assertFalse(hasher.verify(new_hash, f"{longest[:-1]}e"))
 
 
 class PasswordsTests(SynchronousTestCase):
     """Hashing is slow on purpose, so it must not overload the process."""
 
     def setUp(self) -> None:
-        self.threads = Threads()
+        self.threads = FakeThreads()
         self.passwords = Passwords(FastHasher(), self.threads, counting_bytes())
 
     def _verify(self, **more: Any) -> Deferred[bool]:
@@ -98,7 +98,7 @@ class PasswordsTests(SynchronousTestCase):
 
         self.assertEqual(hasher.verified, [hasher.dummy, hasher.dummy])
 
-    def test_few_at_once(self) -> None:
+    def test_concurrent_hashes_are_limited(self) -> None:
         waits = [self._verify() for _ in range(5)]
         self.assertEqual(len(self.threads.running), HASHES_AT_ONCE_MAX)
 
@@ -108,10 +108,10 @@ class PasswordsTests(SynchronousTestCase):
         for wait in waits:
             self.successResultOf(wait)
 
-    def test_a_bounded_number_waits(self) -> None:
+    def test_full_queue_is_overloaded(self) -> None:
         waits = [self._verify() for _ in range(HASHES_AT_ONCE_MAX + HASHES_WAITING_MAX)]
 
-        refused = self.failureResultOf(self._verify(), Refused).value
+        refused = self.failureResultOf(self._verify(), ApiError).value
 
         self.assertEqual(refused.code, "overloaded")
         for _ in waits:
@@ -128,7 +128,7 @@ class PasswordsTests(SynchronousTestCase):
             self.threads.finish_one()
         self.assertEqual(self.threads.running, [])
 
-    def test_a_cancelled_hash_keeps_its_turn(self) -> None:
+    def test_a_cancelled_hash_keeps_its_slot(self) -> None:
         """A thread cannot be stopped, so it counts until it ends."""
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
         waiting = self._verify()
@@ -142,29 +142,29 @@ class PasswordsTests(SynchronousTestCase):
         self.threads.finish_one()
         self.successResultOf(waiting)
 
-    def test_allowed_is_asked_when_the_turn_comes(self) -> None:
+    def test_throttle_is_checked_at_the_front_of_the_queue(self) -> None:
         """Later attempts can therefore be throttled by the failures of earlier ones."""
-        asked: list[str] = []
+        checks: list[str] = []
 
         def refuse() -> None:
-            asked.append("now")
-            raise Refused("rate_limited", "later")
+            checks.append("now")
+            raise ApiError("rate_limited", "later")
 
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
         waiting = self._verify(allowed=refuse)
-        self.assertEqual(asked, [])
+        self.assertEqual(checks, [])
 
         self.threads.finish_one()
 
-        self.assertEqual(asked, ["now"])
-        self.failureResultOf(waiting, Refused)
+        self.assertEqual(checks, ["now"])
+        self.failureResultOf(waiting, ApiError)
         self.threads.finish_one()
         self.successResultOf(running[1])
 
-    def test_all_are_refused_at_once(self) -> None:
+    def test_throttled_attempts_release_their_slots(self) -> None:
 
         def refuse() -> None:
-            raise Refused("rate_limited", "later")
+            raise ApiError("rate_limited", "later")
 
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
         waiting = [self._verify(allowed=refuse) for _ in range(HASHES_WAITING_MAX)]
@@ -174,7 +174,7 @@ class PasswordsTests(SynchronousTestCase):
             self.successResultOf(each)
 
         for each in waiting:
-            self.failureResultOf(each, Refused)
+            self.failureResultOf(each, ApiError)
         again = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
         self.assertEqual(len(self.threads.running), len(again))
         for each in again:

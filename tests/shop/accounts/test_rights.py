@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.staff_rules import RIGHTS
 from cartnet.shop.api.definitions import CALLS
 from tests.shop.orders.test_routes import MarketCase
@@ -35,11 +35,11 @@ class RightsTests(MarketCase):
     def code(self, call: str, session: str | None) -> str:
         try:
             self.market.ask(call, session, **ARGUMENTS.get(call, {}))
-        except Refused as refused:
+        except ApiError as refused:
             return refused.code
         return "ok"
 
-    def test_every_call(self) -> None:
+    def test_each_right_allows_only_its_calls(self) -> None:
         """A right allows only its own calls, and never the operator's."""
         tokens = {
             right: self.market.ask(
@@ -47,12 +47,14 @@ class RightsTests(MarketCase):
             )["token"]
             for right in RIGHTS
         }
-        asked = [each for each in CALLS.values() if each.asker in ("staff", "operator")]
-        self.assertGreater(len(asked), 20)
-        for call in asked:
+        restricted = [
+            each for each in CALLS.values() if each.access in ("staff", "operator")
+        ]
+        self.assertGreater(len(restricted), 20)
+        for call in restricted:
             self.assertEqual(self.code(call.name, None), "unauthenticated", call.name)
             self.assertEqual(self.code(call.name, self.ann), "forbidden", call.name)
             for right, token in tokens.items():
-                may = call.asker == "staff" and call.right == right
+                is_allowed = call.access == "staff" and call.right == right
                 code = self.code(call.name, token)
-                self.assertEqual(code != "forbidden", may, (call.name, right))
+                self.assertEqual(code != "forbidden", is_allowed, (call.name, right))

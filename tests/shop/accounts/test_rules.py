@@ -10,7 +10,7 @@ from cartnet.shop.accounts.rules import UNAUTHENTICATED, WRONG_CREDENTIALS
 from cartnet.shop.machines.commands import (
     CloseSession,
     CreateAccount,
-    KeepSession,
+    ExtendSession,
     OpenSession,
     RemoveFromCart,
 )
@@ -21,7 +21,7 @@ from cartnet.shop.machines.results import (
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.machines.state import Account
+from cartnet.shop.machines.state import AccountRow
 from tests.shop.feeding import Group, inventory, shard
 
 
@@ -45,7 +45,7 @@ class AccountTests(SynchronousTestCase):
         self.assertEqual(keyless, AccountExists("ada", "hash-1", same_key=False))
         self.assertEqual(
             group.read(lambda c: accounts.find(c, "ada")),
-            Account("ada", "hash-1", "key-1", group.time),
+            AccountRow("ada", "hash-1", "key-1", group.time),
         )
 
     def test_no_key_is_not_the_same_key(self) -> None:
@@ -57,18 +57,18 @@ class AccountTests(SynchronousTestCase):
 
         self.assertEqual(again, AccountExists("ada", "hash-1", same_key=False))
 
-    def test_operator_password_stands(self) -> None:
+    def test_operator_password_is_set_only_once(self) -> None:
         """Only a replacement changes the operator's password, and it ends sessions."""
         group = inventory()
 
-        made = group.do(SetOperatorPassword("hash-1"))
-        stands = group.do(SetOperatorPassword("hash-2"))
+        created = group.do(SetOperatorPassword("hash-1"))
+        repeated = group.do(SetOperatorPassword("hash-2"))
         group.do(OpenSession("operator", "hash-1", "session"))
         self.assertEqual(session_user(group, "session"), "operator")
         replaced = group.do(SetOperatorPassword("hash-3", replace=True))
 
-        self.assertEqual(made, AccountCreated("operator"))
-        self.assertEqual(stands, AccountExists("operator", "hash-1", same_key=False))
+        self.assertEqual(created, AccountCreated("operator"))
+        self.assertEqual(repeated, AccountExists("operator", "hash-1", same_key=False))
         self.assertEqual(replaced, AccountCreated("operator"))
         self.assertIsNone(session_user(group, "session"))
         self.assertEqual(
@@ -114,7 +114,7 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(again, SessionOpened("ada"))
         self.assertEqual(len(group.replica.rows("sessions")), 1)
 
-    def test_ends_by_log_time(self) -> None:
+    def test_expires_by_log_time(self) -> None:
         """An expired session is rejected by commands and reads, and is then deleted."""
         group = shard()
         session = group.log_in("ada")
@@ -129,7 +129,7 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(group.do(RemoveFromCart(session, None, "A")), UNAUTHENTICATED)
         self.assertEqual(group.replica.rows("sessions"), [])
 
-    def test_oldest_ends_at_the_bound(self) -> None:
+    def test_oldest_session_ends_at_the_limit(self) -> None:
         """A login beyond the limit ends that user's oldest session, and no other."""
         group = shard()
         others = group.log_in("bob")
@@ -145,27 +145,27 @@ class SessionTests(SynchronousTestCase):
         self.assertEqual(session_user(group, others), "bob")
 
 
-class KeptSessionTests(SynchronousTestCase):
+class ExtendedSessionTests(SynchronousTestCase):
     """Sessions with an idle timeout, which expire unless they are extended."""
 
-    def test_no_longer_than_any(self) -> None:
+    def test_maximum_lifetime_still_applies(self) -> None:
         """An extension neither exceeds the maximum lifetime nor revives a session."""
         group = inventory()
         session = group.log_in_operator()
         for _ in range(4):
             self.assertEqual(session_user(group, session), "operator")
-            group.do(KeepSession(session, SESSION_SECONDS_MAX // 2))
+            group.do(ExtendSession(session, SESSION_SECONDS_MAX // 2))
             group.time += SESSION_SECONDS_MAX // 4
-        group.do(KeepSession(session, 60))
+        group.do(ExtendSession(session, 60))
 
         self.assertIsNone(session_user(group, session))
 
-    def test_forgotten_in_time(self) -> None:
+    def test_idle_session_is_deleted_on_time(self) -> None:
         """A shortened session is deleted on time, despite a later cached expiry."""
         group = shard()
-        group.do(KeepSession(group.log_in("ada"), 60))
+        group.do(ExtendSession(group.log_in("ada"), 60))
         group.do(OpenSession("ada", "hash-of-ada", "another", seconds=30))
-        for left in (1, 0):
+        for remaining in (1, 0):
             group.time += 30
             group.do(CloseSession("nobody's"))
-            self.assertEqual(len(group.replica.rows("sessions")), left)
+            self.assertEqual(len(group.replica.rows("sessions")), remaining)

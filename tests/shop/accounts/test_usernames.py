@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import USERNAME_CHARACTERS_MAX
 from cartnet.shop.accounts.usernames import (
     canonical_username,
-    home_name,
+    directory_key,
     is_plain,
     skeleton,
 )
@@ -22,7 +22,7 @@ NAMES = st.text(max_size=70) | st.text(LETTERS, min_size=1, max_size=9)
 
 
 class UsernameTests(SynchronousTestCase):
-    def test_same_names(self) -> None:
+    def test_equivalent_names_are_normalised(self) -> None:
         """Width, case, ligatures, symbols and other scripts' digits are normalised."""
         for text, folded in [
             ("Ann", "ann"), ("\uff21\uff2e\uff2e", "ann"), ("\u017fam", "sam"),
@@ -33,7 +33,7 @@ class UsernameTests(SynchronousTestCase):
         ]:  # fmt: skip
             self.assertEqual(canonical_username(text), folded)
 
-    def test_people_have_names(self) -> None:
+    def test_international_names_are_valid(self) -> None:
         """Names in many scripts, and e-mail addresses, are accepted unchanged."""
         for name in [
             "имя", "山田太郎", "やまだ-タロー", "佐々木", "김철수", "नरेंद्र", "สมชาย",
@@ -41,7 +41,7 @@ class UsernameTests(SynchronousTestCase):
         ]:  # fmt: skip
             self.assertEqual(canonical_username(name), name)
 
-    def test_what_is_no_username(self) -> None:
+    def test_invalid_names_are_rejected(self) -> None:
         """This covers mixed scripts, invisible letters, guest names and lengths."""
         for text in [
             "", "a b", "\u0430nn", "a\n", "a" * 65, "ß" * 33, "\ufdfa", "a/b", "~abc",
@@ -52,7 +52,7 @@ class UsernameTests(SynchronousTestCase):
 
     @given(NAMES)
     @example("\u0345")
-    def test_folding_is_final(self, text: str) -> None:
+    def test_normalisation_is_idempotent(self, text: str) -> None:
         """Normalising a name, or taking its skeleton, a second time changes nothing."""
         try:
             folded = canonical_username(text)
@@ -79,13 +79,13 @@ class UsernameTests(SynchronousTestCase):
         """Confusable names share a skeleton, but an accent makes a difference."""
         for name, other in [("сора", "copa"), ("οσο", "ooo"), ("оё", "oë")]:
             self.assertEqual(skeleton(name), skeleton(other))
-            self.assertEqual(home_name(name), home_name(other))
+            self.assertEqual(directory_key(name), directory_key(other))
         self.assertNotEqual(skeleton("zoë"), skeleton("zoe"))
 
     def test_directory_has_no_addresses(self) -> None:
         """Plain names are their own directory key, and all others are hashed."""
-        self.assertEqual(home_name("ada.l"), "ada.l")
+        self.assertEqual(directory_key("ada.l"), "ada.l")
         self.assertTrue(is_plain("ada.l"))
         for name in ("ada@example.com", "zoë"):
-            self.assertRegex(home_name(name), r"\A#[0-9a-f]{64}\Z")
+            self.assertRegex(directory_key(name), r"\A#[0-9a-f]{64}\Z")
             self.assertFalse(is_plain(name))

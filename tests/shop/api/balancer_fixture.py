@@ -11,7 +11,7 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.rpc.requests import Request, decode_request
 from cartnet.shop.api.router import Router
-from cartnet.shop.catalogue.cache import Catalogue
+from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.verification.simulator.world import World
 from tests.replication.client.scripted import (
     CLUSTER,
@@ -43,7 +43,7 @@ def request_for(
     return decode_request(msgspec.json.encode(line))
 
 
-class Visitor:
+class FakeCaller:
     """A fake caller with an address."""
 
     def __init__(self, address: str = "127.0.0.1", *, trusted: bool = False) -> None:
@@ -51,7 +51,7 @@ class Visitor:
         self.trusted = trusted
 
 
-class Balancing:
+class BalancerFixture:
     """A router and its catalogue cache, with the scripted groups that they call."""
 
     def __init__(self) -> None:
@@ -63,21 +63,21 @@ class Balancing:
         groups = (self.lb, self.s1, self.s2, self.it)
         for group in groups:
             group.members[0].leads = True
-        self.seams = world.host("balancer").seams
+        self.environment = world.host("balancer").environment
         self.clients = {
             group.group.name: GroupClient(
-                group.group, self.seams, CLUSTER, SECRETS, "lb0", REQUEST_TIMEOUT
+                group.group, self.environment, CLUSTER, SECRETS, "lb0", REQUEST_TIMEOUT
             )
             for group in groups
         }
         self.topology = Topology(CLUSTER, tuple(group.group for group in groups))
-        self.catalogue = Catalogue(self.clients["it"])
+        self.catalogue = CatalogueCache(self.clients["it"])
         self.version = versions.NEWEST
         self.router = Router(
             self.topology,
             self.clients,
             self.catalogue,
-            self.seams,
+            self.environment,
             REQUEST_TIMEOUT,
             quiet(),
             version=lambda: self.version,
@@ -96,7 +96,7 @@ class Balancing:
     def inventory(self) -> ScriptedMember:
         return self.it.members[0]
 
-    def stock(self, revision: int = 5, **more: Any) -> None:
+    def fill_catalogue(self, revision: int = 5, **more: Any) -> None:
         """Fill the catalogue cache with two items."""
         self.catalogue.start()
         self.world.clock.run_for(0.1)
@@ -109,14 +109,14 @@ class Balancing:
         call: str,
         args: dict[str, Any] | None = None,
         *,
-        caller: Visitor | None = None,
+        caller: FakeCaller | None = None,
         plain: bool = True,
         **fields: Any,
     ) -> Any:
         """Send a call to the router, and advance the clock until it responds."""
         request = request_for(call, args, **fields)
-        answer = self.lb.run(self.router.call(request, caller or Visitor()))
-        return msgspec.json.decode(msgspec.json.encode(answer)) if plain else answer
+        result = self.lb.run(self.router.call(request, caller or FakeCaller()))
+        return msgspec.json.decode(msgspec.json.encode(result)) if plain else result
 
     def stop(self) -> None:
         self.router.stop()

@@ -12,73 +12,73 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.logger import LogEvent, Logger, formatEvent
 
-from cartnet.base.errors import Refused
-from cartnet.base.timeouts import within
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
 from cartnet.config import shop as topology
 from cartnet.replication.rpc.requests import decode_request, encode_request
 from cartnet.shop.accounts.passwords import Passwords
-from cartnet.shop.api.inventory_handlers import InventoryCalls
-from cartnet.shop.api.shard_handlers import ShardCalls
+from cartnet.shop.api.inventory_handlers import InventoryHandlers
+from cartnet.shop.api.shard_handlers import ShardHandlers
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams
 
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
-    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.interfaces import RequestHandler
 
 REQUEST_TIMEOUT = 3.0
 
 
 @dataclass(frozen=True)
-class From:
+class FakeConnection:
     """A fake connection. It is ``trusted`` if it has proved the cluster secret."""
 
     trusted: bool
     address: str = "127.0.0.1"
 
 
-REPLICA = From(trusted=True)
-STRANGER = From(trusted=False)
+REPLICA = FakeConnection(trusted=True)
+STRANGER = FakeConnection(trusted=False)
 
 
-class FirstPasswords:
+class FakePasswordFile:
     """A fake of the file in which a replica keeps the generated operator password.
 
     :ivar write_error: The error that writing the file raises, if any.
     """
 
-    def __init__(self, told: list[str]) -> None:
-        self.refused: OSError | None = None
-        self._told = told
+    def __init__(self, published: list[str]) -> None:
+        self.write_error: OSError | None = None
+        self._published = published
         self._proposed: str | None = None
 
-    def proposed(self) -> str | None:
+    def read_pending(self) -> str | None:
         return self._proposed
 
-    def propose(self, password: str) -> None:
-        if self.refused is not None:
-            raise self.refused
+    def write_pending(self, password: str) -> None:
+        if self.write_error is not None:
+            raise self.write_error
         self._proposed = password
 
-    def keep(self) -> None:
+    def publish(self) -> None:
         assert self._proposed is not None
-        self._told.append(self._proposed)
+        self._published.append(self._proposed)
         self._proposed = None
 
-    def drop(self) -> None:
+    def discard(self) -> None:
         self._proposed = None
 
 
-class Shop:
+class ShopFixture:
     """A shard and an inventory with three replicas each."""
 
     def __init__(
         self,
         operator_password: str | None = "operator's own",
         in_thread: Callable[..., Deferred[Any]] | None = None,
-        terms: topology.Shop | None = None,
+        terms: topology.ShopConfig | None = None,
     ) -> None:
-        self._terms = terms or topology.Shop()
+        self._terms = terms or topology.ShopConfig()
         self.clock = Clock()
         self.shard = MemoryGroup("s1", "shard", self.clock)
         self.inventory = MemoryGroup("it", "inventory", self.clock)
@@ -90,30 +90,30 @@ class Shop:
         self.inventory_down = False
         self.takes_lost = False
         self.inventory_calls: list[str] = []
-        self.calls: dict[str, Calls] = {}
+        self.calls: dict[str, RequestHandler] = {}
         self._ids = itertools.count()
         self._operator_password = operator_password
-        self._seams = memory_seams(self.clock, counting_bytes())
+        self._environment = memory_seams(self.clock, counting_bytes())
         if in_thread is not None:
-            self._seams = replace(self._seams, in_thread=in_thread)
+            self._environment = replace(self._environment, in_thread=in_thread)
         self._passwords = Passwords(
-            self.hasher, self._seams.in_thread, self._seams.token_bytes
+            self.hasher, self._environment.in_thread, self._environment.token_bytes
         )
         self.first_passwords = {
-            name: FirstPasswords(self.operator_passwords)
+            name: FakePasswordFile(self.operator_passwords)
             for name in self.inventory.members
         }
         for name in (*self.shard.members, *self.inventory.members):
-            self._begin(name)
+            self._start_handlers(name)
 
-    def _begin(self, name: str) -> None:
+    def _start_handlers(self, name: str) -> None:
         """Create the handlers of one replica."""
-        calls: Calls
+        calls: RequestHandler
         if name in self.shard.members:
             log = self.shard.members[name]
-            calls = ShardCalls(
+            calls = ShardHandlers(
                 log,
-                self._seams,
+                self._environment,
                 self,
                 self._passwords,
                 REQUEST_TIMEOUT,
@@ -123,9 +123,9 @@ class Shop:
             )
         else:
             log = self.inventory.members[name]
-            calls = InventoryCalls(
+            calls = InventoryHandlers(
                 log,
-                self._seams,
+                self._environment,
                 self._passwords,
                 REQUEST_TIMEOUT,
                 self._log,
@@ -143,9 +143,9 @@ class Shop:
     def restart(self, name: str) -> None:
         """Replace a replica's handlers, which loses their in-memory state."""
         self.calls[name].stop()
-        self._begin(name)
+        self._start_handlers(name)
 
-    def open(self) -> Shop:
+    def open(self) -> ShopFixture:
         """Elect the first replica of each group as its leader."""
         self.inventory.elect("it0")
         self.shard.elect("s1r0")
@@ -157,7 +157,7 @@ class Shop:
         call: str,
         args: Mapping[str, Any] | None = None,
         *,
-        caller: From = REPLICA,
+        caller: FakeConnection = REPLICA,
         **fields: Any,
     ) -> Deferred[Any]:
         """Encode a request and send it to a replica. Fire with the response as plain
@@ -165,14 +165,14 @@ class Shop:
         """
         plain = dict(args or {})
         line = encode_request(next(self._ids), call, plain, **fields)
-        answer = self.calls[replica].call(decode_request(line), caller)
-        return answer.addCallback(_plain)
+        result = self.calls[replica].call(decode_request(line), caller)
+        return result.addCallback(_plain)
 
     def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
-        asked = Deferred.fromCoroutine(self._call(*args, **options))
-        late = Refused("timeout", "no answer in time")
+        pending = Deferred.fromCoroutine(self._call(*args, **options))
+        late = ApiError("timeout", "no answer in time")
         clock = cast(Any, self.clock)
-        return within(clock, REQUEST_TIMEOUT, asked, lambda: late)
+        return with_timeout(clock, REQUEST_TIMEOUT, pending, lambda: late)
 
     async def _call(
         self,
@@ -186,18 +186,18 @@ class Shop:
         self.inventory_calls.append(call)
         leader = self.inventory.leader
         if self.inventory_down or leader is None:
-            raise Refused("unavailable", "the inventory has no leader")
+            raise ApiError("unavailable", "the inventory has no leader")
         if call == "take" and self.takes_lost:
             return await Deferred()
-        answer = await self.send(leader, call, args)
-        return msgspec.Raw(msgspec.json.encode(answer))
+        result = await self.send(leader, call, args)
+        return msgspec.Raw(msgspec.json.encode(result))
 
     def stop(self) -> None:
         for calls in self.calls.values():
             calls.stop()
 
 
-def _plain(answer: object) -> Any:
-    if isinstance(answer, msgspec.Struct | dict):
-        return msgspec.json.decode(msgspec.json.encode(answer))
-    return answer
+def _plain(result: object) -> Any:
+    if isinstance(result, msgspec.Struct | dict):
+        return msgspec.json.decode(msgspec.json.encode(result))
+    return result

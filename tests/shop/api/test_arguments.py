@@ -6,7 +6,7 @@ from typing import Any
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CART_LINES_MAX,
     ITEM_NAME_CHARACTERS_MAX,
@@ -16,7 +16,7 @@ from cartnet.base.limits import (
 )
 from cartnet.shop.api import arguments
 from cartnet.shop.api.definitions import CALLS, decode_arguments
-from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
 
 
 def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
@@ -25,7 +25,7 @@ def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
 
 
 class GoodArgumentsTests(SynchronousTestCase):
-    def test_every_call(self) -> None:
+    def test_valid_arguments_are_decoded(self) -> None:
         a = arguments
         good: list[tuple[str, dict[str, Any], Any]] = [
             ("create_account", {"username": "\uff21NN", "password": "p" * 8},
@@ -61,34 +61,34 @@ class GoodArgumentsTests(SynchronousTestCase):
             self.assertEqual(decode(call, args), expected)
             self.assertIs(type(decode(call, args)), type(expected))
 
-    def test_replicas_calls(self) -> None:
-        lines = (TakeLine("A", 1), TakeLine("B", 2))
+    def test_internal_arguments_need_a_trusted_caller(self) -> None:
+        lines = (RequestedLine("A", 1), RequestedLine("B", 2))
         for call, args in [
-            ("locate", arguments.Locate("ann")),
-            ("assign", arguments.Assign("ann")),
-            ("find_item", arguments.FindItem("A")),
+            ("locate", arguments.LocateArgs("ann")),
+            ("assign", arguments.AssignArgs("ann")),
+            ("find_item", arguments.FindItemArgs("A")),
             ("set_stock", CALLS["set_stock"].arguments("A", 0)),
-            ("take", arguments.Take("g", 7, lines, 6)),
-            ("take", arguments.Take("g", 7, lines, 6, 350)),
+            ("take", arguments.AllocateStockArgs("g", 7, lines, 6)),
+            ("take", arguments.AllocateStockArgs("g", 7, lines, 6, 350)),
             ("supervise", arguments.Supervise("kill", "s1r0")),
             ("add_to_cart", CALLS["add_to_cart"].arguments("A", 1, unchecked=True)),
         ]:
             raw = msgspec.json.encode(args)
             self.assertEqual(decode(call, raw, trusted=True), args)
             code = "bad_request" if call == "add_to_cart" else "forbidden"
-            with self.assertRaises(Refused) as raised:
+            with self.assertRaises(ApiError) as raised:
                 decode(call, raw)
             self.assertEqual(raised.exception.code, code)
 
 
 class BadArgumentsTests(SynchronousTestCase):
     def assert_bad(self, call: str, args: Any, message: str) -> None:
-        with self.assertRaises(Refused) as raised:
+        with self.assertRaises(ApiError) as raised:
             decode(call, args)
         self.assertEqual(raised.exception.code, "bad_request")
         self.assertEqual(raised.exception.message, message)
 
-    def test_quantities(self) -> None:
+    def test_invalid_quantity_is_explained(self) -> None:
         """The error names the argument, its valid range and the value received."""
         should = "quantity must be an integer from 1 to 1000000, not "
         for quantity, shown in [
@@ -100,11 +100,11 @@ class BadArgumentsTests(SynchronousTestCase):
             self.assert_bad("add_to_cart", args, should + (shown or quantity))
         for quantity in ["9" * 17, "9" * 30, "-" + "9" * 5_000]:
             args = f'{{"item":"A","quantity":{quantity}}}'.encode()
-            with self.assertRaises(Refused) as raised:
+            with self.assertRaises(ApiError) as raised:
                 decode("add_to_cart", args)
             self.assertEqual(raised.exception.code, "bad_request")
 
-    def test_every_integer_is_bounded(self) -> None:
+    def test_integers_reject_other_types_and_huge_values(self) -> None:
         cases: list[tuple[str, dict[str, Any], str]] = [
             ("set_quantity", {"item": "A"}, "quantity"),
             ("update_inventory", {"item": "A"}, "quantity_change"),
@@ -116,11 +116,11 @@ class BadArgumentsTests(SynchronousTestCase):
         ]
         for call, args, name in cases:
             for wrong in [True, 1.0, "1", 2**63, -(2**63), [], 10**30]:
-                with self.assertRaises(Refused) as raised:
+                with self.assertRaises(ApiError) as raised:
                     decode(call, {**args, name: wrong})
                 self.assertEqual(raised.exception.code, "bad_request")
 
-    def test_names_and_shape(self) -> None:
+    def test_errors_name_the_wrong_call_argument_or_key(self) -> None:
         item = (
             "1 to 64 characters without control characters, and no blank at either end"
         )
@@ -147,17 +147,17 @@ class BadArgumentsTests(SynchronousTestCase):
         ]:  # fmt: skip
             self.assert_bad(call, args, message)
 
-    def test_item_names(self) -> None:
+    def test_item_names_allow_any_script_but_no_control_characters(self) -> None:
         rest = {"item": "A", "price": 1, "stock": 1}
         longest = "ไ" * ITEM_NAME_CHARACTERS_MAX
         decode("put_item", {**rest, "name": longest})
         decode("put_item", {**rest, "name": "שלום \u200f👩\u200d👧"})
         for name in ["", "x" * 101, longest + "x", "a\tb", "a\x7f", "a\x85"]:
-            with self.assertRaises(Refused) as raised:
+            with self.assertRaises(ApiError) as raised:
                 decode("put_item", {**rest, "name": name})
             self.assertIn("name must be", raised.exception.message)
 
-    def test_passwords_are_never_shown(self) -> None:
+    def test_errors_never_contain_the_password(self) -> None:
         for password in ["hunter2", "x" * 129, 12345678, ["hunter22"]]:
             self.assert_bad(
                 "login",
@@ -165,11 +165,11 @@ class BadArgumentsTests(SynchronousTestCase):
                 "password must be a string of 8 to 128 characters",
             )
         for call in ["login", "create_account"]:
-            with self.assertRaises(Refused) as raised:
+            with self.assertRaises(ApiError) as raised:
                 decode(call, {"username": "a b", "password": "hunter22"})
             self.assertNotIn("hunter", raised.exception.message)
 
-    def test_operator_is_reserved(self) -> None:
+    def test_operator_name_is_reserved_in_any_spelling(self) -> None:
         for username in ["operator", "OPERATOR", "\uff4fperator"]:
             self.assert_bad(
                 "create_account",
@@ -177,17 +177,17 @@ class BadArgumentsTests(SynchronousTestCase):
                 "username must not be operator, which is reserved",
             )
 
-    def test_lines_of_a_take(self) -> None:
+    def test_allocation_lines_are_validated(self) -> None:
         for line in [{"item": "A", "quantity": 0}, {"item": "", "quantity": 1}]:
             args = {"group_id": "g", "index": 7, "lines": [line], "finished": 6}
-            with self.assertRaises(Refused):
+            with self.assertRaises(ApiError):
                 decode("take", args, trusted=True)
 
-    def test_takes_that_no_machine_could_apply(self) -> None:
+    def test_allocation_that_would_stop_the_replicas_is_rejected(self) -> None:
         line = {"item": "A", "quantity": 1}
         many = [{"item": f"i{at}", "quantity": 1} for at in range(CART_LINES_MAX + 1)]
         for lines in ([], [line, line], many):
             args = {"group_id": "g", "index": 7, "finished": 6, "lines": lines}
-            with self.assertRaises(Refused) as raised:
+            with self.assertRaises(ApiError) as raised:
                 decode("take", args, trusted=True)
             self.assertEqual(raised.exception.code, "bad_request")

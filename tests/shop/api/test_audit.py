@@ -5,20 +5,20 @@ from __future__ import annotations
 from twisted.internet.defer import fail, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import AUDIT_OTHERS_PER_MINUTE_MAX
 from cartnet.shop.api.audit import NOT_SHOWN
-from tests.shop.api.groups_fixture import From
+from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import PASSWORD, Market
 
 
 class AuditTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.market = Market()
-        self.market.caller = From(trusted=False, address="192.0.2.7")
+        self.market.caller = FakeConnection(trusted=False, address="192.0.2.7")
         self.addCleanup(self.market.stop)
 
-    def test_who_did_what(self) -> None:
+    def test_records_name_the_user_and_omit_shopping(self) -> None:
         market = self.market
         ada = market.log_in("s1", "ada")
         market.order(ada)
@@ -26,7 +26,7 @@ class AuditTests(SynchronousTestCase):
             "create_token", market.operator, name="till", rights=["catalogue"]
         )
         market.ask("change_item", made["token"], item="A", price=7)
-        self.assertRaises(Refused, market.ask, "remove_item", ada, item="A")
+        self.assertRaises(ApiError, market.ask, "remove_item", ada, item="A")
         market.ask("logout", ada)
 
         self.assertEqual(
@@ -41,7 +41,7 @@ class AuditTests(SynchronousTestCase):
         self.assertEqual({act.address for act in market.acts}, {"192.0.2.7"})
         self.assertEqual(market.acts[1].args, {"item": "A", "price": 7})
 
-    def test_no_secrets(self) -> None:
+    def test_secrets_are_never_logged(self) -> None:
         """No secret is logged, not even a password that was typed as the username."""
         market = self.market
         session = market.ask("login", username="operator", password=PASSWORD)["session"]
@@ -49,7 +49,7 @@ class AuditTests(SynchronousTestCase):
             "change_password", session, password=PASSWORD, new_password="hunter22"
         )
         self.assertRaises(
-            Refused, market.ask, "login", username="hunter22", password=PASSWORD
+            ApiError, market.ask, "login", username="hunter22", password=PASSWORD
         )
 
         login, change, wrong = market.acts
@@ -58,18 +58,18 @@ class AuditTests(SynchronousTestCase):
         for secret in ("hunter22", PASSWORD, session[3:11]):
             self.assertNotIn(secret, repr(market.acts))
 
-    def test_flood(self) -> None:
+    def test_flood_does_not_displace_staff_actions(self) -> None:
         """Rejected calls are rate limited, and the dropped records are counted."""
         market = self.market
         for _ in range(AUDIT_OTHERS_PER_MINUTE_MAX + 5):
-            self.assertRaises(Refused, market.ask, "remove_item", item="A")
+            self.assertRaises(ApiError, market.ask, "remove_item", item="A")
         market.ask("remove_item", market.operator, item="A")
 
-        *refused, done = market.acts
-        self.assertEqual(len(refused), AUDIT_OTHERS_PER_MINUTE_MAX)
+        *error, done = market.acts
+        self.assertEqual(len(error), AUDIT_OTHERS_PER_MINUTE_MAX)
         self.assertEqual((done.who, done.left_out), ("operator", 5))
 
-    def test_flood_of_timeouts(self) -> None:
+    def test_customer_timeouts_are_rate_limited(self) -> None:
         """A call that times out before the rights check is not treated as a staff
         action.
         """
@@ -83,16 +83,16 @@ class AuditTests(SynchronousTestCase):
         market.ask("put_staff", market.operator, user="bob", rights=["catalogue"])
         for session in staff:
             market.ask("change_item", session, item="A", price=7)
-        market.clients["it"].call = lambda *_, **__: fail(Refused("timeout", "late"))
+        market.clients["it"].call = lambda *_, **__: fail(ApiError("timeout", "late"))
         for session in (*[ada] * (AUDIT_OTHERS_PER_MINUTE_MAX + 5), *staff):
-            self.assertRaises(Refused, market.ask, "remove_item", session, item="A")
+            self.assertRaises(ApiError, market.ask, "remove_item", session, item="A")
 
         self.assertEqual(
             [(act.who, act.outcome, act.left_out) for act in market.acts[-3:]],
             [("operator", "timeout", 5), ("t", "timeout", 0), ("bob", "timeout", 0)],
         )
 
-    def test_flood_of_cancellations(self) -> None:
+    def test_repeated_cancellations_are_rate_limited(self) -> None:
         market = self.market
         ada = market.log_in("s1", "ada")
         order = market.order(ada)["id"]

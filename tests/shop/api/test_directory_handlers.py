@@ -5,37 +5,37 @@ from typing import Any
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import LOCATE_HERE_SECONDS_MAX
-from cartnet.shop.api.directory_handlers import DirectoryCalls, located_by
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
+from cartnet.shop.api.directory_handlers import DirectoryHandlers, local_locator
 from cartnet.shop.machines.commands import AssignShard
 from tests.replication.client.scripted import ok
 from tests.shop.api.balancer_fixture import (
     REQUEST_TIMEOUT,
-    Balancing,
-    Visitor,
+    BalancerFixture,
+    FakeCaller,
     request_for,
 )
 from tests.shop.memory import MemoryGroup, quiet
 
-BALANCER = Visitor(trusted=True)
+BALANCER = FakeCaller(trusted=True)
 
 
 class DirectoryTests(SynchronousTestCase):
     """A balancer's handlers: the username directory, and delegation to the router."""
 
     def setUp(self) -> None:
-        self.balancing = Balancing()
+        self.balancing = BalancerFixture()
         self.addCleanup(self.balancing.stop)
         clock: Any = self.balancing.world.clock
         self.memory = MemoryGroup("lb", "balancer", clock)
         self.broken: list[object] = []
         self.calls = {
-            name: DirectoryCalls(
+            name: DirectoryHandlers(
                 log,
                 self.balancing.router,
                 ["s1", "s2"],
-                self.balancing.seams,
+                self.balancing.environment,
                 REQUEST_TIMEOUT,
                 quiet(),
                 self.broken.append,
@@ -53,20 +53,20 @@ class DirectoryTests(SynchronousTestCase):
         username: str,
         *,
         member: str = "lb0",
-        caller: Visitor = BALANCER,
+        caller: FakeCaller = BALANCER,
     ) -> Any:
         request = request_for(call, {"username": username})
         return self.successResultOf(self.calls[member].call(request, caller))
 
-    def refused(self, call: str, **options: Any) -> str:
+    def error_code(self, call: str, **options: Any) -> str:
         request = request_for(call, {"username": "ann"})
         member = self.calls[options.get("member", "lb0")]
         failure = self.failureResultOf(
-            member.call(request, options.get("caller", BALANCER)), Refused
+            member.call(request, options.get("caller", BALANCER)), ApiError
         )
         return str(failure.value.code)
 
-    def test_assigned_once(self) -> None:
+    def test_shard_assignment_never_changes(self) -> None:
         home = self.ask("assign", "ann")["shard"]
 
         self.assertIn(home, {"s1", "s2"})
@@ -74,61 +74,61 @@ class DirectoryTests(SynchronousTestCase):
             self.assertEqual(self.ask("assign", "ann"), {"shard": home})
         self.assertEqual(self.ask("locate", "ann"), {"shard": home})
 
-    def test_homes_spread(self) -> None:
+    def test_users_are_spread_over_the_shards(self) -> None:
         homes = {self.ask("assign", f"user{at}")["shard"] for at in range(40)}
 
         self.assertEqual(homes, {"s1", "s2"})
 
-    def test_unknown(self) -> None:
+    def test_locate_does_not_assign_a_shard(self) -> None:
         self.assertEqual(self.ask("locate", "ann"), {"shard": None})
         self.assertEqual(self.ask("locate", "ann"), {"shard": None})
 
-    def test_follower_says_who_leads(self) -> None:
+    def test_follower_redirects_to_the_leader(self) -> None:
         for call in ("locate", "assign"):
-            self.assertEqual(self.refused(call, member="lb1"), "not_leader")
+            self.assertEqual(self.error_code(call, member="lb1"), "not_leader")
 
-    def test_between_balancers_alone(self) -> None:
+    def test_untrusted_caller_is_forbidden(self) -> None:
         for call in ("locate", "assign"):
-            code = self.refused(call, caller=Visitor())
+            code = self.error_code(call, caller=FakeCaller())
             self.assertEqual(code, "forbidden")
 
-    def test_shop_is_served_by_followers(self) -> None:
+    def test_shop_api_is_served_by_followers(self) -> None:
         self.balancing.inventory.answer = lambda request: ok(revision=1, items=[])
         answers: list[object] = []
         for calls in self.calls.values():
-            calls.call(request_for("get_inventory"), Visitor()).addCallback(
+            calls.call(request_for("get_inventory"), FakeCaller()).addCallback(
                 answers.append
             )
         self.balancing.world.clock.run_for(0.2)
 
         self.assertEqual(len(answers), 3)
 
-    def test_located_here(self) -> None:
+    def test_local_lookup_needs_no_leader(self) -> None:
         self.ask("assign", "ann")
         self.memory.elect(None)
         log = self.memory.members["lb2"]
         calls_before = self.balancing.directory.calls
 
         homes: list[str | None] = []
-        located = located_by(log, self.memory.clock)
+        located = local_locator(log, self.memory.clock)
         Deferred.fromCoroutine(located("ann")).addCallback(homes.append)
 
         self.assertIn(homes[0], {"s1", "s2"})
         self.assertEqual(self.balancing.directory.calls, calls_before)
 
-    def test_located_in_vain(self) -> None:
+    def test_local_lookup_times_out_if_the_disk_hangs(self) -> None:
         log = self.memory.members["lb2"]
         log.reads_hang = True
-        located = located_by(log, self.memory.clock)
+        located = local_locator(log, self.memory.clock)
         waiting = Deferred.fromCoroutine(located("ann"))
         self.assertNoResult(waiting)
 
-        self.balancing.world.clock.run_for(LOCATE_HERE_SECONDS_MAX)
+        self.balancing.world.clock.run_for(LOCAL_LOOKUP_SECONDS_MAX)
 
-        refused = self.failureResultOf(waiting, Refused).value
-        self.assertEqual(refused.code, "unavailable")
+        error = self.failureResultOf(waiting, ApiError).value
+        self.assertEqual(error.code, "unavailable")
 
-    def test_group_is_founded(self) -> None:
+    def test_only_the_first_leader_initialises_the_group(self) -> None:
         founded = [entry for entry in self.memory.entries if b"found" in entry]
         self.memory.elect("lb1")
 
@@ -137,12 +137,12 @@ class DirectoryTests(SynchronousTestCase):
             [entry for entry in self.memory.entries if b"found" in entry], founded
         )
 
-    def test_former_assignment_stands(self) -> None:
+    def test_earlier_assignment_wins(self) -> None:
         self.memory.propose(self.memory.members["lb0"], AssignShard("ann", "s2"))
 
         self.assertEqual(self.ask("assign", "ann"), {"shard": "s2"})
 
-    def test_stopped(self) -> None:
+    def test_stop_fails_pending_calls(self) -> None:
         self.memory.holds = True
         asked = self.calls["lb0"].call(
             request_for("assign", {"username": "ann"}), BALANCER
@@ -151,4 +151,4 @@ class DirectoryTests(SynchronousTestCase):
 
         self.calls["lb0"].stop()
 
-        self.assertEqual(self.failureResultOf(asked, Refused).value.code, "timeout")
+        self.assertEqual(self.failureResultOf(asked, ApiError).value.code, "timeout")

@@ -7,13 +7,16 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.base.limits import DUTY_RETRY_SECONDS_MAX, STRANGERS_LINES_PER_MINUTE_MAX
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import (
+    LEADER_TASK_RETRY_SECONDS_MAX,
+    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
+)
 from cartnet.replication.objects.machine import group_id
-from cartnet.replication.replica.interfaces import Watching
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
-from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, Shop
+from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, ShopFixture
 
 LEADER, FOLLOWER = "it0", "it1"
 PASSWORD = "operator's own"
@@ -34,7 +37,7 @@ TAKE = {
 }
 
 
-class Threads:
+class DelayedThreads:
     """A fake thread pool that runs functions at once, but delays their results.
 
     :ivar waiting: The results not yet delivered, each with its Deferred.
@@ -46,14 +49,14 @@ class Threads:
     def __call__(
         self, function: Callable[..., Any], *args: Any, **kw: Any
     ) -> Deferred[Any]:
-        heard: Deferred[Any] = Deferred()
-        self.waiting.append((heard, function(*args, **kw)))
-        return heard
+        deferred: Deferred[Any] = Deferred()
+        self.waiting.append((deferred, function(*args, **kw)))
+        return deferred
 
     def finish(self) -> None:
         """Deliver the oldest result."""
-        heard, result = self.waiting.pop(0)
-        heard.callback(result)
+        deferred, result = self.waiting.pop(0)
+        deferred.callback(result)
 
 
 class InventoryTestCase(SynchronousTestCase):
@@ -62,7 +65,7 @@ class InventoryTestCase(SynchronousTestCase):
     operator_password: str | None = PASSWORD
 
     def setUp(self) -> None:
-        self.shop = Shop(self.operator_password).open()
+        self.shop = ShopFixture(self.operator_password).open()
 
     def tearDown(self) -> None:
         self.shop.stop()
@@ -72,13 +75,13 @@ class InventoryTestCase(SynchronousTestCase):
     def ok(self, call: str, args: Any = None, to: str = LEADER, **fields: Any) -> Any:
         return self.successResultOf(self.shop.send(to, call, args, **fields))
 
-    def refused(
+    def error_of(
         self, call: str, args: Any = None, to: str = LEADER, **fields: Any
-    ) -> Refused:
+    ) -> ApiError:
         sent = self.shop.send(to, call, args, **fields)
-        refused = self.failureResultOf(sent, Refused).value
-        assert isinstance(refused, Refused)
-        return refused
+        error = self.failureResultOf(sent, ApiError).value
+        assert isinstance(error, ApiError)
+        return error
 
     def login(self, password: str = PASSWORD) -> str:
         credentials = {"username": "operator", "password": password}
@@ -94,7 +97,7 @@ class InventoryTestCase(SynchronousTestCase):
 class ItemTests(InventoryTestCase):
     """Reading and changing items."""
 
-    def test_what_there_is(self) -> None:
+    def test_anyone_can_read_the_items(self) -> None:
         inventory = self.ok("get_inventory", caller=STRANGER)
 
         self.assertEqual(
@@ -104,31 +107,31 @@ class ItemTests(InventoryTestCase):
         self.assertGreater(inventory["revision"], 0)
         stale = self.ok("get_inventory", to=FOLLOWER, stale=True, caller=STRANGER)
         self.assertEqual(stale, {**inventory, "stale": True})
-        refused = self.refused("get_inventory", to=FOLLOWER, caller=STRANGER)
-        self.assertEqual(refused.details, {"leader": "127.0.0.1:5005"})
+        error = self.error_of("get_inventory", to=FOLLOWER, caller=STRANGER)
+        self.assertEqual(error.details, {"leader": "127.0.0.1:5005"})
 
-    def test_nobody_else_changes_stock(self) -> None:
+    def test_untrusted_caller_cannot_change_stock(self) -> None:
         entries = len(self.shop.inventory.entries)
         sessions = (None, "it." + "x" * 43, self.login())
         entries += 1  # The login added one entry.
 
         for call, args in (*OPERATOR_CALLS.items(), ("take", TAKE)):
             for session in sessions:
-                refused = self.refused(call, args, session=session, caller=STRANGER)
-                self.assertEqual(refused.code, "forbidden", call)
+                error = self.error_of(call, args, session=session, caller=STRANGER)
+                self.assertEqual(error.code, "forbidden", call)
 
         self.assertEqual(len(self.shop.inventory.entries), entries)
 
-    def test_balancers_pass_on_no_one_elses_session(self) -> None:
+    def test_changes_need_a_valid_inventory_session(self) -> None:
         for call in ("put_item", "remove_item", "update_inventory"):
             for session in (None, "s1." + "x" * 43, "it." + "x" * 43):
-                refused = self.refused(call, OPERATOR_CALLS[call], session=session)
-                self.assertEqual(refused.code, "unauthenticated")
-        refused = self.refused("reset_inventory", session="it." + "x" * 43)
-        self.assertEqual(refused.code, "unauthenticated")
+                error = self.error_of(call, OPERATOR_CALLS[call], session=session)
+                self.assertEqual(error.code, "unauthenticated")
+        error = self.error_of("reset_inventory", session="it." + "x" * 43)
+        self.assertEqual(error.code, "unauthenticated")
         self.assertEqual(self.stock(), {"A": 100, "B": 100, "C": 100})
 
-    def test_the_operator(self) -> None:
+    def test_operator_can_put_change_remove_and_reset(self) -> None:
         session = self.login()
         put = self.ok("put_item", ITEM, session=session)
         inventory = self.ok("get_inventory")
@@ -143,14 +146,14 @@ class ItemTests(InventoryTestCase):
         self.assertEqual(self.stock(), {"A": 60, "C": 100, "D": 7})
 
         below = {"item": "A", "quantity_change": -61}
-        refused = self.refused("update_inventory", below, session=session)
-        self.assertEqual(refused.code, "conflict")
+        error = self.error_of("update_inventory", below, session=session)
+        self.assertEqual(error.code, "conflict")
 
         reset = self.ok("reset_inventory", session=session)
         self.assertGreater(reset["revision"], put["revision"])
         self.assertEqual(self.stock(), {"A": 100, "B": 100, "C": 100})
 
-    def test_once_per_key(self) -> None:
+    def test_keyed_change_is_applied_once(self) -> None:
         session = self.login()
         change = {"item": "A", "quantity_change": -40}
 
@@ -159,51 +162,51 @@ class ItemTests(InventoryTestCase):
 
         self.assertEqual(self.stock()["A"], 60)
 
-    def test_the_admin_line(self) -> None:
+    def test_admin_line_needs_no_session(self) -> None:
         self.ok("set_stock", {"item": "A", "stock": 5})
         self.assertEqual(self.stock()["A"], 5)
 
         self.ok("reset_inventory")
 
         self.assertEqual(self.stock()["A"], 100)
-        refused = self.refused("set_stock", {"item": "Z", "stock": 5})
-        self.assertEqual(refused.code, "not_found")
+        error = self.error_of("set_stock", {"item": "Z", "stock": 5})
+        self.assertEqual(error.code, "not_found")
 
-    def test_find_item(self) -> None:
+    def test_find_item_is_served_by_the_leader(self) -> None:
         found = self.ok("find_item", {"item": "A"})
         self.assertEqual(found["item"]["price"], 100)
         self.assertEqual(self.ok("find_item", {"item": "Z"}), {"item": None})
-        refused = self.refused("find_item", {"item": "A"}, to=FOLLOWER)
-        self.assertEqual(refused.code, "not_leader")
+        error = self.error_of("find_item", {"item": "A"}, to=FOLLOWER)
+        self.assertEqual(error.code, "not_leader")
 
-    def test_take(self) -> None:
+    def test_repeated_allocation_takes_stock_once(self) -> None:
         for _ in range(3):
             decision = self.ok("take", TAKE)
             self.assertEqual((decision["type"], decision["total"]), ("taken", 200))
         self.assertEqual(self.stock()["A"], 98)
 
         for lines in ([{"item": "A", "quantity": -5}], [{"item": "A", "quantity": 0}]):
-            refused = self.refused("take", {**TAKE, "index": 8, "lines": lines})
-            self.assertEqual(refused.code, "bad_request")
+            error = self.error_of("take", {**TAKE, "index": 8, "lines": lines})
+            self.assertEqual(error.code, "bad_request")
         self.assertEqual(self.stock()["A"], 98)
 
-    def test_conservation(self) -> None:
+    def test_leader_reports_stock_conservation_to_trusted_callers(self) -> None:
         for index in range(3):
             self.ok("take", {**TAKE, "index": 10 + index})
             balance = self.ok("conservation")
             self.assertEqual((balance["conserved"], balance["items"]), (True, 3))
             revision = self.ok("get_inventory")["revision"]
             self.assertEqual(balance["revision"], revision)
-        self.assertEqual(self.refused("conservation", to=FOLLOWER).code, "not_leader")
+        self.assertEqual(self.error_of("conservation", to=FOLLOWER).code, "not_leader")
         self.assertEqual(
-            self.refused("conservation", caller=STRANGER).code, "forbidden"
+            self.error_of("conservation", caller=STRANGER).code, "forbidden"
         )
 
         self.shop.inventory.elect(FOLLOWER)
 
         self.assertTrue(self.ok("conservation", to=FOLLOWER)["conserved"])
 
-    def test_watch(self) -> None:
+    def test_anyone_can_watch_at_a_follower(self) -> None:
         events: list[Any] = []
 
         class Sink:
@@ -212,10 +215,10 @@ class ItemTests(InventoryTestCase):
             def send(self, event: bytes) -> None:
                 events.append(msgspec.json.decode(event))
 
-            def end(self, refused: Refused) -> None: ...
+            def end(self, error: ApiError) -> None: ...
 
         watching = self.ok("watch_inventory", to=FOLLOWER, caller=STRANGER)
-        assert isinstance(watching, Watching)
+        assert isinstance(watching, WatchResult)
         subscription = watching.subscribe(Sink())
         self.shop.clock.advance(0.1)
 
@@ -232,13 +235,13 @@ class OperatorTests(InventoryTestCase):
 
     operator_password = None
 
-    def _kept(self) -> str:
+    def _published_password(self) -> str:
         [password] = self.shop.operator_passwords
         return password
 
-    def test_made_once(self) -> None:
-        self.assertEqual(len(self._kept()), 20)
-        session = self.login(self._kept())
+    def test_first_leader_generates_one_working_password(self) -> None:
+        self.assertEqual(len(self._published_password()), 20)
+        session = self.login(self._published_password())
 
         who = self.ok("whoami", session=session)
         self.assertEqual(
@@ -246,32 +249,35 @@ class OperatorTests(InventoryTestCase):
         )
         self.ok("logout", session=session)
         self.assertEqual(
-            self.refused("whoami", session=session).code, "unauthenticated"
+            self.error_of("whoami", session=session).code, "unauthenticated"
         )
         self.shop.inventory.elect(FOLLOWER)
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
-    def test_not_in_the_log(self) -> None:
+    def test_generated_password_is_not_in_the_log(self) -> None:
         log = b"\n".join(self.shop.inventory.entries).decode()
 
-        self.assertNotIn(self._kept(), log)
+        self.assertNotIn(self._published_password(), log)
 
-    def test_lost(self) -> None:
-        lost, session = self._kept(), self.login(self._kept())
+    def test_password_reset_ends_all_sessions(self) -> None:
+        lost, session = (
+            self._published_password(),
+            self.login(self._published_password()),
+        )
 
         password = self.ok("reset_operator_password")["password"]
 
         self.assertEqual(self.shop.operator_passwords, [lost, password])
         self.assertEqual(
-            self.refused("whoami", session=session).code, "unauthenticated"
+            self.error_of("whoami", session=session).code, "unauthenticated"
         )
         self.login(password)
         credentials = {"username": "operator", "password": lost}
-        self.assertEqual(self.refused("login", credentials).code, "unauthenticated")
+        self.assertEqual(self.error_of("login", credentials).code, "unauthenticated")
 
-    def test_lost_and_configured(self) -> None:
+    def test_reset_restores_the_configured_password(self) -> None:
         """The configured password is valid again, and is not in the response."""
-        self.shop = Shop(PASSWORD).open()
+        self.shop = ShopFixture(PASSWORD).open()
         change = {"password": PASSWORD, "new_password": "another password"}
         self.ok("change_password", change, session=self.login())
 
@@ -280,36 +286,36 @@ class OperatorTests(InventoryTestCase):
         self.assertEqual(answer, {"password": None})
         self.login()
 
-    def test_guessing_is_slowed_down(self) -> None:
+    def test_password_guessing_is_throttled(self) -> None:
         wrong = {"username": "operator", "password": "wrong password"}
-        codes = [self.refused("login", wrong).code for _ in range(6)]
+        codes = [self.error_of("login", wrong).code for _ in range(6)]
 
         self.assertEqual(codes, ["unauthenticated"] * 5 + ["rate_limited"])
 
-    def test_logins_are_logged(self) -> None:
+    def test_logins_are_logged_with_a_rate_limit(self) -> None:
         wrong = {"username": "operator", "password": "wrong password"}
-        for number in range(10 * STRANGERS_LINES_PER_MINUTE_MAX):
+        for number in range(10 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX):
             self.shop.clock.advance(0.1)
-            self.refused("login", {**wrong, "address": f"192.0.2.{number}"})
-        right = {"username": "operator", "password": self._kept()}
+            self.error_of("login", {**wrong, "address": f"192.0.2.{number}"})
+        right = {"username": "operator", "password": self._published_password()}
         self.shop.clock.advance(60)
         self.ok("login", {**right, "address": "198.51.100.1"})
 
         logins = [line for line in self.shop.logged() if "login as operator" in line]
-        self.assertLessEqual(len(logins), 2 * STRANGERS_LINES_PER_MINUTE_MAX)
+        self.assertLessEqual(len(logins), 2 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX)
         self.assertEqual(logins[0], "login as operator from 192.0.2.0: wrong password")
         self.assertEqual(logins[-1], "login as operator from 198.51.100.1: ok")
 
 
-class FormingTests(InventoryTestCase):
+class InitialisationTests(InventoryTestCase):
     """Failures while the first leader creates the group id and the password."""
 
     operator_password = None
 
     def setUp(self) -> None:
-        self.shop = Shop(self.operator_password)
+        self.shop = ShopFixture(self.operator_password)
 
-    def test_the_group_gets_an_id(self) -> None:
+    def test_each_group_gets_one_permanent_id(self) -> None:
         self.shop.open()
         ids = {self.shop.inventory.query(group_id), self.shop.shard.query(group_id)}
         self.assertEqual(len(ids - {None}), 2)
@@ -320,26 +326,26 @@ class FormingTests(InventoryTestCase):
         again = {self.shop.inventory.query(group_id), self.shop.shard.query(group_id)}
         self.assertEqual(again, ids)
 
-    def test_a_lost_answer(self) -> None:
+    def test_password_is_published_after_a_lost_response(self) -> None:
         self.shop.inventory.answers_lost = 2
         self.shop.open()
-        self.shop.clock.pump([REQUEST_TIMEOUT, DUTY_RETRY_SECONDS_MAX] * 3)
+        self.shop.clock.pump([REQUEST_TIMEOUT, LEADER_TASK_RETRY_SECONDS_MAX] * 3)
 
         [password] = self.shop.operator_passwords
         self.login(password)
 
-    def test_deposed_before_the_answer(self) -> None:
+    def test_password_is_published_after_stepping_down(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.commit()
         self.assertEqual(len(self.shop.inventory.waiting), 1)
-        self.shop.inventory.members["it0"].notice()
+        self.shop.inventory.members["it0"].step_down()
 
         self.shop.inventory.commit()
 
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
-    def test_another_leader_was_first(self) -> None:
+    def test_only_the_applied_password_is_published(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.commit()
@@ -353,7 +359,7 @@ class FormingTests(InventoryTestCase):
         credentials = {"username": "operator", "password": password}
         self.ok("login", credentials, to="it1")
 
-    def test_crash_before_the_answer(self) -> None:
+    def test_password_is_published_after_a_crash(self) -> None:
         """If the proposer crashed before its password was applied, it publishes it
         after the restart.
         """
@@ -374,7 +380,7 @@ class FormingTests(InventoryTestCase):
         credentials = {"username": "operator", "password": password}
         self.ok("login", credentials, to="it1")
 
-    def test_crash_before_the_proposal(self) -> None:
+    def test_superseded_password_is_never_published(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         self.shop.inventory.lose()
@@ -386,12 +392,12 @@ class FormingTests(InventoryTestCase):
         self.shop.inventory.elect("it0")
 
         self.assertEqual(len(self.shop.operator_passwords), 1)
-        self.assertIsNone(self.shop.first_passwords["it0"].proposed())
+        self.assertIsNone(self.shop.first_passwords["it0"].read_pending())
 
-    def test_crash_of_the_first_leader(self) -> None:
+    def test_restarted_leader_proposes_the_same_password(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
-        made = self.shop.first_passwords["it0"].proposed()
+        generated = self.shop.first_passwords["it0"].read_pending()
         self.shop.inventory.lose()
         self.shop.restart("it0")
         self.shop.inventory.holds = False
@@ -399,60 +405,60 @@ class FormingTests(InventoryTestCase):
 
         self.shop.inventory.elect("it0")
 
-        self.assertEqual(self.shop.operator_passwords, [made])
+        self.assertEqual(self.shop.operator_passwords, [generated])
 
-    def test_not_served_before(self) -> None:
+    def test_inventory_opens_only_after_the_password_is_published(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
-        refused = self.refused("get_inventory")
-        self.assertEqual(refused.code, "unavailable")
+        error = self.error_of("get_inventory")
+        self.assertEqual(error.code, "unavailable")
         self.assertEqual(self.shop.operator_passwords, [])
 
         self.shop.inventory.commit()
 
         self.assertEqual(len(self.shop.operator_passwords), 1)
-        self.assertEqual(self.refused("get_inventory").code, "unavailable")
+        self.assertEqual(self.error_of("get_inventory").code, "unavailable")
         self.shop.inventory.commit()
         self.ok("get_inventory")
 
-    def test_a_late_look(self) -> None:
+    def test_late_file_read_does_not_discard_the_password(self) -> None:
         for late in range(len(self._with_threads()[1].waiting)):
             shop, threads = self._with_threads()
-            looks = len(threads.waiting)
+            read_count = len(threads.waiting)
             threads.waiting.append(threads.waiting.pop(late))
-            for _ in range(looks):
+            for _ in range(read_count):
                 threads.finish()
             while threads.waiting:
                 threads.finish()
             self.assertEqual(len(shop.operator_passwords), 1, late)
 
-    def _with_threads(self) -> tuple[Shop, Threads]:
+    def _with_threads(self) -> tuple[ShopFixture, DelayedThreads]:
         """Return a shop whose inventory has just elected its first leader."""
-        threads = Threads()
-        shop = Shop(None, threads)
+        threads = DelayedThreads()
+        shop = ShopFixture(None, threads)
         self.addCleanup(shop.stop)
         shop.inventory.elect("it0")
         return shop, threads
 
-    def test_a_disk_that_refuses(self) -> None:
+    def test_password_is_not_proposed_until_it_is_on_disk(self) -> None:
         first = self.shop.first_passwords["it0"]
-        first.refused = OSError(28, "No space left on device")
+        first.write_error = OSError(28, "No space left on device")
         self.shop.open()
         self.assertEqual(self.shop.inventory.entries, [b"null"])
 
-        first.refused = None
-        self.shop.clock.advance(DUTY_RETRY_SECONDS_MAX)
+        first.write_error = None
+        self.shop.clock.advance(LEADER_TASK_RETRY_SECONDS_MAX)
 
         self.assertEqual(len(self.shop.operator_passwords), 1)
 
-    def test_configured(self) -> None:
-        self.shop = Shop(PASSWORD).open()
+    def test_configured_password_is_used_and_not_published(self) -> None:
+        self.shop = ShopFixture(PASSWORD).open()
 
         self.login()
 
         self.assertEqual(self.shop.operator_passwords, [])
 
-    def test_no_account_yet(self) -> None:
+    def test_login_is_unavailable_before_the_account_exists(self) -> None:
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         account = self.shop.inventory.query(
@@ -461,4 +467,4 @@ class FormingTests(InventoryTestCase):
         self.assertIsNone(account)
 
         credentials = {"username": "operator", "password": PASSWORD}
-        self.assertEqual(self.refused("login", credentials).code, "unavailable")
+        self.assertEqual(self.error_of("login", credentials).code, "unavailable")

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.config.sections import ConfigurationError, Section
-from cartnet.config.shop import Shop, shop_of
+from cartnet.config.shop import ShopConfig, parse_shop
 from cartnet.shop.api.rate_limits import unknown_calls
-from tests.shop.api.groups_fixture import From
+from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import Market
 
 
-def shop(**keys: str) -> Shop:
-    return shop_of(Section("cartnet.ini", "shop", keys))
+def shop(**keys: str) -> ShopConfig:
+    return parse_shop(Section("cartnet.ini", "shop", keys))
 
 
 class RateTests(SynchronousTestCase):
@@ -23,17 +23,17 @@ class RateTests(SynchronousTestCase):
 
     def admitted(self, call: str, address: str, session: str | None = None) -> int:
         """Make up to ten calls, and return the number that were admitted."""
-        self.market.caller = From(trusted=False, address=address)
+        self.market.caller = FakeConnection(trusted=False, address=address)
         for count in range(10):
             try:
                 self.market.ask(call, session)
-            except Refused as refused:
-                self.assertEqual(refused.code, "rate_limited")
-                self.assertIn(refused.details["retry_after"], range(55, 61))
+            except ApiError as error:
+                self.assertEqual(error.code, "rate_limited")
+                self.assertIn(error.details["retry_after"], range(55, 61))
                 return count
         return 10
 
-    def test_address(self) -> None:
+    def test_address_limits_apply_per_call_and_in_total(self) -> None:
         """Each address has its own limits, and rejected calls do not count."""
         self.open(address_limit="all=5 get_shop=2")
         self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
@@ -43,7 +43,7 @@ class RateTests(SynchronousTestCase):
         self.market.run(61)
         self.assertEqual(self.admitted("get_shop", "192.0.2.1"), 2)
 
-    def test_account(self) -> None:
+    def test_account_limit_spans_addresses(self) -> None:
         """A session's first call is not counted, because its user is not known yet."""
         self.open(account_limit="whoami=3")
         ada, bob = self.market.log_in("s1", "ada"), self.market.log_in("s1", "bob")
@@ -52,7 +52,7 @@ class RateTests(SynchronousTestCase):
         self.assertEqual(self.admitted("whoami", "192.0.2.1", bob), 1 + 3)
         self.assertEqual(self.admitted("whoami", "192.0.2.1", self.market.operator), 10)
 
-    def test_wrong_settings(self) -> None:
+    def test_invalid_limits_are_reported(self) -> None:
         for text in ("600", "all=0", "all=99999", "all=1 all=2", "all = 1"):
             self.assertRaises(ConfigurationError, shop, address_limit=text)
         limited = shop(account_limit="all=9 checkout=1 chekout=1 take=1")

@@ -8,7 +8,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.shop.api.shared_read import SharedRead
 
 
@@ -25,15 +25,15 @@ class SharedReadTests(SynchronousTestCase):
         return await reading
 
     def ask(self, deadline: float = 3.0) -> Deferred[msgspec.Raw]:
-        return Deferred.fromCoroutine(self.shared.ask(deadline))
+        return Deferred.fromCoroutine(self.shared.get(deadline))
 
     def answer(self, text: bytes) -> None:
         self.reads[-1][1].callback(msgspec.Raw(text))
 
     def refuse(self, code: str = "unavailable") -> None:
-        self.reads[-1][1].errback(Refused(code, "no leader"))
+        self.reads[-1][1].errback(ApiError(code, "no leader"))
 
-    def test_many_share_the_next_read(self) -> None:
+    def test_callers_during_a_read_share_the_next_one(self) -> None:
         first = self.ask()
         others = [self.ask() for _ in range(50)]
         self.answer(b"1")
@@ -47,26 +47,26 @@ class SharedReadTests(SynchronousTestCase):
             self.assertEqual(bytes(self.successResultOf(other)), b"2")
         self.assertEqual(len(self.reads), 2)
 
-    def test_nothing_is_kept(self) -> None:
+    def test_results_are_not_cached(self) -> None:
         for text in (b"1", b"2"):
-            asking = self.ask()
+            pending = self.ask()
             self.answer(text)
-            self.assertEqual(bytes(self.successResultOf(asking)), text)
+            self.assertEqual(bytes(self.successResultOf(pending)), text)
 
-    def test_refusal_is_everybodys(self) -> None:
+    def test_early_error_reaches_all_sharing_callers(self) -> None:
         self.ask()
         sharing = [self.ask(), self.ask(4.0)]
         self.answer(b"1")
         self.refuse("overloaded")
 
-        for asking in sharing:
-            refused = self.failureResultOf(asking, Refused).value
-            self.assertEqual(refused.code, "overloaded")
-        asking = self.ask()
+        for pending in sharing:
+            error = self.failureResultOf(pending, ApiError).value
+            self.assertEqual(error.code, "overloaded")
+        pending = self.ask()
         self.answer(b"2")
-        self.assertEqual(bytes(self.successResultOf(asking)), b"2")
+        self.assertEqual(bytes(self.successResultOf(pending)), b"2")
 
-    def test_each_has_its_own_deadline(self) -> None:
+    def test_callers_with_later_deadlines_retry(self) -> None:
         first = self.ask(3.0)
         early, late = self.ask(3.1), self.ask(5.0)
         self.answer(b"1")
@@ -75,10 +75,10 @@ class SharedReadTests(SynchronousTestCase):
         self.clock.advance(3.1)
         self.refuse()
 
-        self.failureResultOf(early, Refused)
+        self.failureResultOf(early, ApiError)
         self.assertNoResult(late)
         self.assertEqual(self.reads[-1][0], 5.0)
         self.clock.advance(1.9)
         self.refuse()
-        self.failureResultOf(late, Refused)
+        self.failureResultOf(late, ApiError)
         self.assertEqual(len(self.reads), 3)

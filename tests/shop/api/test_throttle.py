@@ -3,15 +3,15 @@ from __future__ import annotations
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     LOGIN_DELAY_SECONDS_MAX,
-    LOGIN_FAILURES_FREE,
+    LOGIN_FAILURES_BEFORE_DELAY,
     LOGIN_FAILURES_PER_MINUTE_MAX,
     LOGIN_FAILURES_REMEMBERED_MAX,
     LOGIN_FAILURES_SECONDS_MAX,
 )
-from cartnet.shop.api.throttle import Attempt, LoginFailures, RateLimit
+from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, RateLimit
 
 
 class RateLimitTests(SynchronousTestCase):
@@ -19,12 +19,12 @@ class RateLimitTests(SynchronousTestCase):
         self.clock = Clock()
         self.limit = RateLimit(self.clock, count_max=3, seconds=60.0, keys_max=2)
 
-    def _refused(self, key: str) -> Refused:
-        refused = self.assertRaises(Refused, self.limit.admit, key)
-        assert isinstance(refused, Refused)
-        return refused
+    def _refused(self, key: str) -> ApiError:
+        error = self.assertRaises(ApiError, self.limit.admit, key)
+        assert isinstance(error, ApiError)
+        return error
 
-    def test_no_window_admits_more(self) -> None:
+    def test_no_window_admits_more_than_the_limit(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
             self.clock.advance(15)
@@ -34,7 +34,7 @@ class RateLimitTests(SynchronousTestCase):
         self.limit.admit("a")
         self.assertEqual(self._refused("a").details, {"retry_after": 15})
 
-    def test_retry_after_is_enough(self) -> None:
+    def test_waiting_for_retry_after_is_enough(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
             self.clock.advance(0.3)
@@ -43,7 +43,7 @@ class RateLimitTests(SynchronousTestCase):
 
         self.limit.admit("a")
 
-    def test_keys_are_apart(self) -> None:
+    def test_keys_are_counted_separately(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
 
@@ -51,7 +51,7 @@ class RateLimitTests(SynchronousTestCase):
 
         self._refused("a")
 
-    def test_refusals_do_not_count(self) -> None:
+    def test_rejected_events_do_not_count(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
         for _ in range(59):
@@ -62,7 +62,7 @@ class RateLimitTests(SynchronousTestCase):
 
         self.limit.admit("a")
 
-    def test_memory_is_bounded(self) -> None:
+    def test_least_recently_used_key_is_evicted(self) -> None:
         for key in "abc":
             for _ in range(3):
                 self.limit.admit(key)
@@ -71,7 +71,7 @@ class RateLimitTests(SynchronousTestCase):
         self._refused("c")
 
 
-ADA = Attempt("ada", "192.0.2.1", None)
+ADA = LoginAttempt("ada", "192.0.2.1", None)
 
 
 class LoginFailuresTests(SynchronousTestCase):
@@ -79,29 +79,29 @@ class LoginFailuresTests(SynchronousTestCase):
         self.clock = Clock()
         self.failures = LoginFailures(self.clock)
 
-    def _fail(self, times: int, attempt: Attempt = ADA) -> None:
+    def _fail(self, times: int, attempt: LoginAttempt = ADA) -> None:
         for _ in range(times):
-            self.failures.failed(attempt)
+            self.failures.record_failure(attempt)
 
-    def _wait(self, attempt: Attempt = ADA) -> float:
+    def _wait(self, attempt: LoginAttempt = ADA) -> float:
         """Return the delay before the next attempt, in seconds."""
         try:
             self.failures.check(attempt)
-        except Refused as refused:
-            self.assertEqual(refused.code, "rate_limited")
-            return float(refused.details["retry_after"])
+        except ApiError as error:
+            self.assertEqual(error.code, "rate_limited")
+            return float(error.details["retry_after"])
         return 0.0
 
-    def test_a_few_failures_are_free(self) -> None:
-        self._fail(LOGIN_FAILURES_FREE - 1)
+    def test_delay_starts_after_the_fifth_failure(self) -> None:
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY - 1)
         self.assertEqual(self._wait(), 0)
 
         self._fail(1)
 
         self.assertEqual(self._wait(), 1)
 
-    def test_delays_grow_to_a_bound(self) -> None:
-        self._fail(LOGIN_FAILURES_FREE)
+    def test_delay_doubles_up_to_a_limit(self) -> None:
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY)
         waits = []
         for _ in range(100):
             waits.append(self._wait())
@@ -112,35 +112,35 @@ class LoginFailuresTests(SynchronousTestCase):
         self.assertEqual(waits[:7], [1, 2, 4, 8, 16, 32, 60])
         self.assertEqual(set(waits[7:]), {LOGIN_DELAY_SECONDS_MAX})
 
-    def test_success_forgets(self) -> None:
-        self._fail(LOGIN_FAILURES_FREE + 3)
+    def test_success_clears_the_failures(self) -> None:
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY + 3)
 
-        self.failures.succeeded(ADA)
+        self.failures.record_success(ADA)
 
         self.assertEqual(self._wait(), 0)
-        self._fail(LOGIN_FAILURES_FREE - 1)
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY - 1)
         self.assertEqual(self._wait(), 0)
 
-    def test_time_forgets(self) -> None:
-        self._fail(LOGIN_FAILURES_FREE + 3)
+    def test_failures_expire(self) -> None:
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY + 3)
 
         self.clock.advance(LOGIN_FAILURES_SECONDS_MAX)
 
-        self._fail(LOGIN_FAILURES_FREE - 1)
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY - 1)
         self.assertEqual(self._wait(), 0)
 
-    def test_others_are_not_delayed(self) -> None:
+    def test_other_addresses_and_accounts_are_not_delayed(self) -> None:
         for _ in range(300):
             self.clock.advance(self._wait())
             self._fail(1)
 
-            self.assertEqual(self._wait(Attempt("ada", "192.0.2.2", None)), 0)
-            self.assertEqual(self._wait(Attempt("bob", ADA.address, None)), 0)
+            self.assertEqual(self._wait(LoginAttempt("ada", "192.0.2.2", None)), 0)
+            self.assertEqual(self._wait(LoginAttempt("bob", ADA.address, None)), 0)
 
-    def test_guessing_at_many_accounts(self) -> None:
+    def test_one_address_is_limited_across_accounts(self) -> None:
         tried = 0
         for number in range(600):
-            attempt = Attempt(f"user{number}", ADA.address, None)
+            attempt = LoginAttempt(f"user{number}", ADA.address, None)
             if not self._wait(attempt):
                 self._fail(1, attempt)
                 tried += 1
@@ -148,10 +148,10 @@ class LoginFailuresTests(SynchronousTestCase):
 
         self.assertLessEqual(tried, 10 * LOGIN_FAILURES_PER_MINUTE_MAX)
 
-    def test_guessing_from_many_addresses(self) -> None:
+    def test_one_account_is_limited_across_addresses(self) -> None:
         tried = 0
         for number in range(600):
-            attempt = Attempt("ada", f"198.51.100.{number}", None)
+            attempt = LoginAttempt("ada", f"198.51.100.{number}", None)
             if not self._wait(attempt):
                 self._fail(1, attempt)
                 tried += 1
@@ -159,23 +159,23 @@ class LoginFailuresTests(SynchronousTestCase):
 
         self.assertLessEqual(tried, 10 * LOGIN_FAILURES_PER_MINUTE_MAX)
 
-    def test_device_that_has_logged_in_before(self) -> None:
-        device = Attempt("ada", ADA.address, "5e55")
-        self._fail(LOGIN_FAILURES_FREE + 10)
+    def test_known_device_is_throttled_only_by_its_own_failures(self) -> None:
+        device = LoginAttempt("ada", ADA.address, "5e55")
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY + 10)
         for number in range(2 * LOGIN_FAILURES_PER_MINUTE_MAX):
-            self._fail(1, Attempt("ada", f"198.51.100.{number}", None))
-            self._fail(1, Attempt(f"user{number}", ADA.address, None))
+            self._fail(1, LoginAttempt("ada", f"198.51.100.{number}", None))
+            self._fail(1, LoginAttempt(f"user{number}", ADA.address, None))
         self.assertGreater(self._wait(), 0)
         self.assertEqual(self._wait(device), 0)
 
-        self._fail(LOGIN_FAILURES_FREE, device)
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY, device)
 
         self.assertEqual(self._wait(device), 1)
 
-    def test_memory_is_bounded(self) -> None:
-        self._fail(LOGIN_FAILURES_FREE)
+    def test_oldest_failures_are_evicted(self) -> None:
+        self._fail(LOGIN_FAILURES_BEFORE_DELAY)
 
         for number in range(LOGIN_FAILURES_REMEMBERED_MAX):
-            self._fail(1, Attempt(f"nobody{number}", f"host{number}", None))
+            self._fail(1, LoginAttempt(f"nobody{number}", f"host{number}", None))
 
         self.assertEqual(self._wait(), 0)

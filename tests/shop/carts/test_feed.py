@@ -8,21 +8,21 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     FEED_RETRY_SECONDS,
     FEED_SECONDS_MIN,
     SESSION_SECONDS_MAX,
     WATCH_KEEPALIVE_SECONDS,
 )
-from cartnet.replication.replica.interfaces import Subscription, Watching
+from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.shop.carts.rules import read
 from tests import examples
-from tests.shop.api.groups_fixture import STRANGER, Shop
+from tests.shop.api.groups_fixture import STRANGER, ShopFixture
 from tests.shop.api.test_shard_handlers import ADA, FOLLOWER, LEADER, ShardTestCase
 
 
-class Watcher:
+class CartSink:
     """A sink that records the events of a cart watch."""
 
     def __init__(self) -> None:
@@ -34,8 +34,8 @@ class Watcher:
         assert not self.ended
         self.raw.append(event)
 
-    def end(self, refused: Refused) -> None:
-        self.ended.append(refused.code)
+    def end(self, error: ApiError) -> None:
+        self.ended.append(error.code)
 
     @property
     def events(self) -> list[Any]:
@@ -62,10 +62,10 @@ class CartFeedTests(ShardTestCase):
 
     def watch(
         self, replica: str = LEADER, session: str | None = None
-    ) -> tuple[Watcher, Subscription]:
+    ) -> tuple[CartSink, Subscription]:
         watching = self.ok("watch_cart", to=replica, session=session or self.session)
-        assert isinstance(watching, Watching)
-        watcher = Watcher()
+        assert isinstance(watching, WatchResult)
+        watcher = CartSink()
         return watcher, watching.subscribe(watcher)
 
     def add(self, item: str, quantity: int = 1, session: str | None = None) -> None:
@@ -80,7 +80,7 @@ class CartFeedTests(ShardTestCase):
     def reads(self, replica: str = LEADER) -> int:
         return self.shop.shard.members[replica].reads
 
-    def test_any_replica(self) -> None:
+    def test_any_replica_sends_the_cart_and_its_changes(self) -> None:
         self.add("A", 2)
         for replica in (LEADER, FOLLOWER):
             watcher, _ = self.watch(replica)
@@ -97,7 +97,7 @@ class CartFeedTests(ShardTestCase):
                 [(version + 1, {"A": 2, "B": 1}, None), (version + 2, {"A": 2}, None)],
             )
 
-    def test_never_used(self) -> None:
+    def test_unused_cart_is_empty_with_version_zero(self) -> None:
         watcher, _ = self.watch()
 
         empty = {"version": 0, "items": [], "pending": None}
@@ -105,7 +105,7 @@ class CartFeedTests(ShardTestCase):
             watcher.events, [{**empty, "checkout_takes": ["version", "contact"]}]
         )
 
-    def test_checkout(self) -> None:
+    def test_checkout_freezes_and_then_empties_the_cart(self) -> None:
         self.add("A")
         self.shop.inventory.holds = True
         watcher, _ = self.watch()
@@ -120,7 +120,7 @@ class CartFeedTests(ShardTestCase):
             watcher.carts, [(1, {"A": 1}, None), (1, {"A": 1}, order), (2, {}, None)]
         )
 
-    def test_while_the_inventory_is_out(self) -> None:
+    def test_feed_works_while_the_inventory_is_down(self) -> None:
         """The cart feed does not depend on the inventory (L5)."""
         watcher, _ = self.watch()
         self.shop.inventory.elect(None)
@@ -130,7 +130,7 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(watcher.carts[-1], (1, {"A": 1}, None))
 
-    def test_without_a_leader(self) -> None:
+    def test_keep_alive_is_stale_without_a_leader(self) -> None:
         self.shop.shard.elect(None)
 
         watcher, _ = self.watch(FOLLOWER)
@@ -139,7 +139,7 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(watcher.carts, [(0, {}, None)])
         self.assertEqual(watcher.events[1:], [{"stale": True}])
 
-    def test_only_ones_own(self) -> None:
+    def test_other_users_changes_are_not_sent(self) -> None:
         ada, _ = self.watch()
         bob, _ = self.watch(session=self.login("bob"))
         self.settle()
@@ -148,7 +148,7 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual([len(ada.raw), len(bob.raw)], [2, 1])
 
-    def test_sessions_of_a_user(self) -> None:
+    def test_sessions_of_one_user_share_a_read_and_an_encoding(self) -> None:
         second = self.ok("login", ADA)["session"]
         watchers = [self.watch(session=each)[0] for each in (self.session, second)]
         self.settle()
@@ -159,7 +159,7 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual(self.reads() - before, 1)
         self.assertIs(watchers[0].raw[-1], watchers[1].raw[-1])
 
-    def test_keepalive(self) -> None:
+    def test_idle_watch_gets_keep_alives(self) -> None:
         watcher, _ = self.watch()
 
         self.shop.clock.advance(WATCH_KEEPALIVE_SECONDS)
@@ -167,7 +167,7 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(watcher.events[1:], [{}, {}])
 
-    def test_upgrade(self) -> None:
+    def test_upgrade_resends_unchanged_carts(self) -> None:
         self.shop.shard.version = versions.FIRST
         watcher, _ = self.watch()
         self.settle()
@@ -180,7 +180,7 @@ class CartFeedTests(ShardTestCase):
             [None, ["version", "contact"]],
         )
 
-    def test_slow_watcher(self) -> None:
+    def test_slow_subscriber_gets_only_the_latest_cart(self) -> None:
         watcher, subscription = self.watch()
         watcher.writable = False
         for _ in range(5):
@@ -194,7 +194,7 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(watcher.carts[1:], [(5, {"A": 5}, None)])
 
-    def test_logged_out(self) -> None:
+    def test_logout_ends_only_that_sessions_watches(self) -> None:
         second = self.ok("login", ADA)["session"]
         stays, _ = self.watch(session=second)
         gone = [self.watch(replica)[0] for replica in (LEADER, FOLLOWER)]
@@ -208,7 +208,7 @@ class CartFeedTests(ShardTestCase):
         self.assertEqual([each.carts[-1][0] for each in gone], [0, 0])
         self.assertEqual((stays.ended, stays.carts[-1][0]), ([], 1))
 
-    def test_expired(self) -> None:
+    def test_session_expiry_ends_the_watch_in_an_idle_shard(self) -> None:
         watcher, _ = self.watch()
         self.settle()
 
@@ -217,28 +217,28 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(watcher.ended, ["unauthenticated"])
 
-    def test_unknown_session(self) -> None:
+    def test_only_the_leader_declares_a_session_unknown(self) -> None:
         for session in (None, "s1.made-up", "s2.another"):
-            refused = self.refused("watch_cart", session=session)
-            self.assertEqual(refused.code, "unauthenticated")
-        refused = self.refused("watch_cart", to=FOLLOWER, session="s1.made-up")
-        self.assertEqual(refused.code, "unavailable")
+            error = self.error_of("watch_cart", session=session)
+            self.assertEqual(error.code, "unauthenticated")
+        error = self.error_of("watch_cart", to=FOLLOWER, session="s1.made-up")
+        self.assertEqual(error.code, "unavailable")
 
-    def test_opened_just_now(self) -> None:
+    def test_lagging_follower_is_unavailable_for_a_new_session(self) -> None:
         self.shop.shard.members[FOLLOWER].lagging = True
         session = self.ok("login", ADA)["session"]
-        refused = self.refused("watch_cart", to=FOLLOWER, session=session)
-        self.assertEqual(refused.code, "unavailable")
+        error = self.error_of("watch_cart", to=FOLLOWER, session=session)
+        self.assertEqual(error.code, "unavailable")
 
         self.shop.shard.members[FOLLOWER].catch_up()
 
         self.assertEqual(self.watch(FOLLOWER, session)[0].carts, [(0, {}, None)])
 
-    def test_only_through_the_console(self) -> None:
-        refused = self.refused("watch_cart", session=self.session, caller=STRANGER)
-        self.assertEqual(refused.code, "forbidden")
+    def test_untrusted_caller_is_forbidden(self) -> None:
+        error = self.error_of("watch_cart", session=self.session, caller=STRANGER)
+        self.assertEqual(error.code, "forbidden")
 
-    def test_cancel(self) -> None:
+    def test_nothing_is_sent_after_cancel(self) -> None:
         watcher, subscription = self.watch()
 
         subscription.cancel()
@@ -247,20 +247,20 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(len(watcher.raw), 1)
 
-    def test_unreadable(self) -> None:
+    def test_failed_read_is_retried_after_a_pause(self) -> None:
         watcher, _ = self.watch()
         self.settle()
         log = self.shop.shard.members[LEADER]
-        log.reads_refused = Refused("unavailable", "not now")
+        log.read_error = ApiError("unavailable", "not now")
         self.add("A")
         self.assertEqual(len(watcher.raw), 1)
 
-        log.reads_refused = None
+        log.read_error = None
         self.shop.clock.advance(FEED_RETRY_SECONDS)
 
         self.assertEqual(watcher.carts[-1], (1, {"A": 1}, None))
 
-    def test_bursts_are_merged(self) -> None:
+    def test_bursts_of_changes_are_merged(self) -> None:
         watcher, _ = self.watch()
         self.settle()
         before = self.reads()
@@ -275,9 +275,9 @@ class CartFeedTests(ShardTestCase):
 
     @examples(25)
     @given(seed=st.integers(0, 2**32))
-    def test_any_history(self, seed: int) -> None:
+    def test_subscribers_converge_and_versions_never_decrease(self, seed: int) -> None:
         random = Random(seed)
-        shop = Shop().open()
+        shop = ShopFixture().open()
         self.shop, former = shop, self.shop
         former.stop()
         sessions = [self.login("ada"), self.ok("login", ADA)["session"]]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
-from cartnet.replication.objects.tables import Memory, Tables
+from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
@@ -18,7 +18,7 @@ from cartnet.shop.machines.commands import (
     RemoveFromCart,
     SetQuantity,
 )
-from cartnet.shop.machines.results import Cart, CartLine, Frozen, Refusal
+from cartnet.shop.machines.results import Cart, CartFrozen, CartLine, CommandRejected
 from cartnet.shop.machines.shard import UNKNOWN_ITEM
 from tests.shop.feeding import Group, shard
 
@@ -35,24 +35,24 @@ class CartTests(SynchronousTestCase):
     def add(self, item: str, quantity: int) -> object:
         return self.group.do(AddToCart(self.session, None, item, quantity))
 
-    def test_never_used(self) -> None:
+    def test_unused_cart_is_empty(self) -> None:
         self.assertEqual(cart_of(self.group, "ada"), Cart(0, (), None))
 
-    def test_accumulates_in_the_order_added(self) -> None:
+    def test_quantities_accumulate_and_lines_keep_their_order(self) -> None:
         self.add("B", 1)
         self.add("A", 2)
-        answer = self.add("B", 3)
+        result = self.add("B", 3)
 
         expected = Cart(3, (CartLine("B", 4), CartLine("A", 2)), None)
-        self.assertEqual(answer, expected)
+        self.assertEqual(result, expected)
         self.assertEqual(cart_of(self.group, "ada"), expected)
 
         self.group.do(RemoveFromCart(self.session, None, "B"))
-        answer = self.add("B", 1)
+        result = self.add("B", 1)
 
-        self.assertEqual(answer, Cart(5, (CartLine("A", 2), CartLine("B", 1)), None))
+        self.assertEqual(result, Cart(5, (CartLine("A", 2), CartLine("B", 1)), None))
 
-    def test_set_quantity(self) -> None:
+    def test_set_quantity_adds_changes_and_removes_a_line(self) -> None:
         made = self.group.do(SetQuantity(self.session, None, "A", 5))
         lowered = self.group.do(SetQuantity(self.session, None, "A", 2))
         gone = self.group.do(SetQuantity(self.session, None, "A", 0))
@@ -63,18 +63,18 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(gone, Cart(3, (), None))
         self.assertEqual(still_gone, gone)
 
-    def test_quantity_bound(self) -> None:
+    def test_line_cannot_exceed_the_quantity_limit(self) -> None:
         self.add("A", QUANTITY_MAX - 1)
         self.add("A", 1)
 
-        answer = self.add("A", 1)
+        result = self.add("A", 1)
 
-        self.assertEqual(answer, QUANTITY_TOO_LARGE)
+        self.assertEqual(result, QUANTITY_TOO_LARGE)
         self.assertEqual(
             cart_of(self.group, "ada").items, (CartLine("A", QUANTITY_MAX),)
         )
 
-    def test_merged(self) -> None:
+    def test_merge_adds_all_items_or_none(self) -> None:
         self.add("A", 1)
 
         def merge(*items: tuple[str, int], unknown: tuple[str, ...] = ()) -> object:
@@ -86,11 +86,11 @@ class CartTests(SynchronousTestCase):
         too_many = merge(("C", 1), ("B", QUANTITY_MAX))
         self.assertEqual(too_many, QUANTITY_TOO_LARGE)
         unknown = merge(("C", 1), ("Z", 1), unknown=("Z",))
-        assert isinstance(unknown, Refusal)
+        assert isinstance(unknown, CommandRejected)
         self.assertEqual(unknown.details, {"items": ["Z"]})
         self.assertEqual(cart_of(self.group, "ada"), whole)
 
-    def test_lines_bound(self) -> None:
+    def test_full_cart_accepts_only_items_it_already_has(self) -> None:
         for number in range(CART_LINES_MAX):
             self.add(f"item-{number}", 1)
 
@@ -100,7 +100,7 @@ class CartTests(SynchronousTestCase):
         self.assertIsInstance(self.add("one-more", 1), Cart)
         self.assertEqual(len(cart_of(self.group, "ada").items), CART_LINES_MAX)
 
-    def test_unknown_item(self) -> None:
+    def test_unknown_item_can_be_removed_but_not_added(self) -> None:
         self.add("A", 1)
         unknown = AddToCart(self.session, None, "A", 1, unknown_item=True)
         raised = SetQuantity(self.session, None, "A", 9, unknown_item=True)
@@ -110,7 +110,7 @@ class CartTests(SynchronousTestCase):
         self.assertEqual(self.group.do(raised), UNKNOWN_ITEM)
         self.assertEqual(self.group.do(removed), Cart(2, (), None))
 
-    def test_frozen(self) -> None:
+    def test_frozen_cart_can_be_read_but_not_changed(self) -> None:
         self.add("A", 1)
         before = cart_of(self.group, "ada")
 
@@ -119,26 +119,26 @@ class CartTests(SynchronousTestCase):
 
         frozen = Cart(before.version, before.items, order)
         self.assertEqual(begun.order, order)
-        self.assertEqual(self.add("A", 1), Frozen(order))
+        self.assertEqual(self.add("A", 1), CartFrozen(order))
         self.assertEqual(
-            self.group.do(SetQuantity(self.session, None, "A", 0)), Frozen(order)
+            self.group.do(SetQuantity(self.session, None, "A", 0)), CartFrozen(order)
         )
         self.assertEqual(
-            self.group.do(RemoveFromCart(self.session, None, "A")), Frozen(order)
+            self.group.do(RemoveFromCart(self.session, None, "A")), CartFrozen(order)
         )
         self.assertEqual(
-            self.group.do(BeginCheckout(self.session, None, None)), Frozen(order)
+            self.group.do(BeginCheckout(self.session, None, None)), CartFrozen(order)
         )
         self.assertEqual(cart_of(self.group, "ada"), frozen)
 
-    def test_unknown_session(self) -> None:
-        answer = self.group.do(AddToCart("another", None, "A", 1))
+    def test_unknown_session_is_rejected(self) -> None:
+        result = self.group.do(AddToCart("another", None, "A", 1))
 
-        self.assertEqual(answer, UNAUTHENTICATED)
-        assert isinstance(answer, Refusal)
-        self.assertEqual(answer.refused().code, "unauthenticated")
+        self.assertEqual(result, UNAUTHENTICATED)
+        assert isinstance(result, CommandRejected)
+        self.assertEqual(result.to_error().code, "unauthenticated")
 
-    def test_carts_are_apart(self) -> None:
+    def test_users_have_separate_carts(self) -> None:
         other = self.group.log_in("bob")
         self.add("A", 1)
 
@@ -154,24 +154,27 @@ class StatesTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.group = shard()
 
-    def states(self, *sessions: str) -> dict[str, carts.State]:
+    def states(self, *sessions: str) -> dict[str, carts.CartState]:
         now = self.group.time
 
-        def both_ways(tables: Tables) -> dict[str, carts.State]:
+        def both_ways(tables: Tables) -> dict[str, carts.CartState]:
             searched = carts.states(tables, sessions, now)
             for session in sessions:
                 carts.find(tables, accounts.session_user(tables, session, now) or "")
-            self.assertEqual(carts.states(Memory(tables), sessions, now), searched)
+            self.assertEqual(carts.states(CacheView(tables), sessions, now), searched)
             return searched
 
         return self.group.read(both_ways)
 
-    def test_states(self) -> None:
+    def test_each_valid_session_gets_its_users_cart_state(self) -> None:
         ada, bob = self.group.log_in("ada"), self.group.log_in("bob")
         self.group.do(AddToCart(ada, None, "A", 2))
         self.assertEqual(
             self.states(ada, bob, "unknown"),
-            {ada: carts.State("ada", 1, None), bob: carts.State("bob", 0, None)},
+            {
+                ada: carts.CartState("ada", 1, None),
+                bob: carts.CartState("bob", 0, None),
+            },
         )
 
         self.group.do(BeginCheckout(ada, None, None))
@@ -180,13 +183,13 @@ class StatesTests(SynchronousTestCase):
         self.assertEqual((version, pending), (1, cart_of(self.group, "ada").pending))
         self.assertIsNotNone(pending)
 
-    def test_many(self) -> None:
+    def test_sessions_beyond_one_batch_are_found(self) -> None:
         ada = self.group.log_in("ada")
         made_up = [f"made-up-{at}" for at in range(1_200)]
 
         self.assertEqual(list(self.states(*made_up, ada)), [ada])
 
-    def test_ended(self) -> None:
+    def test_expired_session_is_omitted(self) -> None:
         ada = self.group.log_in("ada")
         self.group.time += SESSION_SECONDS_MAX
 

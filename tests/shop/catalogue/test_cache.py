@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, WATCH_KEEPALIVE_SECONDS
-from cartnet.shop.catalogue.cache import Catalogue, InventoryEvent
-from cartnet.shop.catalogue.cache_feed import CatalogueFeed
+from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent
+from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.machines.results import Inventory, Item
 from tests import examples
 from tests.replication.client.scripted import ScriptedGroup, ok
@@ -20,7 +20,7 @@ def item(name: str, stock: int = 1) -> dict[str, Any]:
     return {"id": name, "name": f"item {name}", "price": 10, "stock": stock}
 
 
-class Watcher:
+class CatalogueSink:
     """A sink that applies events to its own copy of the catalogue, like a client."""
 
     def __init__(self) -> None:
@@ -30,19 +30,19 @@ class Watcher:
         self.table: dict[str, int] = {}
 
     def send(self, event: bytes) -> None:
-        heard = json.loads(event)
-        self.events.append(heard)
-        assert heard["full"] or heard["revision"] >= self.revision
-        self.revision = heard["revision"]
-        if heard["full"]:
+        received = json.loads(event)
+        self.events.append(received)
+        assert received["full"] or received["revision"] >= self.revision
+        self.revision = received["revision"]
+        if received["full"]:
             self.table = {}
-        for changed in heard["items"]:
+        for changed in received["items"]:
             self.table[changed["id"]] = changed["stock"]
-        for removed in heard["removed"]:
+        for removed in received["removed"]:
             self.table.pop(removed, None)
 
 
-class Copying(SynchronousTestCase):
+class CacheTestCase(SynchronousTestCase):
     """Base class for tests of a cache that follows a scripted inventory."""
 
     def setUp(self) -> None:
@@ -51,7 +51,7 @@ class Copying(SynchronousTestCase):
         for member in self.group.members:
             member.answer = lambda request: ok()
         self.client = self.group.client()
-        self.catalogue = Catalogue(self.client)
+        self.catalogue = CatalogueCache(self.client)
         self.catalogue.start()
         self.clock.run_for(0.1)
         self.addCleanup(self.client.stop)
@@ -75,13 +75,13 @@ class Copying(SynchronousTestCase):
         return {one.id: one.stock for one in self.catalogue.inventory().items}
 
 
-class CatalogueTests(Copying):
-    def test_before_the_first_event(self) -> None:
+class CatalogueTests(CacheTestCase):
+    def test_cache_is_empty_and_stale_before_the_first_event(self) -> None:
         self.assertFalse(self.catalogue.ready)
         self.assertTrue(self.catalogue.stale)
-        self.assertFalse(self.catalogue.known("A"))
+        self.assertFalse(self.catalogue.has_item("A"))
 
-    def test_follows(self) -> None:
+    def test_cache_follows_each_event(self) -> None:
         self.push(4, [item("B"), item("A")], full=True)
         self.assertEqual(self.stock(), {"A": 1, "B": 1})
         self.push(6, [item("A", 7)], ["B"])
@@ -91,18 +91,18 @@ class CatalogueTests(Copying):
         self.assertTrue(self.catalogue.ready)
         self.assertFalse(self.catalogue.stale)
 
-    def test_listeners(self) -> None:
-        heard: list[int] = []
-        leave = self.catalogue.listen(lambda: heard.append(self.catalogue.revision))
+    def test_listeners_are_called_on_changes_until_removed(self) -> None:
+        received: list[int] = []
+        leave = self.catalogue.listen(lambda: received.append(self.catalogue.revision))
         self.push(4, full=True)
         self.push(4)
         self.push(5, [item("A")])
         leave()
         self.push(6, [item("A", 2)])
 
-        self.assertEqual(heard, [4, 5])
+        self.assertEqual(received, [4, 5])
 
-    def test_hidden(self) -> None:
+    def test_hidden_item_appears_removed_except_to_staff(self) -> None:
         self.push(4, [item("A"), item("B")], full=True)
         self.push(5, [{**item("B"), "hidden": True}])
         hidden = self.catalogue.changes(4, hidden=False)
@@ -113,18 +113,18 @@ class CatalogueTests(Copying):
         self.assertEqual([each.id for each in staff.items], ["B"])
         self.assertEqual([each.id for each in self.catalogue.changes(5).items], ["B"])
 
-    def test_outlives_its_source(self) -> None:
+    def test_cache_survives_an_outage_and_is_marked_stale(self) -> None:
         self.push(4, [item("A")], full=True)
         for member in self.group.members:
             member.crash()
         self.clock.run_for(1)
 
-        self.assertTrue(self.catalogue.known("A"))
+        self.assertTrue(self.catalogue.has_item("A"))
         self.assertTrue(self.catalogue.stale)
 
-    def test_source_without_a_leader(self) -> None:
+    def test_replica_without_a_leader_is_abandoned(self) -> None:
         self.push(4, [item("A")], full=True)
-        first = next(one for one in self.group.members if one.asked_for)
+        first = next(one for one in self.group.members if one.requests)
         self.push(4, stale=True)
         self.assertTrue(self.catalogue.stale)
         self.push(4, stale=True)
@@ -134,20 +134,20 @@ class CatalogueTests(Copying):
         other = next(one for one in self.group.members if one is not first)
         self.assertEqual(other.calls, ["watch_inventory"])
 
-    def test_reading_moves_it_on(self) -> None:
+    def test_only_a_newer_read_replaces_the_cache(self) -> None:
         self.push(4, [item("A")], full=True)
         self.catalogue.advance(Inventory(3, ()))
-        self.assertTrue(self.catalogue.known("A"))
+        self.assertTrue(self.catalogue.has_item("A"))
         self.catalogue.advance(Inventory(9, (Item("B", "b", 1, 1),)))
         self.push(6, [item("A", 5)])
 
         self.assertEqual(self.stock(), {"B": 1})
         self.assertEqual(self.catalogue.revision, 9)
 
-    def test_founded_anew(self) -> None:
+    def test_recreated_inventory_replaces_the_cache(self) -> None:
         self.push(40, [item("A")], full=True)
-        source = next(one for one in self.group.members if one.asked_for)
-        source.asked_for.clear()
+        source = next(one for one in self.group.members if one.requests)
+        source.requests.clear()
         source.crash()
         self.clock.run_for(0.5)
         self.push(2, [item("B")], full=True)
@@ -156,7 +156,7 @@ class CatalogueTests(Copying):
         self.assertEqual(self.catalogue.revision, 2)
         self.assertTrue(self.catalogue.changes(40).full)
 
-    def test_more_than_a_line_holds(self) -> None:
+    def test_too_many_changes_become_a_full_update(self) -> None:
         self.push(5, [item("A")], full=True)
         gone = [f"i{at}" for at in range(CATALOGUE_ITEMS_MAX)]
         self.push(6, removed=gone)
@@ -169,19 +169,19 @@ class CatalogueTests(Copying):
         self.assertEqual([one.id for one in changes.items], ["A"])
 
 
-class FeedTests(Copying):
+class FeedTests(CacheTestCase):
     """``watch_inventory``, served from the cache."""
 
     def setUp(self) -> None:
         super().setUp()
-        self.feed = CatalogueFeed(
-            self.catalogue, self.group.world.host("lb").seams.clock
+        self.feed = CachedCatalogueFeed(
+            self.catalogue, self.group.world.host("lb").environment.clock
         )
         self.push(4, [item("A"), item("B")], full=True)
-        self.watcher = Watcher()
+        self.watcher = CatalogueSink()
         self.addCleanup(self.feed.stop)
 
-    def test_everything_first(self) -> None:
+    def test_new_subscriber_gets_everything_and_then_changes(self) -> None:
         self.feed.subscribe(self.watcher, None)
         self.assertTrue(self.watcher.events[0]["full"])
         self.push(5, [item("A", 8)], ["B"])
@@ -189,7 +189,7 @@ class FeedTests(Copying):
         self.assertEqual(self.watcher.events[1]["full"], False)
         self.assertEqual(self.watcher.table, {"A": 8})
 
-    def test_resumed(self) -> None:
+    def test_resumed_subscriber_gets_only_the_missing_changes(self) -> None:
         self.push(5, [item("A", 8)])
         self.push(6, [], ["B"])
         self.feed.subscribe(self.watcher, 5)
@@ -199,13 +199,13 @@ class FeedTests(Copying):
             [{"revision": 6, "full": False, "items": [], "removed": ["B"]}],
         )
 
-    def test_unknown_revisions(self) -> None:
+    def test_unknown_revision_gets_everything(self) -> None:
         for revision in (0, 3, 5, 1000, -1):
-            watcher = Watcher()
+            watcher = CatalogueSink()
             self.feed.subscribe(watcher, revision)
             self.assertTrue(watcher.events[0]["full"], revision)
 
-    def test_up_to_date(self) -> None:
+    def test_up_to_date_subscriber_soon_gets_an_empty_event(self) -> None:
         self.feed.subscribe(self.watcher, 4)
         self.clock.run_for(1)
 
@@ -214,26 +214,26 @@ class FeedTests(Copying):
             [{"revision": 4, "full": False, "items": [], "removed": []}],
         )
 
-    def test_keeps_alive(self) -> None:
+    def test_keep_alives_come_every_few_seconds(self) -> None:
         self.feed.subscribe(self.watcher, None)
-        heard: list[float] = [self.clock.seconds()]
+        received: list[float] = [self.clock.seconds()]
         for _ in range(300):
             self.clock.run_for(0.1)
-            if len(self.watcher.events) > len(heard):
-                heard.append(self.clock.seconds())
+            if len(self.watcher.events) > len(received):
+                received.append(self.clock.seconds())
 
-        gaps = [later - earlier for earlier, later in pairwise(heard)]
+        gaps = [later - earlier for earlier, later in pairwise(received)]
         self.assertLess(max(gaps), 5)
         self.assertGreater(min(gaps), WATCH_KEEPALIVE_SECONDS / 2)
 
-    def test_stale_is_told(self) -> None:
+    def test_keep_alive_is_marked_stale_with_the_cache(self) -> None:
         self.feed.subscribe(self.watcher, None)
         self.push(4, stale=True)
         self.clock.run_for(5)
 
         self.assertIs(self.watcher.events[-1]["stale"], True)
 
-    def test_slow_watcher(self) -> None:
+    def test_slow_subscriber_gets_merged_changes(self) -> None:
         watching = self.feed.subscribe(self.watcher, None)
         self.watcher.writable = False
         for revision in range(5, 20):
@@ -246,7 +246,7 @@ class FeedTests(Copying):
         self.assertEqual(len(self.watcher.events), 2)
         self.assertEqual(self.watcher.table, {"A": 19})
 
-    def test_cancelled(self) -> None:
+    def test_nothing_is_sent_after_cancel(self) -> None:
         watching = self.feed.subscribe(self.watcher, None)
         watching.cancel()
         self.push(5, [item("A", 8)])
@@ -255,7 +255,7 @@ class FeedTests(Copying):
         self.assertEqual(len(self.watcher.events), 1)
 
 
-class EqualityTests(SynchronousTestCase):
+class ConvergenceTests(SynchronousTestCase):
     @given(
         st.lists(
             st.one_of(
@@ -270,34 +270,36 @@ class EqualityTests(SynchronousTestCase):
         )
     )
     @examples(100)
-    def test_tables_are_equal(self, steps: list[tuple[str, Any]]) -> None:
+    def test_every_subscriber_converges_to_the_cache(
+        self, steps: list[tuple[str, Any]]
+    ) -> None:
         group = ScriptedGroup("it", "inventory", size=1)
         client = group.client()
-        catalogue = Catalogue(client)
-        feed = CatalogueFeed(catalogue, group.world.clock)
+        catalogue = CatalogueCache(client)
+        feed = CachedCatalogueFeed(catalogue, group.world.clock)
         table = {"A": 0}
         catalogue.advance(Inventory(1, tables_items(table)))
-        watchers = [Watcher(), Watcher()]
+        watchers = [CatalogueSink(), CatalogueSink()]
         watching = [feed.subscribe(watcher, None) for watcher in watchers]
-        for revision, (what, which) in enumerate(steps, start=2):
-            if what == "put":
-                table[which] = revision
-                push(catalogue, revision, [item(which, revision)], [])
-            elif what == "remove" and table.pop(which, None) is not None:
-                push(catalogue, revision, [], [which])
-            elif what == "full":
+        for revision, (action, target) in enumerate(steps, start=2):
+            if action == "put":
+                table[target] = revision
+                push(catalogue, revision, [item(target, revision)], [])
+            elif action == "remove" and table.pop(target, None) is not None:
+                push(catalogue, revision, [], [target])
+            elif action == "full":
                 catalogue.advance(Inventory(revision, tables_items(table)))
-            elif what in {"slow", "fast"}:
-                watchers[which].writable = what == "fast"
-                watching[which].wake()
-            elif what == "resume":
-                watching[which].cancel()
-                watching[which] = feed.subscribe(
-                    watchers[which], watchers[which].revision
+            elif action in {"slow", "fast"}:
+                watchers[target].writable = action == "fast"
+                watching[target].wake()
+            elif action == "resume":
+                watching[target].cancel()
+                watching[target] = feed.subscribe(
+                    watchers[target], watchers[target].revision
                 )
-        for watcher, place in zip(watchers, watching, strict=True):
+        for watcher, subscription in zip(watchers, watching, strict=True):
             watcher.writable = True
-            place.wake()
+            subscription.wake()
             self.assertEqual(watcher.table, table)
         feed.stop()
         client.stop()
@@ -308,7 +310,7 @@ def tables_items(table: dict[str, int]) -> tuple[Item, ...]:
 
 
 def push(
-    catalogue: Catalogue, revision: int, items: list[Any], removed: list[str]
+    catalogue: CatalogueCache, revision: int, items: list[Any], removed: list[str]
 ) -> None:
     changed = tuple(Item(**one) for one in items)
     catalogue.apply(InventoryEvent(revision, False, changed, tuple(removed)))

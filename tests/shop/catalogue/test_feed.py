@@ -9,14 +9,14 @@ from hypothesis import strategies as st
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     FEED_RETRY_SECONDS,
     FEED_SECONDS_MIN,
     WATCH_KEEPALIVE_SECONDS,
 )
-from cartnet.shop.catalogue.feed import Feed
-from cartnet.shop.machines.commands import Found
+from cartnet.shop.catalogue.feed import CatalogueFeed
+from cartnet.shop.machines.commands import InitGroup
 from cartnet.shop.machines.inventory import items
 from cartnet.shop.machines.inventory_commands import PutItem, RemoveItem, SetStock
 from tests import examples
@@ -25,12 +25,12 @@ from tests.shop.memory import MemoryGroup, quiet
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
-    from cartnet.replication.replica.interfaces import Calls
+    from cartnet.replication.replica.interfaces import RequestHandler
 
 REQUEST_TIMEOUT = 3.0
 
 
-class Watcher:
+class CatalogueSink:
     """A sink that applies events to its own copy, as ``docs/protocol.md`` specifies."""
 
     def __init__(self) -> None:
@@ -56,34 +56,36 @@ class Watcher:
 
 
 class _Calls:
-    def __init__(self, feed: Feed) -> None:
+    def __init__(self, feed: CatalogueFeed) -> None:
         self._feed = feed
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         self._feed.applied()
 
-    def led(self) -> None:
+    def on_elected(self) -> None:
         pass
 
-    def deposed(self) -> None:
+    def on_step_down(self) -> None:
         pass
 
 
-class Sources:
+class InventoryFixture:
     """An inventory of three replicas, each with a feed."""
 
     def __init__(self) -> None:
         self.clock = Clock()
         self.group = MemoryGroup("it", "inventory", self.clock)
         self.broken: list[Failure] = []
-        self.feeds: dict[str, Feed] = {}
+        self.feeds: dict[str, CatalogueFeed] = {}
         for name, log in self.group.members.items():
             clock = cast(Any, self.clock)
-            feed = Feed(log, clock, REQUEST_TIMEOUT, quiet(), self.broken.append)
+            feed = CatalogueFeed(
+                log, clock, REQUEST_TIMEOUT, quiet(), self.broken.append
+            )
             self.feeds[name] = feed
-            log.calls.append(cast("Calls", _Calls(feed)))
+            log.calls.append(cast("RequestHandler", _Calls(feed)))
         self.group.elect("it0")
-        self.change(Found(group_id="x"))
+        self.change(InitGroup(group_id="x"))
 
     def change(self, command: Any) -> None:
         assert self.group.leader is not None
@@ -112,10 +114,10 @@ class Sources:
 
 class FeedTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.sources = Sources()
+        self.sources = InventoryFixture()
         self.clock = self.sources.clock
         self.feed = self.sources.feeds["it0"]
-        self.watcher = Watcher()
+        self.watcher = CatalogueSink()
 
     def tearDown(self) -> None:
         for feed in self.sources.feeds.values():
@@ -126,15 +128,15 @@ class FeedTests(SynchronousTestCase):
     def _reads(self, name: str = "it0") -> int:
         return self.sources.group.members[name].reads
 
-    def test_full_first(self) -> None:
+    def test_new_subscriber_gets_everything_from_any_replica(self) -> None:
         for name, feed in self.sources.feeds.items():
-            watcher = Watcher()
+            watcher = CatalogueSink()
             feed.subscribe(None, watcher)
             self.assertEqual(len(watcher.events), 1, name)
             self.assertTrue(watcher.events[0]["full"])
             self.assertEqual((watcher.revision, watcher.table), self.sources.table())
 
-    def test_changes_only(self) -> None:
+    def test_later_events_hold_only_changes_and_removals(self) -> None:
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
@@ -151,7 +153,7 @@ class FeedTests(SynchronousTestCase):
             (self.watcher.revision, self.watcher.table), self.sources.table()
         )
 
-    def test_resume(self) -> None:
+    def test_watch_resumes_at_another_replica(self) -> None:
         self.feed.subscribe(None, self.watcher).cancel()
         self.sources.set_stock("A", 5)
         self.sources.settle()
@@ -164,7 +166,7 @@ class FeedTests(SynchronousTestCase):
             (self.watcher.revision, self.watcher.table), self.sources.table()
         )
 
-    def test_up_to_date(self) -> None:
+    def test_up_to_date_subscriber_gets_an_empty_event_at_once(self) -> None:
         revision, _ = self.sources.table()
 
         self.feed.subscribe(revision, self.watcher)
@@ -172,13 +174,13 @@ class FeedTests(SynchronousTestCase):
         empty = {"revision": revision, "full": False, "items": [], "removed": []}
         self.assertEqual(self.watcher.events, [empty])
 
-    def test_unknown_revision(self) -> None:
+    def test_leader_sends_everything_for_a_future_revision(self) -> None:
         self.feed.subscribe(10**9, self.watcher)
 
         self.assertTrue(self.watcher.events[0]["full"])
         self.assertEqual(self.watcher.revision, self.sources.table()[0])
 
-    def test_source_behind(self) -> None:
+    def test_lagging_replica_catches_up_before_sending(self) -> None:
         self.sources.group.members["it1"].lagging = True
         self.sources.set_stock("A", 5)
         revision, _ = self.sources.table()
@@ -193,7 +195,7 @@ class FeedTests(SynchronousTestCase):
         self.assertFalse(self.watcher.events[0]["full"])
         self.assertEqual(self.watcher.revision, revision)
 
-    def test_source_behind_for_long(self) -> None:
+    def test_replica_that_stays_behind_sends_its_full_state(self) -> None:
         for source, leader, seconds in (
             ("it1", "it0", REQUEST_TIMEOUT),
             ("it2", None, 0.0),
@@ -202,7 +204,7 @@ class FeedTests(SynchronousTestCase):
             self.sources.set_stock("A", 5 if leader else 6)
             revision, _ = self.sources.table()
             self.sources.group.elect(leader)
-            watcher = Watcher()
+            watcher = CatalogueSink()
 
             self.sources.feeds[source].subscribe(revision, watcher)
 
@@ -211,7 +213,7 @@ class FeedTests(SynchronousTestCase):
             self.assertTrue(watcher.events[0]["full"])
             self.assertLess(watcher.revision, revision)
 
-    def test_keepalive(self) -> None:
+    def test_keep_alives_are_stale_without_a_leader(self) -> None:
         self.feed.subscribe(None, self.watcher)
         revision = self.watcher.revision
 
@@ -222,7 +224,7 @@ class FeedTests(SynchronousTestCase):
         empty = {"revision": revision, "full": False, "items": [], "removed": []}
         self.assertEqual(self.watcher.events[1:], [empty, {**empty, "stale": True}])
 
-    def test_merged_for_slow_watchers(self) -> None:
+    def test_slow_subscriber_gets_one_merged_event(self) -> None:
         subscription = self.feed.subscribe(None, self.watcher)
         self.sources.settle()
         self.watcher.writable = False
@@ -239,7 +241,7 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(len(self.watcher.events), 2)
         self.assertEqual(self.watcher.table["A"]["stock"], 19)
 
-    def test_bursts_are_merged(self) -> None:
+    def test_bursts_of_changes_are_merged(self) -> None:
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
         before = self._reads()
@@ -251,8 +253,8 @@ class FeedTests(SynchronousTestCase):
         self.assertLessEqual(self._reads() - before, 3)
         self.assertEqual(self.watcher.table["A"]["stock"], 99)
 
-    def test_one_query_serves_all(self) -> None:
-        watchers = [Watcher() for _ in range(100)]
+    def test_subscribers_at_one_revision_share_a_query_and_an_encoding(self) -> None:
+        watchers = [CatalogueSink() for _ in range(100)]
         before = self._reads()
         for watcher in watchers:
             self.feed.subscribe(None, watcher)
@@ -266,16 +268,16 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self._reads() - before, 1)
         self.assertEqual(len({id(watcher.raw[-1]) for watcher in watchers}), 1)
 
-    def test_nothing_changes(self) -> None:
+    def test_entry_that_changes_no_item_sends_no_event(self) -> None:
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
-        self.sources.change(Found(group_id="again"))
+        self.sources.change(InitGroup(group_id="again"))
         self.sources.settle()
 
         self.assertEqual(len(self.watcher.events), 1)
 
-    def test_cancel(self) -> None:
+    def test_cancel_stops_events_and_timers(self) -> None:
         subscription = self.feed.subscribe(None, self.watcher)
         self.sources.settle()
 
@@ -284,17 +286,17 @@ class FeedTests(SynchronousTestCase):
         self.sources.set_stock("A", 1)
         self.clock.advance(WATCH_KEEPALIVE_SECONDS)
         self.assertEqual(len(self.watcher.events), 1)
-        self.assertEqual(self.feed.watchers, 0)
+        self.assertEqual(self.feed.subscriber_count, 0)
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def test_unreadable(self) -> None:
+    def test_failed_read_is_retried_after_a_pause(self) -> None:
         log = self.sources.group.members["it0"]
-        log.reads_refused = Refused("overloaded", "busy")
+        log.read_error = ApiError("overloaded", "busy")
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
         self.assertEqual(self.watcher.events, [])
 
-        log.reads_refused = None
+        log.read_error = None
         self.sources.settle()
         self.assertEqual(self.watcher.events, [])
         self.clock.advance(FEED_RETRY_SECONDS)
@@ -305,13 +307,13 @@ class FeedTests(SynchronousTestCase):
 class AnyHistoryTests(SynchronousTestCase):
     @examples(40)
     @given(seed=st.integers(0, 2**32))
-    def test_any_history(self, seed: int) -> None:
+    def test_subscribers_copy_always_matches_its_revision(self, seed: int) -> None:
         random = Random(seed)
-        sources = Sources()
+        sources = InventoryFixture()
         history = dict([sources.table()])
-        watchers = [Watcher() for _ in range(3)]
+        watchers = [CatalogueSink() for _ in range(3)]
         names = list(sources.feeds)
-        watching: dict[Watcher, Any] = {}
+        watching: dict[CatalogueSink, Any] = {}
         for _ in range(60):
             watcher = random.choice(watchers)
             item = random.choice("ABCDE")

@@ -9,46 +9,48 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.catalogue import stock_ledger
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
     ChangeStock,
     PutItem,
     RemoveItem,
+    RequestedLine,
     ResetInventory,
     SetStock,
-    Take,
-    TakeLine,
 )
 from tests.shop.feeding import inventory
 
 
-class BooksTests(SynchronousTestCase):
+class StockLedgerTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.group = inventory()
         self.orders = 0
 
     def take(self, *lines: tuple[str, int]) -> None:
         self.orders += 1
-        bought = tuple(TakeLine(item, quantity) for item, quantity in lines)
-        self.group.do(Take("s1", self.orders, bought, None, 0))
+        bought = tuple(RequestedLine(item, quantity) for item, quantity in lines)
+        self.group.do(AllocateStock("s1", self.orders, bought, None, 0))
 
-    def look(self, before: stock_ledger.Books | None = None) -> stock_ledger.Books:
+    def check(
+        self, before: stock_ledger.StockLedger | None = None
+    ) -> stock_ledger.StockLedger:
         return self.group.read(
-            lambda c: stock_ledger.look(c, before or stock_ledger.Books())
+            lambda c: stock_ledger.update(c, before or stock_ledger.StockLedger())
         )
 
     def balance(self) -> stock_ledger.Balance:
-        return self.look().balance
+        return self.check().balance
 
-    def change(self, sql: str) -> None:
+    def corrupt(self, sql: str) -> None:
         """Corrupt the tables with SQL, in a way that no command could."""
         self.group.replica.cursor.execute(sql)
 
-    def test_new(self) -> None:
+    def test_new_inventory_is_conserved(self) -> None:
         self.assertEqual(self.balance(), stock_ledger.Balance(True, 3, 1))
 
-    def test_any_history(self) -> None:
+    def test_random_history_is_conserved(self) -> None:
         """Random commands conserve stock, by both incremental and full checks."""
         random = Random(7)
-        kept = stock_ledger.Books()
+        ledger = stock_ledger.StockLedger()
         commands: list[Any] = [
             lambda item: SetStock(item, random.randrange(50)),
             lambda item: ChangeStock(None, None, item, random.randrange(-5, 6)),
@@ -62,28 +64,28 @@ class BooksTests(SynchronousTestCase):
                 self.take((random.choice("BC"), 1))
             else:
                 self.group.do(random.choice(commands)(random.choice("ABCDE")))
-            kept = self.look(kept)
-            self.assertTrue(kept.balance.conserved)
-        self.assertEqual(kept, self.look())
-        self.assertTrue(kept.sold)
+            ledger = self.check(ledger)
+            self.assertTrue(ledger.balance.conserved)
+        self.assertEqual(ledger, self.check())
+        self.assertTrue(ledger.sold)
 
-    def test_wrong_until_mended(self) -> None:
+    def test_mismatch_persists_until_corrected(self) -> None:
         """An inconsistent item stays flagged until it is corrected."""
         self.take(("A", 2))
-        self.change("UPDATE items SET stock = stock - 1 WHERE item = 'A'")
-        kept = self.look()
-        self.assertEqual(kept.wrong, {"A"})
+        self.corrupt("UPDATE items SET stock = stock - 1 WHERE item = 'A'")
+        ledger = self.check()
+        self.assertEqual(ledger.wrong, {"A"})
 
         self.take(("B", 1))
-        kept = self.look(kept)
+        ledger = self.check(ledger)
 
-        self.assertEqual(kept.wrong, {"A"})
-        self.change(
+        self.assertEqual(ledger.wrong, {"A"})
+        self.corrupt(
             "UPDATE items SET stock = stock + 1, revision = 99 WHERE item = 'A'"
         )
-        self.assertTrue(self.look(kept).balance.conserved)
+        self.assertTrue(self.check(ledger).balance.conserved)
 
-    def test_lost_and_found(self) -> None:
+    def test_corruption_is_detected(self) -> None:
         """Unexplained changes of stock, and lost sales, are detected."""
         for damage in (
             "UPDATE items SET stock = stock - 1 WHERE item = 'A'",
@@ -95,18 +97,18 @@ class BooksTests(SynchronousTestCase):
             self.take(("A", 2))
             self.assertTrue(self.balance().conserved)
 
-            self.change(damage)
+            self.corrupt(damage)
 
             self.assertFalse(self.balance().conserved, damage)
 
-    def test_sold_and_still_there(self) -> None:
+    def test_sale_without_stock_change_is_detected(self) -> None:
         """A sale that does not reduce the stock is detected, even incrementally."""
-        kept = self.look()
-        revision = kept.revision
+        ledger = self.check()
+        revision = ledger.revision
         self.take(("A", 2))
         as_before = f"stock = stock + 2, revision = {revision}"
-        self.change(f"UPDATE items SET {as_before} WHERE item = 'A'")
-        self.assertEqual(self.look(kept).wrong, {"A"})
+        self.corrupt(f"UPDATE items SET {as_before} WHERE item = 'A'")
+        self.assertEqual(self.check(ledger).wrong, {"A"})
 
     def test_removed_items_count(self) -> None:
         """The sales of a removed item are still accounted for."""

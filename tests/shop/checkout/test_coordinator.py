@@ -4,17 +4,22 @@ import msgspec
 from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
+    PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
     SETTLEMENTS_AT_ONCE_MAX,
-    SURVEY_SECONDS,
 )
 from cartnet.config.shop import Terms
-from cartnet.shop.checkout.coordinator import DeposedError
-from cartnet.shop.checkout.saga import Outcome
-from cartnet.shop.machines.commands import CancelOrder, FinishCheckout, Taken
-from cartnet.shop.machines.results import CheckoutBegun, Order, Refusal, ReturnBegun
+from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.checkout.saga import SagaOutcome
+from cartnet.shop.machines.commands import Allocated, CancelOrder, FinishCheckout
+from cartnet.shop.machines.results import (
+    CheckoutBegun,
+    CommandRejected,
+    Order,
+    RestockBegun,
+)
 from cartnet.shop.orders import rules as orders
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
@@ -30,15 +35,15 @@ class CoordinatorTests(SynchronousTestCase):
     def tearDown(self) -> None:
         self.assertEqual(self.world.broken, [])
         for coordinator in self.world.coordinators.values():
-            coordinator.deposed()
+            coordinator.on_step_down()
         self.assertEqual(self.world.clock.getDelayedCalls(), [])
 
-    def _checkout(self, user: str = "ada") -> Deferred[Outcome]:
+    def _checkout(self, user: str = "ada") -> Deferred[SagaOutcome]:
         begun = self.world.begin(user, key=f"key of {user}")
         assert isinstance(begun, CheckoutBegun)
-        return self.world.leader.settle(begun)
+        return self.world.leader.run_saga(begun)
 
-    def test_placed(self) -> None:
+    def test_order_is_placed_and_cart_emptied(self) -> None:
         outcome = self.successResultOf(self._checkout())
 
         assert isinstance(outcome, Order)
@@ -48,19 +53,19 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.quantities("ada"), {})
         self.assertEqual(self.world.stock_of("A"), 98)
 
-    def test_refused(self) -> None:
+    def test_shortage_keeps_the_cart_and_allocates_nothing(self) -> None:
         self.world.set_stock("A", 1)
 
         outcome = self.successResultOf(self._checkout())
 
-        assert isinstance(outcome, Refusal)
+        assert isinstance(outcome, CommandRejected)
         self.assertEqual(outcome.code, "out_of_stock")
         self.assertEqual(self.world.quantities("ada"), {"A": 2, "B": 1})
         self.assertIsNone(self.world.cart("ada").pending)
         self.assertEqual(self.world.taken(), {})
         self.assertEqual(self.world.stock_of("B"), 100)
 
-    def test_last_item(self) -> None:
+    def test_exactly_one_of_fifty_checkouts_gets_the_last_unit(self) -> None:
         world = self.world
         world.set_stock("C", 1)
         world.inventory.holds = True
@@ -71,41 +76,41 @@ class CoordinatorTests(SynchronousTestCase):
             world.fill(user, C=1)
             outcomes.append(self._checkout(user))
 
-        while world.inventory.on_their_way:
+        while world.inventory.in_flight:
             world.inventory.deliver()
 
         results = [self.successResultOf(outcome) for outcome in outcomes]
         self.assertEqual(sum(isinstance(result, Order) for result in results), 1)
-        refused = [result for result in results if isinstance(result, Refusal)]
-        self.assertEqual({refusal.code for refusal in refused}, {"out_of_stock"})
-        self.assertEqual(len(refused), 49)
+        error = [result for result in results if isinstance(result, CommandRejected)]
+        self.assertEqual({refusal.code for refusal in error}, {"out_of_stock"})
+        self.assertEqual(len(error), 49)
         self.assertEqual(world.stock_of("C"), 0)
         full = [user for user in users if world.quantities(user) == {"C": 1}]
         self.assertEqual(len(full), 49)
 
-    def test_found_by_a_new_leader(self) -> None:
+    def test_new_leader_finishes_a_pending_order(self) -> None:
         self.world.inventory.down = True
         waiting = self._checkout()
 
         self.world.shard.elect("s1r1")
 
-        self.failureResultOf(waiting, DeposedError)
+        self.failureResultOf(waiting, LeadershipLostError)
         self.world.inventory.down = False
         self.world.clock.advance(SETTLEMENT_RETRY_SECONDS_MAX)
         self.assertEqual(self.world.pending(), ())
         self.assertEqual(self.world.taken(), self.world.placed())
         self.assertEqual(len(self.world.placed()), 1)
 
-    def test_found_by_the_same_leader(self) -> None:
+    def test_scan_finishes_an_order_without_a_waiting_caller(self) -> None:
         self.world.begin("ada")
         self.assertEqual(len(self.world.pending()), 1)
 
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
 
         self.assertEqual(self.world.pending(), ())
         self.assertEqual(len(self.world.placed()), 1)
 
-    def test_overtaken_survey(self) -> None:
+    def test_outdated_scan_does_not_repeat_a_finished_order(self) -> None:
         self.world.inventory.holds = True
         checkout = self._checkout()
         store = self.world.shard.members["s1r0"]
@@ -117,53 +122,53 @@ class CoordinatorTests(SynchronousTestCase):
             return held[-1]
 
         self.patch(store, "read", slowly)
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
         self.world.inventory.deliver()
         self.successResultOf(checkout)
 
         held[0].unpause()
 
-        self.assertEqual(list(self.world.inventory.on_their_way), [])
+        self.assertEqual(list(self.world.inventory.in_flight), [])
 
-    def test_no_search_for_nothing(self) -> None:
+    def test_scan_searches_only_after_an_order_changed(self) -> None:
         self.successResultOf(self._checkout())
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
         searches = []
         self.patch(orders, "pending", lambda tables: searches.append(tables) or ())
 
         self.world.fill("ada", A=1)
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
         self.assertEqual(searches, [])
 
         self.world.begin("ada")
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
         self.assertEqual(len(searches), 1)
 
-    def test_hold_ends_in_a_quiet_shop(self) -> None:
+    def test_unpaid_order_is_restocked_in_an_idle_shop(self) -> None:
         self.tearDown()
         self.world = World(Terms(payment_seconds=5))
         self.world.register("ada")
         self.world.fill("ada", A=2)
         self.successResultOf(self._checkout())
 
-        self.world.clock.pump([SURVEY_SECONDS] * 4)
+        self.world.clock.pump([PENDING_SCAN_SECONDS] * 4)
         self.assertEqual(self.world.stock_of("A"), 98)
-        self.world.clock.pump([SURVEY_SECONDS] * 2)
+        self.world.clock.pump([PENDING_SCAN_SECONDS] * 2)
         self.assertEqual(self.world.stock_of("A"), 100)
 
-    def test_cancelled_before_its_checkout_is_heard_of(self) -> None:
+    def test_cancellation_waits_for_restock_while_checkout_is_in_flight(self) -> None:
         self.world.inventory.holds = True
         checkout = self._checkout()
-        (take,) = self.world.inventory.on_their_way
-        taken = msgspec.json.decode(self.world.inventory.do(take), type=Taken)
+        (take,) = self.world.inventory.in_flight
+        taken = msgspec.json.decode(self.world.inventory.do(take), type=Allocated)
         (order,) = self.world.pending()
         # A late proposal of an earlier leader.
         self.world.do(FinishCheckout(order, taken))
         self.assertEqual(self.world.stock_of("A"), 98)
 
         begun = self.world.do(CancelOrder(None, None, order, by="boss"))
-        assert isinstance(begun, ReturnBegun)
-        cancelled = self.world.leader.settle(begun)
+        assert isinstance(begun, RestockBegun)
+        cancelled = self.world.leader.run_saga(begun)
 
         self.world.inventory.deliver()
         self.assertNoResult(cancelled)
@@ -174,7 +179,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.stock_of("A"), 100)
         self.successResultOf(checkout)
 
-    def test_inventory_outage(self) -> None:
+    def test_inventory_is_retried_until_it_recovers(self) -> None:
         self.world.inventory.down = True
         waiting = self._checkout()
         self.world.clock.pump([0.1] * 600)
@@ -186,7 +191,7 @@ class CoordinatorTests(SynchronousTestCase):
 
         self.assertIsInstance(self.successResultOf(waiting), Order)
 
-    def test_silent_inventory(self) -> None:
+    def test_unanswered_call_times_out_and_is_retried(self) -> None:
         self.world.inventory.holds = True
         waiting = self._checkout()
         self.world.clock.advance(REQUEST_TIMEOUT)
@@ -197,7 +202,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertIsInstance(self.successResultOf(waiting), Order)
         self.assertEqual(self.world.stock_of("A"), 98)
 
-    def test_taken_but_unanswered(self) -> None:
+    def test_retry_after_a_lost_response_allocates_once(self) -> None:
         self.world.inventory.holds = True
         waiting = self._checkout()
         self.world.inventory.lose_answer()
@@ -209,8 +214,8 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(self.world.inventory.taken_count, 2)
         self.assertEqual(self.world.stock_of("A"), 98)
 
-    def test_finished_but_unanswered(self) -> None:
-        for stock, kind in ((100, Order), (0, Refusal)):
+    def test_finish_is_proposed_again_after_a_lost_result(self) -> None:
+        for stock, kind in ((100, Order), (0, CommandRejected)):
             self.world.set_stock("A", stock)
             begun = self.world.begin("ada", key=f"stock {stock}")
             if not isinstance(begun, CheckoutBegun):
@@ -219,27 +224,27 @@ class CoordinatorTests(SynchronousTestCase):
             assert isinstance(begun, CheckoutBegun)
             self.world.shard.answers_lost = 1
 
-            waiting = self.world.leader.settle(begun)
+            waiting = self.world.leader.run_saga(begun)
 
             self.assertNoResult(waiting)
             self.world.clock.advance(REQUEST_TIMEOUT)
             self.world.clock.advance(SETTLEMENT_RETRY_SECONDS_MAX)
             self.assertIsInstance(self.successResultOf(waiting), kind)
 
-    def test_one_settlement_of_an_order(self) -> None:
+    def test_callers_and_scans_share_one_saga(self) -> None:
         self.world.inventory.holds = True
         begun = self.world.begin("ada", key="k")
         assert isinstance(begun, CheckoutBegun)
-        waiting = [self.world.leader.settle(begun) for _ in range(5)]
-        self.world.clock.advance(SURVEY_SECONDS)
+        waiting = [self.world.leader.run_saga(begun) for _ in range(5)]
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
 
-        self.assertEqual(len(self.world.inventory.on_their_way), 1)
+        self.assertEqual(len(self.world.inventory.in_flight), 1)
         self.world.inventory.deliver()
 
         outcomes = [self.successResultOf(waiter) for waiter in waiting]
         self.assertEqual(len(set(map(repr, outcomes))), 1)
 
-    def test_a_waiter_may_leave(self) -> None:
+    def test_cancelling_the_wait_does_not_stop_the_saga(self) -> None:
         self.world.inventory.holds = True
         waiting = self._checkout()
 
@@ -249,19 +254,19 @@ class CoordinatorTests(SynchronousTestCase):
         self.world.inventory.deliver()
         self.assertEqual(len(self.world.placed()), 1)
 
-    def test_ended(self) -> None:
+    def test_wait_for_checkout_fires_when_the_order_is_finished(self) -> None:
         self.world.inventory.holds = True
         begun = self.world.begin("ada")
         assert isinstance(begun, CheckoutBegun)
 
-        waiting = self.world.leader.ended(begun.order)
+        waiting = self.world.leader.wait_for_checkout(begun.order)
 
         self.assertNoResult(waiting)
         self.world.inventory.deliver()
         self.successResultOf(waiting)
-        self.successResultOf(self.world.leader.ended(begun.order))
+        self.successResultOf(self.world.leader.wait_for_checkout(begun.order))
 
-    def test_deposed(self) -> None:
+    def test_step_down_stops_sagas_and_fails_waiters(self) -> None:
         self.world.inventory.holds = True
         waiting = self._checkout()
         former = self.world.leader
@@ -269,31 +274,31 @@ class CoordinatorTests(SynchronousTestCase):
         self.world.shard.elect(None)
         self.world.inventory.deliver()
 
-        self.failureResultOf(waiting, DeposedError)
+        self.failureResultOf(waiting, LeadershipLostError)
         self.assertEqual(len(self.world.pending()), 1)
         begun = CheckoutBegun("shard-1", 1, (), None)
-        self.failureResultOf(former.settle(begun), DeposedError)
-        self.failureResultOf(former.ended("shard-1"), DeposedError)
+        self.failureResultOf(former.run_saga(begun), LeadershipLostError)
+        self.failureResultOf(former.wait_for_checkout("shard-1"), LeadershipLostError)
 
-    def test_late_message_of_a_former_leader(self) -> None:
+    def test_late_request_of_an_earlier_leader_allocates_nothing(self) -> None:
         world = self.world
         world.set_stock("A", 0)
         world.inventory.holds = True
-        self._checkout().addErrback(lambda failure: failure.trap(DeposedError))
-        late = world.inventory.on_their_way.pop()
+        self._checkout().addErrback(lambda failure: failure.trap(LeadershipLostError))
+        late = world.inventory.in_flight.pop()
         world.inventory.holds = False
         world.shard.elect("s1r1")
-        world.clock.advance(SURVEY_SECONDS)
+        world.clock.advance(PENDING_SCAN_SECONDS)
         self.assertEqual(world.pending(), ())
         world.set_stock("A", 100)
         world.register("bob")
         world.fill("bob", A=1)
         self.successResultOf(self._checkout("bob"))
         world.fill("bob", A=1)
-        world.clock.advance(SURVEY_SECONDS)
+        world.clock.advance(PENDING_SCAN_SECONDS)
         begun = world.begin("bob")
         assert isinstance(begun, CheckoutBegun)
-        self.successResultOf(world.leader.settle(begun))
+        self.successResultOf(world.leader.run_saga(begun))
 
         answer = world.inventory.do(late)
 
@@ -301,7 +306,7 @@ class CoordinatorTests(SynchronousTestCase):
         self.assertEqual(world.taken(), world.placed())
         self.assertEqual(world.stock_of("A"), 98)
 
-    def test_bounded_at_once(self) -> None:
+    def test_concurrent_sagas_are_limited_and_all_finish(self) -> None:
         world = self.world
         world.inventory.holds = True
         count = SETTLEMENTS_AT_ONCE_MAX + 10
@@ -311,15 +316,15 @@ class CoordinatorTests(SynchronousTestCase):
             world.begin(f"user{number}")
         world.set_stock("C", count)
 
-        world.clock.advance(SURVEY_SECONDS)
+        world.clock.advance(PENDING_SCAN_SECONDS)
 
-        self.assertEqual(len(world.inventory.on_their_way), SETTLEMENTS_AT_ONCE_MAX)
-        while world.inventory.on_their_way:
+        self.assertEqual(len(world.inventory.in_flight), SETTLEMENTS_AT_ONCE_MAX)
+        while world.inventory.in_flight:
             world.inventory.deliver()
         self.assertEqual(world.pending(), ())
         self.assertEqual(world.stock_of("C"), 0)
 
-    def test_deposed_with_many_in_turn(self) -> None:
+    def test_step_down_releases_the_slots_of_queued_sagas(self) -> None:
         world = self.world
         world.inventory.holds = True
         count = 2 * SETTLEMENTS_AT_ONCE_MAX
@@ -327,16 +332,16 @@ class CoordinatorTests(SynchronousTestCase):
             world.register(f"user{number}")
             world.fill(f"user{number}", C=1)
             world.begin(f"user{number}")
-        world.clock.advance(SURVEY_SECONDS)
+        world.clock.advance(PENDING_SCAN_SECONDS)
         leader = world.leader
 
-        leader.deposed()
-        world.inventory.on_their_way.clear()
-        leader.led()
+        leader.on_step_down()
+        world.inventory.in_flight.clear()
+        leader.on_elected()
 
-        self.assertEqual(len(world.inventory.on_their_way), SETTLEMENTS_AT_ONCE_MAX)
+        self.assertEqual(len(world.inventory.in_flight), SETTLEMENTS_AT_ONCE_MAX)
 
-    def test_undecided(self) -> None:
+    def test_undecidable_orders_do_not_starve_others(self) -> None:
         world = self.world
         for number in range(SETTLEMENTS_AT_ONCE_MAX):
             world.register(f"user{number}")
@@ -344,24 +349,24 @@ class CoordinatorTests(SynchronousTestCase):
             begun = world.begin(f"user{number}")
             assert isinstance(begun, CheckoutBegun)
             world.inventory.undecided.add(begun.index)
-        world.clock.advance(SURVEY_SECONDS)
+        world.clock.advance(PENDING_SCAN_SECONDS)
 
         self.assertIsInstance(self.successResultOf(self._checkout()), Order)
         self.assertEqual(len(world.pending()), SETTLEMENTS_AT_ONCE_MAX)
 
-    def test_unreadable(self) -> None:
+    def test_failed_scan_is_retried(self) -> None:
         log = self.world.shard.members["s1r0"]
         self.world.begin("ada")
-        log.reads_refused = Refused("overloaded", "busy")
-        self.world.clock.advance(SURVEY_SECONDS)
+        log.read_error = ApiError("overloaded", "busy")
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
         self.assertEqual(len(self.world.pending()), 1)
 
-        log.reads_refused = None
-        self.world.clock.advance(SURVEY_SECONDS)
+        log.read_error = None
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
 
         self.assertEqual(self.world.pending(), ())
 
-    def test_not_understood(self) -> None:
+    def test_undecodable_response_is_retried(self) -> None:
         self.world.inventory.garbled = True
         waiting = self._checkout()
         self.assertNoResult(waiting)
@@ -372,10 +377,10 @@ class CoordinatorTests(SynchronousTestCase):
 
         self.assertIsInstance(self.successResultOf(waiting), Order)
 
-    def test_broken(self) -> None:
-        self.world.shard.members["s1r0"].reads_refused = ZeroDivisionError()
+    def test_unexpected_failure_stops_the_replica(self) -> None:
+        self.world.shard.members["s1r0"].read_error = ZeroDivisionError()
 
-        self.world.clock.advance(SURVEY_SECONDS)
+        self.world.clock.advance(PENDING_SCAN_SECONDS)
 
         [failure] = self.world.broken
         self.assertIs(failure.type, ZeroDivisionError)

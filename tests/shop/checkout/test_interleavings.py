@@ -15,9 +15,14 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import SETTLEMENT_RETRY_SECONDS_MAX, SURVEY_SECONDS
-from cartnet.shop.checkout.coordinator import DeposedError
-from cartnet.shop.machines.results import CheckoutBegun, Frozen, Order, Refusal
+from cartnet.base.limits import PENDING_SCAN_SECONDS, SETTLEMENT_RETRY_SECONDS_MAX
+from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.machines.results import (
+    CartFrozen,
+    CheckoutBegun,
+    CommandRejected,
+    Order,
+)
 from tests import examples
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
@@ -25,7 +30,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.saga import Outcome
+    from cartnet.shop.checkout.saga import SagaOutcome
 
 USERS = ("ada", "bob", "eve")
 ITEMS = ("A", "B")
@@ -46,7 +51,7 @@ class Interleavings(RuleBasedStateMachine):
         self.world.inventory.holds = True
         self.keys = map(str, itertools.count())
         self.last_key: dict[str, str] = {}
-        self.outcomes: dict[str, list[Outcome]] = {}
+        self.outcomes: dict[str, list[SagaOutcome]] = {}
 
     # --- Actions ---------------------------------------------------------------------
 
@@ -69,23 +74,25 @@ class Interleavings(RuleBasedStateMachine):
         self.world.shard.holds = with_holds
 
     def _begin(self, user: str, key: str) -> None:
-        answer = self.world.begin(user, key)
-        if isinstance(answer, Frozen):
+        result = self.world.begin(user, key)
+        if isinstance(result, CartFrozen):
             return
         self.last_key[user] = key
-        if isinstance(answer, CheckoutBegun):
-            settled = self.world.leader.settle(answer)
-            settled.addCallbacks(self._heard, self._deposed, callbackArgs=(key,))
+        if isinstance(result, CheckoutBegun):
+            settled = self.world.leader.run_saga(result)
+            settled.addCallbacks(
+                self._on_outcome, self._on_step_down, callbackArgs=(key,)
+            )
         else:
-            self._heard(cast("Order | Refusal", answer), key)
+            self._on_outcome(cast("Order | CommandRejected", result), key)
 
-    def _heard(self, outcome: Outcome, key: str) -> None:
+    def _on_outcome(self, outcome: SagaOutcome, key: str) -> None:
         self.outcomes.setdefault(key, []).append(outcome)
 
-    def _deposed(self, failure: Failure) -> None:
-        failure.trap(DeposedError)
+    def _on_step_down(self, failure: Failure) -> None:
+        failure.trap(LeadershipLostError)
 
-    @precondition(lambda self: self.world.inventory.on_their_way)
+    @precondition(lambda self: self.world.inventory.in_flight)
     @rule(how=st.sampled_from(("deliver", "lose", "lose_answer", "double")))
     def inventory(self, how: str) -> None:
         """Deliver, drop or duplicate a call to the inventory, or drop its response."""
@@ -110,8 +117,8 @@ class Interleavings(RuleBasedStateMachine):
         """
         if member == self.world.shard.leader:
             return
-        if self.world.shard.members[member].deluded:
-            self.world.shard.members[member].notice()
+        if self.world.shard.members[member].is_stale_leader:
+            self.world.shard.members[member].step_down()
         self.world.shard.commit(committed)
         self.world.shard.elect(member, unnoticed=unnoticed)
         self.world.shard.lose()
@@ -119,10 +126,10 @@ class Interleavings(RuleBasedStateMachine):
     @rule(member=st.sampled_from(MEMBERS))
     def notice(self, member: str) -> None:
         """Let a paused ex-leader learn that it was replaced."""
-        if self.world.shard.members[member].deluded:
-            self.world.shard.members[member].notice()
+        if self.world.shard.members[member].is_stale_leader:
+            self.world.shard.members[member].step_down()
 
-    @rule(seconds=st.sampled_from((0.05, 0.4, SURVEY_SECONDS, REQUEST_TIMEOUT)))
+    @rule(seconds=st.sampled_from((0.05, 0.4, PENDING_SCAN_SECONDS, REQUEST_TIMEOUT)))
     def wait(self, seconds: float) -> None:
         self.world.clock.advance(seconds)
 
@@ -151,7 +158,7 @@ class Interleavings(RuleBasedStateMachine):
             assert missing == taken[item]
 
     @invariant()
-    def checkouts_are_whole(self) -> None:
+    def checkouts_are_atomic(self) -> None:
         """S8: every placed order is allocated, and every allocation is placed or
         pending.
         """
@@ -179,11 +186,11 @@ class Interleavings(RuleBasedStateMachine):
         world = self.world
         world.shard.holds = world.inventory.holds = False
         for log in world.shard.members.values():
-            if log.deluded:
-                log.notice()
+            if log.is_stale_leader:
+                log.step_down()
         world.shard.lose()
         world.shard.elect("s1r0" if world.shard.leader != "s1r0" else "s1r1")
-        while world.inventory.on_their_way:
+        while world.inventory.in_flight:
             world.inventory.deliver()
         world.clock.advance(REQUEST_TIMEOUT)
         world.clock.advance(SETTLEMENT_RETRY_SECONDS_MAX)
@@ -197,13 +204,13 @@ class Interleavings(RuleBasedStateMachine):
             assert world.cart(user).pending is None
         self.keys_have_one_outcome()
         for coordinator in world.coordinators.values():
-            coordinator.deposed()
+            coordinator.on_step_down()
         assert world.clock.getDelayedCalls() == []
         assert world.broken == []
 
 
 class InterleavingsTests(SynchronousTestCase):
-    def test_interleavings(self) -> None:
+    def test_invariants_hold_under_message_faults_and_elections(self) -> None:
         run_state_machine_as_test(
             Interleavings,
             settings=examples(

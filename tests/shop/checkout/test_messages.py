@@ -9,12 +9,12 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.checkout import messages
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
     BeginCheckout,
     CancelOrder,
-    FinishReturn,
-    Taken,
+    FinishRestock,
 )
-from cartnet.shop.machines.results import CheckoutBegun, Order, ReturnBegun
+from cartnet.shop.machines.results import CheckoutBegun, Order, RestockBegun
 from cartnet.shop.orders import rules as orders
 from tests.shop.feeding import inventory, shard
 
@@ -22,25 +22,25 @@ TERMS = Terms(payment_seconds=60, shipping=500, tax=800)
 
 
 class CheckoutTests(SynchronousTestCase):
-    def test_there_and_back(self) -> None:
+    def test_order_is_allocated_on_the_shops_terms_and_restocked(self) -> None:
         stock, customers = inventory(), shard()
         session = customers.log_in("ada")
         customers.do(AddToCart(session, None, "A", 2))
         begun = customers.do(BeginCheckout(session, None, None))
         assert isinstance(begun, CheckoutBegun)
 
-        decision = stock.do(messages.taking("feed", begun, 0, TERMS))
-        assert isinstance(decision, Taken)
-        order = customers.do(messages.finishing(begun, decision, TERMS))
+        decision = stock.do(messages.allocate_command("feed", begun, 0, TERMS))
+        assert isinstance(decision, Allocated)
+        order = customers.do(messages.finish_command(begun, decision, TERMS))
         assert isinstance(order, Order)
         self.assertEqual(
             (order.status, order.total, order.shipping), ("unpaid", 700, 500)
         )
 
         returned = customers.do(CancelOrder(None, None, order.id, by="operator"))
-        assert isinstance(returned, ReturnBegun)
-        stock.do(messages.returning(returned))
-        customers.do(FinishReturn(order.id))
+        assert isinstance(returned, RestockBegun)
+        stock.do(messages.restock_command(returned))
+        customers.do(FinishRestock(order.id))
         found = customers.read(lambda tables: orders.by_id(tables, order.id))
         assert found is not None
         self.assertEqual(found.status, "cancelled")

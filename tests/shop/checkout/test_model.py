@@ -14,32 +14,32 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AlreadyFinished,
     BeginCheckout,
     CancelOrder,
     ConfirmPayment,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
-    Lapsed,
+    FinishRestock,
     OutOfStock,
     PriceChanged,
-    Taken,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
     ChangeStock,
     PutItem,
     RemoveItem,
     ResetInventory,
-    Take,
-    TakeBack,
+    Restock,
 )
 from cartnet.shop.machines.results import (
     Cart,
     CheckoutBegun,
-    Nothing,
+    CommandRejected,
+    NoResult,
     Order,
-    Refusal,
-    ReturnBegun,
+    RestockBegun,
 )
 from cartnet.shop.orders import rules as orders
 from tests import examples
@@ -71,10 +71,10 @@ class Checkouts(RuleBasedStateMachine):
             self.stock.do(PutItem(None, None, item, item, 100, 6))
         self.shards = {"s1": shard_group("s1"), "s2": shard_group("s2")}
         self.sessions = {user: self.shard_of(user).log_in(user) for user in USERS}
-        self.takes: list[tuple[str, CheckoutBegun, Take]] = []
+        self.takes: list[tuple[str, CheckoutBegun, AllocateStock]] = []
         self.finishes: list[tuple[str, FinishCheckout]] = []
-        self.returns: list[tuple[str, ReturnBegun]] = []
-        self.taken_back: list[tuple[str, ReturnBegun]] = []
+        self.returns: list[tuple[str, RestockBegun]] = []
+        self.taken_back: list[tuple[str, RestockBegun]] = []
         self.carts_begun: dict[str, Cart] = {}
         self.attempts = 0
 
@@ -89,25 +89,27 @@ class Checkouts(RuleBasedStateMachine):
     def begin(self, user: str, total: int | None) -> None:
         self.attempts += 1
         cart = self.shard_of(user).read(lambda c: carts.read(c, user))
-        answer = self.shard_of(user).do(
+        result = self.shard_of(user).do(
             BeginCheckout(self.sessions[user], f"k{self.attempts}", total)
         )
-        if isinstance(answer, CheckoutBegun):
-            self.carts_begun[answer.order] = cart
+        if isinstance(result, CheckoutBegun):
+            self.carts_begun[result.order] = cart
 
     @rule(name=st.sampled_from(("s1", "s2")))
-    def survey(self, name: str) -> None:
+    def scan(self, name: str) -> None:
         """Scan a shard like its leader, and queue the requests for its unfinished
         orders.
         """
         group = self.shards[name]
         finished = group.read(orders.finished_index)
         for begun in group.read(orders.pending):
-            take = Take(name, begun.index, begun.lines, begun.expected_total, finished)
+            take = AllocateStock(
+                name, begun.index, begun.lines, begun.expected_total, finished
+            )
             self.takes.append((name, begun, take))
-        for ended in group.read(lambda c: orders.returning(c, group.time)):
+        for ended in group.read(lambda c: orders.due_for_restock(c, group.time)):
             standing = group.do(ExpireOrder(ended.order))
-            if isinstance(standing, ReturnBegun):
+            if isinstance(standing, RestockBegun):
                 self.returns.append((name, standing))
 
     @rule(choice=ANY, by=st.sampled_from(("boss", None)))
@@ -122,9 +124,9 @@ class Checkouts(RuleBasedStateMachine):
             name = "s2" if order.user == "eve" else "s1"
             session = None if by else self.sessions[order.user]
             cancel = CancelOrder(session, None, order.id, by=by)
-            answer = self.shards[name].do(cancel)
-            if isinstance(answer, ReturnBegun):
-                self.returns.append((name, answer))
+            result = self.shards[name].do(cancel)
+            if isinstance(result, RestockBegun):
+                self.returns.append((name, result))
 
     @rule(choice=ANY)
     def pay(self, choice: int) -> None:
@@ -145,14 +147,14 @@ class Checkouts(RuleBasedStateMachine):
     def take_back(self, choice: int) -> None:
         if self.returns:
             name, begun = self.returns[choice % len(self.returns)]
-            assert self.stock.do(TakeBack(name, begun.index)) == Nothing()
+            assert self.stock.do(Restock(name, begun.index)) == NoResult()
             self.taken_back.append((name, begun))
 
     @rule(choice=ANY)
     def finish_return(self, choice: int) -> None:
         if self.taken_back:
             name, begun = self.taken_back[choice % len(self.taken_back)]
-            self.shards[name].do(FinishReturn(begun.order))
+            self.shards[name].do(FinishRestock(begun.order))
 
     @rule(choice=ANY)
     def take(self, choice: int) -> None:
@@ -160,7 +162,9 @@ class Checkouts(RuleBasedStateMachine):
             return
         name, begun, take = self.takes[choice % len(self.takes)]
         decision = self.stock.do(take)
-        assert isinstance(decision, Taken | OutOfStock | PriceChanged | Lapsed)
+        assert isinstance(
+            decision, Allocated | OutOfStock | PriceChanged | AlreadyFinished
+        )
         seconds = PAYMENT_SECONDS if name == "s1" else 0
         self.finishes.append((name, FinishCheckout(begun.order, decision, seconds)))
 
@@ -173,8 +177,8 @@ class Checkouts(RuleBasedStateMachine):
         was_pending = finish.order in {
             begun.order for begun in group.read(orders.pending)
         }
-        answer = group.do(finish)
-        if was_pending and isinstance(answer, Refusal):
+        result = group.do(finish)
+        if was_pending and isinstance(result, CommandRejected):
             before = self.carts_begun[finish.order]
             assert before in [
                 group.read(lambda c, u=user: carts.read(c, u)) for user in USERS
@@ -204,7 +208,7 @@ class Checkouts(RuleBasedStateMachine):
             lines.setdefault(f"{group_id}-{index}", []).append(tuple(line))
         return lines
 
-    def given_back(self) -> set[str]:
+    def restocked(self) -> set[str]:
         """Return the ids of the restocked orders."""
         cursor = self.stock.replica.cursor
         cursor.execute("SELECT group_id, order_index FROM returns")
@@ -216,7 +220,7 @@ class Checkouts(RuleBasedStateMachine):
             order.id: order
             for user in USERS
             for order in self.shard_of(user)
-            .read(lambda c, u=user: orders.listing(c, u, 1000, None))
+            .read(lambda c, u=user: orders.list_page(c, u, 1000, None))
             .orders
         }
 
@@ -225,13 +229,13 @@ class Checkouts(RuleBasedStateMachine):
         assert_conserved(self.stock.replica.cursor)
 
     @invariant()
-    def checkouts_are_whole(self) -> None:
+    def checkouts_are_atomic(self) -> None:
         """Every placed order is allocated, and every allocation has its order (S8).
 
         Every restocked order is cancelled.
         """
         taken, known = self.taken(), self.orders()
-        for order_id in self.given_back():
+        for order_id in self.restocked():
             assert known[order_id].status == "cancelled"
         for order in known.values():
             if order.status != "pending":
@@ -254,7 +258,7 @@ class Checkouts(RuleBasedStateMachine):
         self._finish_all()
         self.wait(PAYMENT_SECONDS)
         self._finish_all()
-        self.checkouts_are_whole()
+        self.checkouts_are_atomic()
         for group in (*self.shards.values(), self.stock):
             if group is not self.stock:
                 assert group.read(orders.pending) == ()
@@ -263,11 +267,11 @@ class Checkouts(RuleBasedStateMachine):
         assert known.keys() == self.taken().keys()
         assert {each.status for each in known.values()} <= {"placed", "cancelled"}
         cancelled = {each.id for each in known.values() if each.status == "cancelled"}
-        assert cancelled == self.given_back()
+        assert cancelled == self.restocked()
 
     def _finish_all(self) -> None:
         for name in self.shards:
-            self.survey(name)
+            self.scan(name)
         steps = (
             (self.takes, self.take),
             (self.finishes, self.finish),
@@ -280,7 +284,7 @@ class Checkouts(RuleBasedStateMachine):
 
 
 class CheckoutModelTests(SynchronousTestCase):
-    def test_any_interleaving(self) -> None:
+    def test_any_interleaving_conserves_stock_and_orders(self) -> None:
         """Lost, late or repeated steps sell nothing twice (S7, S8)."""
         run_state_machine_as_test(
             Checkouts,

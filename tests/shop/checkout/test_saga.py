@@ -3,130 +3,136 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms
-from cartnet.shop.checkout.saga import Checkout, Return, Superseded
+from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, Superseded
 from cartnet.shop.machines.commands import (
+    Allocated,
+    AllocatedLine,
+    AlreadyFinished,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
-    Lapsed,
-    OrderLine,
+    FinishRestock,
     OutOfStock,
     PriceChanged,
     Shortage,
-    Taken,
 )
-from cartnet.shop.machines.inventory_commands import Take, TakeBack, TakeLine
+from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
+    RequestedLine,
+    Restock,
+)
 from cartnet.shop.machines.results import (
     CheckoutBegun,
-    Nothing,
+    CommandRejected,
+    NoResult,
     Order,
-    Refusal,
-    ReturnBegun,
+    RestockBegun,
     ShownLine,
 )
 
-BEGUN = CheckoutBegun("shard-7", 7, (TakeLine("A", 2),), 200)
-TAKEN = Taken((OrderLine("A", "Apple", 2, 100),), 200, 1_000)
+BEGUN = CheckoutBegun("shard-7", 7, (RequestedLine("A", 2),), 200)
+TAKEN = Allocated((AllocatedLine("A", "Apple", 2, 100),), 200, 1_000)
 PLACED = Order("shard-7", "placed", (ShownLine("A", "Apple", 2, 100),), 200, 1_000)
 
 
 class CheckoutTests(SynchronousTestCase):
     def setUp(self) -> None:
-        self.saga = Checkout(BEGUN)
+        self.saga = CheckoutSaga(BEGUN)
 
-    def test_take_first(self) -> None:
+    def test_first_step_requests_the_orders_lines(self) -> None:
         self.assertEqual(
             self.saga.next("shard", 5),
-            Take(
+            AllocateStock(
                 group_id="shard",
                 index=7,
-                lines=(TakeLine("A", 2),),
+                lines=(RequestedLine("A", 2),),
                 expected_total=200,
                 finished=5,
             ),
         )
 
-    def test_no_order_reports_itself_finished(self) -> None:
+    def test_order_never_reports_itself_as_finished(self) -> None:
         take = self.saga.next("shard", 9)
 
-        assert isinstance(take, Take)
+        assert isinstance(take, AllocateStock)
         self.assertEqual(take.finished, 6)
 
-    def test_terms(self) -> None:
-        checkout = Checkout(BEGUN, Terms(60, 590, 5_000, 810))
+    def test_terms_are_passed_to_inventory_and_shard(self) -> None:
+        checkout = CheckoutSaga(BEGUN, Terms(60, 590, 5_000, 810))
 
         take = checkout.next("shard", 5)
-        checkout.decided(TAKEN)
+        checkout.on_decision(TAKEN)
         finish = checkout.next("shard", 5)
 
-        assert isinstance(take, Take)
+        assert isinstance(take, AllocateStock)
         self.assertTrue(take.numbered)
         self.assertEqual(
             (take.shipping, take.shipping_free_from, take.tax), (590, 5_000, 810)
         )
         self.assertEqual(finish, FinishCheckout("shard-7", TAKEN, 60))
 
-    def test_finish_with_exactly_the_answer(self) -> None:
+    def test_decision_is_passed_to_the_shard_unchanged(self) -> None:
         for decision in (
             TAKEN,
             OutOfStock((Shortage("A", 2, 1),)),
-            PriceChanged(300, (OrderLine("A", "Apple", 2, 150),)),
-            Lapsed(),
+            PriceChanged(300, (AllocatedLine("A", "Apple", 2, 150),)),
+            AlreadyFinished(),
         ):
-            saga = Checkout(BEGUN)
-            saga.decided(decision)
+            saga = CheckoutSaga(BEGUN)
+            saga.on_decision(decision)
             self.assertEqual(
                 saga.next("shard", 5),
                 FinishCheckout(order="shard-7", decision=decision),
             )
 
-    def test_the_log_has_the_last_word(self) -> None:
-        self.saga.decided(TAKEN)
+    def test_shards_result_is_the_outcome(self) -> None:
+        self.saga.on_decision(TAKEN)
 
-        self.saga.finished(PLACED)
+        self.saga.on_shard_result(PLACED)
 
         self.assertEqual(self.saga.outcome, PLACED)
         self.assertIsNone(self.saga.next("shard", 5))
 
-    def test_finished_before(self) -> None:
-        refused = OutOfStock((Shortage("A", 2, 1),))
+    def test_outcome_of_an_already_finished_order_follows_the_decision(self) -> None:
+        error = OutOfStock((Shortage("A", 2, 1),))
         outcomes = []
-        for decision in (TAKEN, refused, PriceChanged(300, ()), Lapsed()):
-            saga = Checkout(BEGUN)
-            saga.decided(decision)
-            saga.finished(Nothing())
+        for decision in (TAKEN, error, PriceChanged(300, ()), AlreadyFinished()):
+            saga = CheckoutSaga(BEGUN)
+            saga.on_decision(decision)
+            saga.on_shard_result(NoResult())
             outcomes.append(saga.outcome)
 
         self.assertEqual(outcomes[0], Superseded())
-        assert isinstance(outcomes[1], Refusal)
+        assert isinstance(outcomes[1], CommandRejected)
         self.assertEqual(outcomes[1].code, "out_of_stock")
         self.assertEqual(
             outcomes[1].details,
             {"shortages": [{"item": "A", "wanted": 2, "stock": 1}]},
         )
-        assert isinstance(outcomes[2], Refusal)
+        assert isinstance(outcomes[2], CommandRejected)
         self.assertEqual(outcomes[2].code, "price_changed")
         self.assertEqual(outcomes[3], Superseded())
 
 
-class ReturnTests(SynchronousTestCase):
-    def test_cancelled(self) -> None:
-        returning = Return(ReturnBegun("shard-7", 7))
+class RestockTests(SynchronousTestCase):
+    def test_inventory_restocks_before_the_shard_finishes(self) -> None:
+        returning = RestockSaga(RestockBegun("shard-7", 7))
 
-        self.assertEqual(returning.next(), TakeBack("shard", 7))
-        returning.returned()
-        self.assertEqual(returning.next(), FinishReturn("shard-7"))
-        returning.finished(PLACED)
+        self.assertEqual(returning.next(), Restock("shard", 7))
+        returning.on_restocked()
+        self.assertEqual(returning.next(), FinishRestock("shard-7"))
+        returning.on_shard_result(PLACED)
 
         self.assertEqual(returning.outcome, PLACED)
         self.assertIsNone(returning.next())
 
-    def test_found(self) -> None:
-        paid, unpaid = (Return(ReturnBegun("shard-7", 7), found=True) for _ in "ab")
+    def test_order_found_by_a_scan_is_expired_first(self) -> None:
+        paid, unpaid = (
+            RestockSaga(RestockBegun("shard-7", 7), from_scan=True) for _ in "ab"
+        )
         self.assertEqual(unpaid.next(), ExpireOrder("shard-7"))
 
-        paid.finished(PLACED)
-        unpaid.finished(ReturnBegun("shard-7", 7))
+        paid.on_shard_result(PLACED)
+        unpaid.on_shard_result(RestockBegun("shard-7", 7))
 
         self.assertEqual(paid.outcome, PLACED)
-        self.assertEqual(unpaid.next(), TakeBack("shard", 7))
+        self.assertEqual(unpaid.next(), Restock("shard", 7))

@@ -11,8 +11,8 @@ import msgspec
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.task import Clock
 
-from cartnet.base.errors import Refused
-from cartnet.base.timeouts import within
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
 from cartnet.config.shop import Terms
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.carts import rules as carts
@@ -22,10 +22,10 @@ from cartnet.shop.machines.commands import (
     AddToCart,
     BeginCheckout,
     CreateAccount,
-    Found,
+    InitGroup,
     OpenSession,
 )
-from cartnet.shop.machines.inventory_commands import SetStock, Take, TakeBack
+from cartnet.shop.machines.inventory_commands import AllocateStock, Restock, SetStock
 from cartnet.shop.orders import rules as orders
 from tests.shop.memory import MemoryGroup, quiet
 
@@ -33,8 +33,8 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.replication.replica.interfaces import Calls
-    from cartnet.shop.machines.results import Answer, Cart
+    from cartnet.replication.replica.interfaces import RequestHandler
+    from cartnet.shop.machines.results import Cart, CommandResult
 
 REQUEST_TIMEOUT = 3.0
 INITIAL_STOCK = 100
@@ -42,7 +42,7 @@ TERMS = Terms()
 
 
 @dataclass
-class Asking:
+class PendingCall:
     """A call that is in flight to the inventory."""
 
     call: str
@@ -65,7 +65,7 @@ class SlowInventory:
         self.down = False
         self.garbled = False
         self.undecided: set[int] = set()
-        self.on_their_way: list[Asking] = []
+        self.in_flight: list[PendingCall] = []
         self.taken_count = 0
 
     def call(
@@ -77,68 +77,68 @@ class SlowInventory:
         deadline: float | None = None,
     ) -> Deferred[msgspec.Raw]:
         if self.down:
-            return fail(Refused("unavailable", "the inventory has no leader"))
+            return fail(ApiError("unavailable", "the inventory has no leader"))
         if args.get("index") in self.undecided:
-            return fail(Refused("conflict", "another order had the same number"))
-        asking = Asking(call, args, Deferred())
+            return fail(ApiError("conflict", "another order had the same number"))
+        pending = PendingCall(call, args, Deferred())
         if self.holds:
-            self.on_their_way.append(asking)
-            late = Refused("timeout", "no answer in time")
+            self.in_flight.append(pending)
+            late = ApiError("timeout", "no answer in time")
             clock = cast(Any, self.memory.clock)
-            return within(clock, REQUEST_TIMEOUT, asking.answer, lambda: late)
-        return succeed(self.do(asking))
+            return with_timeout(clock, REQUEST_TIMEOUT, pending.answer, lambda: late)
+        return succeed(self.do(pending))
 
-    def do(self, asking: Asking) -> msgspec.Raw:
+    def do(self, pending: PendingCall) -> msgspec.Raw:
         """Apply a call at the inventory's leader, and return the response."""
         leader = self.memory.leader
         assert leader is not None
         log = self.memory.members[leader]
-        if asking.call == "find_item":
+        if pending.call == "find_item":
             return msgspec.Raw(b'{"item":null}')
-        answers: list[Answer] = []
-        if asking.call == "take_back":
-            back = msgspec.convert(asking.args, TakeBack)
+        answers: list[CommandResult] = []
+        if pending.call == "take_back":
+            back = msgspec.convert(pending.args, Restock)
             log.propose(back).addCallback(answers.append)
             return msgspec.Raw(msgspec.json.encode(answers[0]))
-        assert asking.call == "take"
+        assert pending.call == "take"
         self.taken_count += 1
-        args = {"expected_total": None, **asking.args}
-        log.propose(msgspec.convert(args, Take)).addCallback(answers.append)
+        args = {"expected_total": None, **pending.args}
+        log.propose(msgspec.convert(args, AllocateStock)).addCallback(answers.append)
         if self.garbled:
             return msgspec.Raw(b'{"type":"given"}')
         return msgspec.Raw(msgspec.json.encode(answers[0]))
 
     def deliver(self) -> None:
         """Apply the oldest call, and deliver its response."""
-        asking = self.on_their_way.pop(0)
-        answer = self.do(asking)
-        if not asking.answer.called:
-            asking.answer.callback(answer)
+        pending = self.in_flight.pop(0)
+        result = self.do(pending)
+        if not pending.answer.called:
+            pending.answer.callback(result)
 
     def lose(self) -> None:
         """Drop the oldest call without applying it. Its sender gets a timeout."""
-        asking = self.on_their_way.pop(0)
-        if not asking.answer.called:
-            asking.answer.errback(Refused("timeout", "lost"))
+        pending = self.in_flight.pop(0)
+        if not pending.answer.called:
+            pending.answer.errback(ApiError("timeout", "lost"))
 
     def lose_answer(self) -> None:
         """Apply the oldest call, and drop its response."""
-        asking = self.on_their_way.pop(0)
-        self.do(asking)
-        if not asking.answer.called:
-            asking.answer.errback(Refused("timeout", "lost"))
+        pending = self.in_flight.pop(0)
+        self.do(pending)
+        if not pending.answer.called:
+            pending.answer.errback(ApiError("timeout", "lost"))
 
     def double(self) -> None:
         """Apply the oldest call, and leave it queued so that it arrives again."""
-        self.do(self.on_their_way[0])
+        self.do(self.in_flight[0])
 
 
 class _Calls:
     """Passes a replica's leadership callbacks to its coordinator."""
 
     def __init__(self, coordinator: Coordinator) -> None:
-        self.led = coordinator.led
-        self.deposed = coordinator.deposed
+        self.on_elected = coordinator.on_elected
+        self.on_step_down = coordinator.on_step_down
 
     def applied(self, index: int) -> None:
         pass
@@ -167,22 +167,22 @@ class World:
             for name, log in self.shard.members.items()
         }
         for name, coordinator in self.coordinators.items():
-            calls = cast("Calls", _Calls(coordinator))
+            calls = cast("RequestHandler", _Calls(coordinator))
             self.shard.members[name].calls.append(calls)
         self.stock.elect("it0")
-        self.change_stock(Found(group_id="inventory"))
+        self.change_stock(InitGroup(group_id="inventory"))
         self.shard.elect("s1r0")
-        self.do(Found(group_id="shard"))
+        self.do(InitGroup(group_id="shard"))
 
     @property
     def leader(self) -> Coordinator:
         assert self.shard.leader is not None
         return self.coordinators[self.shard.leader]
 
-    def do(self, command: Any) -> Answer:
+    def do(self, command: Any) -> CommandResult:
         """Apply a command on the shard at once."""
         assert self.shard.leader is not None
-        answers: list[Answer] = []
+        answers: list[CommandResult] = []
         log = self.shard.members[self.shard.leader]
         log.propose(command).addCallback(answers.append)
         return answers[0]
@@ -205,7 +205,7 @@ class World:
 
     def begin(
         self, user: str, key: str | None = None, expected_total: int | None = None
-    ) -> Answer:
+    ) -> CommandResult:
         """Begin the user's checkout."""
         return self.do(
             BeginCheckout(session=user, key=key, expected_total=expected_total)
@@ -236,7 +236,7 @@ class World:
                 order
                 for user in users
                 if accounts.find(tables, user)
-                for order in orders.listing(tables, user, 1000, None).orders
+                for order in orders.list_page(tables, user, 1000, None).orders
                 if order.status == "placed"
             ]
             return {

@@ -8,26 +8,26 @@ from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.machines import inventory
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
     BeginCheckout,
     FinishCheckout,
     OutOfStock,
     SetQuantity,
-    Taken,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
     ChangeStock,
+    RequestedLine,
     SetStock,
-    Take,
-    TakeLine,
 )
-from cartnet.shop.machines.results import CheckoutBegun, Order, Refusal
+from cartnet.shop.machines.results import CheckoutBegun, CommandRejected, Order
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import inventory as inventory_group
 from tests.shop.feeding import shard
 
 
 class DefectTests(SynchronousTestCase):
-    def test_selling_the_last_item_twice(self) -> None:
+    def test_last_unit_is_not_sold_twice(self) -> None:
         stock = inventory_group()
         stock.do(SetStock("A", 1))
         shop = shard("s1")
@@ -40,27 +40,29 @@ class DefectTests(SynchronousTestCase):
         outcomes = []
         for checkout in begun:
             assert isinstance(checkout, CheckoutBegun)
-            decision = stock.do(Take("s1", checkout.index, checkout.lines, None, 0))
-            assert isinstance(decision, Taken | OutOfStock)
+            decision = stock.do(
+                AllocateStock("s1", checkout.index, checkout.lines, None, 0)
+            )
+            assert isinstance(decision, Allocated | OutOfStock)
             outcomes.append(shop.do(FinishCheckout(checkout.order, decision)))
 
         self.assertIsInstance(outcomes[0], Order)
         for outcome in outcomes[1:]:
-            assert isinstance(outcome, Refusal)
+            assert isinstance(outcome, CommandRejected)
             self.assertEqual(outcome.code, "out_of_stock")
         self.assertEqual(stock.read(inventory.items).items[0].stock, 0)
         assert_conserved(stock.replica.cursor)
 
-    def test_negative_quantity_mints_stock(self) -> None:
+    def test_non_positive_quantity_cannot_create_stock(self) -> None:
         stock = inventory_group()
         shop = shard()
         session = shop.log_in("ada")
         before = stock.replica.tables(), shop.replica.tables()
 
         for quantity in (0, -1):
-            lines = (TakeLine("A", quantity),)
+            lines = (RequestedLine("A", quantity),)
             with self.assertRaises(AssertionError):
-                stock.do(Take("s1", 1, lines, None, 0))
+                stock.do(AllocateStock("s1", 1, lines, None, 0))
             with self.assertRaises(AssertionError):
                 shop.do(AddToCart(session, None, "A", quantity))
         with self.assertRaises(AssertionError):
@@ -68,9 +70,9 @@ class DefectTests(SynchronousTestCase):
 
         self.assertEqual((stock.replica.tables(), shop.replica.tables()), before)
 
-    def test_repeated_checkout_takes_twice(self) -> None:
+    def test_repeated_checkout_takes_stock_once(self) -> None:
         stock = inventory_group()
-        take = Take("s1", 7, (TakeLine("A", 10),), None, 0)
+        take = AllocateStock("s1", 7, (RequestedLine("A", 10),), None, 0)
 
         first = stock.do(take)
         again = stock.do(take)
@@ -78,7 +80,7 @@ class DefectTests(SynchronousTestCase):
         self.assertEqual(again, first)
         self.assertEqual(stock.read(inventory.items).items[0].stock, 90)
 
-    def test_anyone_can_change_stock(self) -> None:
+    def test_changing_stock_needs_the_operators_session(self) -> None:
         stock = inventory_group()
         session = stock.log_in_operator()
 

@@ -15,26 +15,26 @@ from cartnet.base.limits import (
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS, STOCK_TOO_LARGE, STOCK_TOO_SMALL
 from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import Command, Found
+from cartnet.shop.machines.commands import Command, InitGroup
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.machines.inventory import ITEM_UNKNOWN
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
     ChangeItem,
     ChangeStock,
     PutItem,
     RemoveItem,
+    RequestedLine,
     ResetInventory,
     SetStock,
-    Take,
-    TakeLine,
 )
 from cartnet.shop.machines.results import (
-    Answer,
-    Changes,
+    CatalogueChanges,
+    CommandRejected,
+    CommandResult,
     Inventory,
     InventoryChanged,
     Item,
-    Refusal,
 )
 from tests.shop.feeding import inventory as inventory_group
 
@@ -51,47 +51,47 @@ class InventoryCase(SynchronousTestCase):
     def stock(self) -> dict[str, int]:
         return {item.id: item.stock for item in self.items().items}
 
-    def changes(self, from_revision: int | None) -> Changes:
+    def changes(self, from_revision: int | None) -> CatalogueChanges:
         return self.group.read(lambda c: inventory.changes(c, from_revision))
 
     def put(
         self, item: str, price: int = 100, stock: int = 1, name: str = ""
-    ) -> Answer:
+    ) -> CommandResult:
         name = name or f"Item {item}"
         return self.group.do(PutItem(None, None, item, name, price, stock))
 
-    def change(self, item: str, quantity: int) -> Answer:
+    def change(self, item: str, quantity: int) -> CommandResult:
         return self.group.do(ChangeStock(None, None, item, quantity))
 
-    def remove(self, item: str) -> Answer:
+    def remove(self, item: str) -> CommandResult:
         return self.group.do(RemoveItem(None, None, item))
 
-    def reset(self) -> Answer:
+    def reset(self) -> CommandResult:
         return self.group.do(ResetInventory(None, None))
 
 
 class ItemTests(InventoryCase):
     """Creating, changing and removing items."""
 
-    def test_fresh(self) -> None:
+    def test_new_inventory_has_the_sample_items(self) -> None:
         self.assertEqual(
             [(item.id, item.price, item.stock) for item in self.items().items],
             [("A", 100, 100), ("B", 250, 100), ("C", 999, 100)],
         )
         self.assertEqual(self.items().revision, self.group.index)
 
-    def test_founded_once(self) -> None:
+    def test_second_init_changes_nothing(self) -> None:
         self.change("A", -1)
         before = self.items()
 
-        self.group.do(Found("again"))
+        self.group.do(InitGroup("again"))
 
         self.assertEqual(self.items(), before)
 
-    def test_put(self) -> None:
+    def test_put_creates_or_updates_an_item(self) -> None:
         self.put("D", 5, 7)
         self.put("A", 1, 2)
-        answer = self.put("A", 1, 3)
+        result = self.put("A", 1, 3)
 
         expected = Inventory(
             self.group.index,
@@ -102,14 +102,14 @@ class ItemTests(InventoryCase):
                 Item("D", "Item D", 5, 7),
             ),
         )
-        self.assertEqual(answer, InventoryChanged(expected.revision))
+        self.assertEqual(result, InventoryChanged(expected.revision))
         self.assertEqual(self.items(), expected)
         self.assertEqual(
             self.group.read(lambda c: inventory.find(c, "D")),
             Item("D", "Item D", 5, 7),
         )
 
-    def test_change_of_an_item(self) -> None:
+    def test_change_keeps_the_omitted_fields(self) -> None:
         self.group.do(ChangeItem(None, None, "A", None, 777, None))
         self.group.do(ChangeItem(None, None, "B", "Bee", None, 3))
 
@@ -119,7 +119,7 @@ class ItemTests(InventoryCase):
         unknown = self.group.do(ChangeItem(None, None, "none", "None", None, None))
         self.assertEqual(unknown, ITEM_UNKNOWN)
 
-    def test_put_of_the_same(self) -> None:
+    def test_command_without_effect_keeps_the_revision(self) -> None:
         self.put("D", 5, 7)
         before = self.items()
 
@@ -133,7 +133,7 @@ class ItemTests(InventoryCase):
         self.assertEqual(after.items, INITIAL_ITEMS)
         self.assertEqual(after.revision, before.revision + 4)
 
-    def test_change(self) -> None:
+    def test_stock_change_stays_within_its_limits(self) -> None:
         self.change("A", -100)
         self.change("B", STOCK_MAX - 100)
         before = self.items()
@@ -144,14 +144,14 @@ class ItemTests(InventoryCase):
         self.assertEqual(self.items(), before)
         self.assertEqual(self.stock(), {"A": 0, "B": STOCK_MAX, "C": 100})
 
-    def test_set_stock(self) -> None:
-        answer = self.group.do(SetStock("A", 5))
+    def test_set_stock_needs_an_existing_item(self) -> None:
+        result = self.group.do(SetStock("A", 5))
 
-        self.assertIsInstance(answer, InventoryChanged)
+        self.assertIsInstance(result, InventoryChanged)
         self.assertEqual(self.stock()["A"], 5)
         self.assertEqual(self.group.do(SetStock("Z", 5)), ITEM_UNKNOWN)
 
-    def test_remove(self) -> None:
+    def test_removed_item_is_gone_and_can_be_recreated(self) -> None:
         self.remove("B")
 
         self.assertEqual(self.stock(), {"A": 100, "C": 100})
@@ -162,7 +162,7 @@ class ItemTests(InventoryCase):
         self.put("B", 1, 1)
         self.assertEqual(self.stock(), {"A": 100, "B": 1, "C": 100})
 
-    def test_reset(self) -> None:
+    def test_reset_restores_the_sample_items(self) -> None:
         self.put("D")
         self.put("A", 1, 1)
         self.remove("B")
@@ -172,22 +172,22 @@ class ItemTests(InventoryCase):
 
         self.assertEqual(self.items(), Inventory(self.group.index, INITIAL_ITEMS))
 
-    def test_full_catalogue(self) -> None:
+    def test_full_catalogue_accepts_changes_but_no_new_item(self) -> None:
         self.fill("x", CATALOGUE_ITEMS_MAX - len(INITIAL_ITEMS))
 
-        self.assertIn("at most 4000 items", self.refused("D"))
+        self.assertIn("at most 4000 items", self.rejection_message("D"))
         self.assertIsInstance(self.put("A", 1, 1), InventoryChanged)
         self.remove("B")
         self.assertIsInstance(self.put("D"), InventoryChanged)
-        self.assertIn("at most 4000 items", self.refused("B"))
+        self.assertIn("at most 4000 items", self.rejection_message("B"))
 
-    def test_long_names(self) -> None:
+    def test_catalogue_with_long_names_still_fits_in_one_response(self) -> None:
         name = "ไ" * ITEM_NAME_CHARACTERS_MAX
         self.fill(name, 2_000)
         while isinstance(self.put(f"{self.group.index}", name=name), InventoryChanged):
             pass
 
-        self.assertIn("too long together", self.refused("D", name))
+        self.assertIn("too long together", self.rejection_message("D", name))
         self.assertLess(len(msgspec.json.encode(self.items())), LINE_BYTES_MAX)
         self.assertGreater(len(msgspec.json.encode(self.items())), LINE_BYTES_MAX // 2)
         self.assertIsInstance(self.put("A", 1, 1), InventoryChanged)
@@ -196,25 +196,25 @@ class ItemTests(InventoryCase):
         for number in range(count):
             self.put(f"{number:032}", PRICE_MAX, STOCK_MAX, name)
 
-    def refused(self, item: str, name: str = "Other") -> str:
-        answer = self.put(item, name=name)
-        assert isinstance(answer, Refusal)
-        return answer.message
+    def rejection_message(self, item: str, name: str = "Other") -> str:
+        result = self.put(item, name=name)
+        assert isinstance(result, CommandRejected)
+        return result.message
 
 
 class ChangesTests(InventoryCase):
     """Queries for the changes since a revision."""
 
-    def test_since(self) -> None:
+    def test_changes_include_updates_and_removals(self) -> None:
         start = self.items().revision
         self.put("D", 5, 7)
         self.remove("B")
         middle = self.items().revision
-        self.group.do(Take("s1", 1, (TakeLine("A", 3),), None, 0))
+        self.group.do(AllocateStock("s1", 1, (RequestedLine("A", 3),), None, 0))
 
         self.assertEqual(
             self.changes(start),
-            Changes(
+            CatalogueChanges(
                 self.group.index,
                 False,
                 (Item("A", "Item A", 100, 97), Item("D", "Item D", 5, 7)),
@@ -223,15 +223,18 @@ class ChangesTests(InventoryCase):
         )
         self.assertEqual(
             self.changes(middle),
-            Changes(self.group.index, False, (Item("A", "Item A", 100, 97),), ()),
+            CatalogueChanges(
+                self.group.index, False, (Item("A", "Item A", 100, 97),), ()
+            ),
         )
         self.assertEqual(
-            self.changes(self.group.index), Changes(self.group.index, False, (), ())
+            self.changes(self.group.index),
+            CatalogueChanges(self.group.index, False, (), ()),
         )
 
-    def test_full(self) -> None:
+    def test_missing_or_invalid_revision_gets_everything(self) -> None:
         self.remove("B")
-        everything = Changes(
+        everything = CatalogueChanges(
             self.group.index, True, (INITIAL_ITEMS[0], INITIAL_ITEMS[2]), ()
         )
 
@@ -239,7 +242,7 @@ class ChangesTests(InventoryCase):
         self.assertEqual(self.changes(self.group.index + 1), everything)
         self.assertEqual(self.changes(-1), everything)
 
-    def test_more_than_a_line_holds(self) -> None:
+    def test_too_many_changes_become_a_full_update(self) -> None:
         before = self.items().revision
         for at in range(CATALOGUE_ITEMS_MAX + 1):
             self.put(f"i{at}")
@@ -263,7 +266,7 @@ class OperatorTests(InventoryCase):
             ResetInventory(session, key),
         ]
 
-    def test_needs_the_operators_session(self) -> None:
+    def test_unknown_session_is_rejected(self) -> None:
         before = self.items()
 
         for command in self.commands("another", "k"):
@@ -271,21 +274,21 @@ class OperatorTests(InventoryCase):
 
         self.assertEqual(self.items(), before)
 
-    def test_once_a_key(self) -> None:
+    def test_retry_has_no_effect_and_returns_the_current_revision(self) -> None:
         session = self.group.log_in_operator()
         self.group.do(ChangeStock(session, "k1", "A", -10))
         self.group.do(ChangeStock(session, "k2", "A", -5))
 
-        answer = self.group.do(ChangeStock(session, "k1", "A", -10))
+        result = self.group.do(ChangeStock(session, "k1", "A", -10))
 
         now = self.items()
-        self.assertEqual(answer, InventoryChanged(now.revision))
+        self.assertEqual(result, InventoryChanged(now.revision))
         self.assertEqual(self.stock()["A"], 85)
         for command in self.commands(session, "k1"):
             self.assertEqual(self.group.do(command), CONFLICT)
         self.assertEqual(self.items(), now)
 
-    def test_refusals_are_remembered(self) -> None:
+    def test_retry_returns_the_stored_rejection(self) -> None:
         session = self.group.log_in_operator()
         command = ChangeStock(session, "k", "A", -101)
         self.assertEqual(self.group.do(command), STOCK_TOO_SMALL)
@@ -294,7 +297,7 @@ class OperatorTests(InventoryCase):
         self.assertEqual(self.group.do(command), STOCK_TOO_SMALL)
         self.assertEqual(self.stock()["A"], 200)
 
-    def test_every_call_has_its_key(self) -> None:
+    def test_every_catalogue_command_stores_its_key(self) -> None:
         session = self.group.log_in_operator()
         for number, command in enumerate(self.commands(session, None)):
             keyed = msgspec.structs.replace(command, key=f"k{number}")
@@ -302,19 +305,21 @@ class OperatorTests(InventoryCase):
             self.put("A", 7, 7)
             before = self.items()
 
-            answer = self.group.do(keyed)
+            result = self.group.do(keyed)
 
-            self.assertEqual(answer, InventoryChanged(before.revision))
+            self.assertEqual(result, InventoryChanged(before.revision))
             self.assertEqual(self.items(), before)
 
-    def test_read_ahead(self) -> None:
+    def test_stored_outcome_can_be_read_without_a_write(self) -> None:
         session = self.group.log_in_operator()
         self.group.do(ChangeStock(session, "k", "A", -10))
 
-        def ask(session: str | None, key: str | None, change: int) -> Answer | None:
+        def ask(
+            session: str | None, key: str | None, change: int
+        ) -> CommandResult | None:
             command = ChangeStock(session, key, "A", change)
             return self.group.read(
-                lambda c: inventory.remembered(c, command, self.group.time)
+                lambda c: inventory.known_result(c, command, self.group.time)
             )
 
         self.assertIsInstance(ask(session, "k", -10), InventoryChanged)

@@ -19,27 +19,32 @@ from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.checkout.allocation import OTHER_ORDER
 from cartnet.shop.machines import inventory
 from cartnet.shop.machines.commands import (
+    Allocated,
+    AllocatedLine,
+    AlreadyFinished,
     Command,
     Decision,
-    Lapsed,
-    OrderLine,
     OutOfStock,
     PriceChanged,
     Shortage,
-    Taken,
 )
 from cartnet.shop.machines.inventory_commands import (
+    AllocateStock,
+    AssignOffsets,
     ChangeStock,
-    PlaceEvents,
     PutItem,
     RemoveItem,
+    RequestedLine,
     ResetInventory,
+    Restock,
     SetStock,
-    Take,
-    TakeBack,
-    TakeLine,
 )
-from cartnet.shop.machines.results import Answer, Changes, Item, Refusal
+from cartnet.shop.machines.results import (
+    CatalogueChanges,
+    CommandRejected,
+    CommandResult,
+    Item,
+)
 from cartnet.shop.orders import feed_offsets
 from tests import examples
 from tests.shop.accounting import assert_conserved
@@ -88,20 +93,20 @@ class InventoryModel(RuleBasedStateMachine):
 
     @rule(item=ITEMS)
     def remove(self, item: str) -> None:
-        refused = "" if self.items.pop(item, None) else "not_found"
-        self._do(RemoveItem(None, None, item), refused)
+        error_code = "" if self.items.pop(item, None) else "not_found"
+        self._do(RemoveItem(None, None, item), error_code)
 
     @rule(item=ITEMS, quantity=st.integers(-80, 80))
     def change(self, item: str, quantity: int) -> None:
-        refused = "not_found"
+        error_code = "not_found"
         if item in self.items:
-            refused = self._set(item, self.items[item].stock + quantity)
-        self._do(ChangeStock(None, None, item, quantity), refused)
+            error_code = self._set(item, self.items[item].stock + quantity)
+        self._do(ChangeStock(None, None, item, quantity), error_code)
 
     @rule(item=ITEMS, stock=st.integers(0, 90))
     def set_stock(self, item: str, stock: int) -> None:
-        refused = self._set(item, stock) if item in self.items else "not_found"
-        self._do(SetStock(item, stock), refused)
+        error_code = self._set(item, stock) if item in self.items else "not_found"
+        self._do(SetStock(item, stock), error_code)
 
     @rule()
     def reset(self) -> None:
@@ -127,37 +132,37 @@ class InventoryModel(RuleBasedStateMachine):
     ) -> None:
         expected = self._expect(shard, index, lines, expected_total, finished, terms)
 
-        take_lines = tuple(TakeLine(*line) for line in lines)
-        take = Take(shard, index, take_lines, expected_total, finished)
+        take_lines = tuple(RequestedLine(*line) for line in lines)
+        take = AllocateStock(shard, index, take_lines, expected_total, finished)
         if terms is not None:
             take = replace(take, numbered=True, **terms._asdict())
-        answer = self.group.do(take)
+        result = self.group.do(take)
 
-        assert answer == expected, (answer, expected)
+        assert result == expected, (result, expected)
 
     @rule(shard=st.sampled_from(("s1", "s2")), index=st.integers(1, 12))
     def take_back(self, shard: str, index: int) -> None:
         """Restock an order. This takes effect once, and skips removed items."""
         taken = self.decisions.get((shard, index))
-        refused = "" if isinstance(taken, Taken) else "conflict"
-        if isinstance(taken, Taken) and (shard, index) not in self.returned:
+        error_code = "" if isinstance(taken, Allocated) else "conflict"
+        if isinstance(taken, Allocated) and (shard, index) not in self.returned:
             self.returned.add((shard, index))
             for line in taken.lines:
                 if line.item in self.items:
                     self._set(line.item, self.items[line.item].stock + line.quantity)
-        self._do(TakeBack(shard, index), refused)
+        self._do(Restock(shard, index), error_code)
 
     @rule(shard=st.sampled_from(("s1", "s2")), events=st.integers(0, 9))
     def place(self, shard: str, events: int) -> None:
         """Report a shard's event count, possibly out of order."""
         known = [number for of, number in self.feed if of == shard]
         self.feed += [(shard, n) for n in range(len(known) + 1, events + 1)]
-        self._do(PlaceEvents(shard, events))
+        self._do(AssignOffsets(shard, events))
 
     @rule(place=st.integers(0, 20), limit=st.integers(1, 5))
     def read_feed(self, place: int, limit: int) -> None:
         """Check that reading from any offset returns the next events without gaps."""
-        parts = self.group.read(lambda c: feed_offsets.parts(c, place, limit))
+        parts = self.group.read(lambda c: feed_offsets.ranges_after(c, place, limit))
         found = [
             (part.group_id, number)
             for part in parts
@@ -174,7 +179,9 @@ class InventoryModel(RuleBasedStateMachine):
         items.
         """
         revision = self.revision
-        changes: Changes = self.group.read(lambda c: inventory.changes(c, revision))
+        changes: CatalogueChanges = self.group.read(
+            lambda c: inventory.changes(c, revision)
+        )
         if changes.full:
             self.watched.clear()
         self.watched.update({item.id: item for item in changes.items})
@@ -199,28 +206,32 @@ class InventoryModel(RuleBasedStateMachine):
         expected_total: int | None,
         reported: int,
         terms: Terms | None,
-    ) -> Decision | Refusal:
+    ) -> Decision | CommandRejected:
         finished = max(self.finished.get(shard, 0), reported)
         self.finished[shard] = finished
         for (of_shard, order), known in list(self.decisions.items()):
-            if of_shard == shard and order <= finished and not isinstance(known, Taken):
+            if (
+                of_shard == shard
+                and order <= finished
+                and not isinstance(known, Allocated)
+            ):
                 del self.decisions[of_shard, order]
         if (shard, index) in self.decisions:
             known = self.decisions[shard, index]
-            return known if _may_be_of(lines, known) else OTHER_ORDER
+            return known if _matches(lines, known) else OTHER_ORDER
         if index <= finished:
-            return Lapsed()
-        decision = self._judge(lines, expected_total, terms or Terms())
-        if isinstance(decision, Taken) and terms is not None:
+            return AlreadyFinished()
+        decision = self._decide(lines, expected_total, terms or Terms())
+        if isinstance(decision, Allocated) and terms is not None:
             self.numbers += 1
             decision = replace(decision, number=self.numbers)
         self.decisions[shard, index] = decision
-        if isinstance(decision, Taken):
+        if isinstance(decision, Allocated):
             for item, quantity in lines:
                 self._set(item, self.items[item].stock - quantity)
         return decision
 
-    def _judge(
+    def _decide(
         self, lines: list[tuple[str, int]], expected_total: int | None, terms: Terms
     ) -> Decision:
         stock = {item.id: item.stock for item in self.items.values()}
@@ -232,7 +243,7 @@ class InventoryModel(RuleBasedStateMachine):
         if shortages:
             return OutOfStock(shortages)
         order_lines = tuple(
-            OrderLine(item, self.items[item].name, quantity, self.items[item].price)
+            AllocatedLine(item, self.items[item].name, quantity, self.items[item].price)
             for item, quantity in lines
         )
         total = sum(line.quantity * line.price for line in order_lines)
@@ -244,12 +255,12 @@ class InventoryModel(RuleBasedStateMachine):
             return PriceChanged(total, order_lines)
         # Prices include tax, so a rate of 19 % is 19/119 of the total.
         tax = None if terms.tax is None else round(total * 19 / 119)
-        return Taken(order_lines, total, self.group.time, None, shipping, tax)
+        return Allocated(order_lines, total, self.group.time, None, shipping, tax)
 
-    def _do(self, command: Command, refused: str = "") -> None:
-        answer: Answer = self.group.do(command)
-        code = answer.code if isinstance(answer, Refusal) else ""
-        assert code == refused, (code, refused)
+    def _do(self, command: Command, error_code: str = "") -> None:
+        result: CommandResult = self.group.do(command)
+        code = result.code if isinstance(result, CommandRejected) else ""
+        assert code == error_code, (code, error_code)
 
     @invariant()
     def items_are_the_models(self) -> None:
@@ -264,16 +275,16 @@ class InventoryModel(RuleBasedStateMachine):
         assert self.group.replay().tables() == self.group.replica.tables()
 
 
-def _may_be_of(lines: list[tuple[str, int]], decision: Decision) -> bool:
+def _matches(lines: list[tuple[str, int]], decision: Decision) -> bool:
     """Return whether a decision matches an order with these lines."""
     if isinstance(decision, OutOfStock):
         return {(each.item, each.wanted) for each in decision.shortages} <= {*lines}
-    assert not isinstance(decision, Lapsed)
+    assert not isinstance(decision, AlreadyFinished)
     return [(line.item, line.quantity) for line in decision.lines] == lines
 
 
 class InventoryModelTests(SynchronousTestCase):
-    def test_model(self) -> None:
+    def test_inventory_matches_the_model(self) -> None:
         """Items, decisions and changes match the model, and stock is conserved (S4,
         S7).
         """

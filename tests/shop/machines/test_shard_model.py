@@ -20,33 +20,33 @@ from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import results
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AllocatedLine,
+    AlreadyFinished,
     BeginCheckout,
     Decision,
     FinishCheckout,
-    Lapsed,
     OpenSession,
-    OrderLine,
     OutOfStock,
     PriceChanged,
     RemoveFromCart,
     SetQuantity,
     Shortage,
-    Taken,
 )
 from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
 from cartnet.shop.machines.results import (
-    Answer,
     Cart,
+    CartFrozen,
     CartLine,
     CheckoutBegun,
-    Frozen,
-    Nothing,
+    CommandRejected,
+    CommandResult,
+    NoResult,
     Order,
-    Refusal,
     ShownLine,
 )
-from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, UserCommand
+from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.orders import rules as orders
 from tests import examples
 from tests.shop.feeding import shard
@@ -73,7 +73,7 @@ class UserModel:
     pending: int | None = None
     orders: dict[int, Order] = field(default_factory=dict)
     totals: dict[int, int | None] = field(default_factory=dict)
-    keys: dict[str, tuple[int, object, Refusal | int | None]] = field(
+    keys: dict[str, tuple[int, object, CommandRejected | int | None]] = field(
         default_factory=dict
     )
     session: str = ""
@@ -85,7 +85,7 @@ class UserModel:
 
     def begun(self, index: int) -> CheckoutBegun:
         order = self.orders[index]
-        lines = tuple(TakeLine(line.item, line.quantity) for line in order.lines)
+        lines = tuple(RequestedLine(line.item, line.quantity) for line in order.lines)
         return CheckoutBegun(order.id, index, lines, self.totals[index])
 
 
@@ -93,7 +93,7 @@ def order_id(index: int | None) -> str | None:
     return None if index is None else f"feed-{index}"
 
 
-def meaning(command: UserCommand) -> object:
+def key_arguments(command: CartCommand) -> object:
     """Return the call name and arguments that are stored with a command's key."""
     match command:
         case AddToCart():
@@ -116,7 +116,7 @@ class ShardModel(RuleBasedStateMachine):
         self.group = shard()
         self.users = {name: UserModel(name) for name in ("ada", "bob")}
         self.begun: list[tuple[str, CheckoutBegun]] = []
-        self.sent: list[tuple[str, UserCommand]] = []
+        self.sent: list[tuple[str, CartCommand]] = []
         for username in self.users:
             self.group.log_in(username)
             self._log_in(username)
@@ -169,9 +169,9 @@ class ShardModel(RuleBasedStateMachine):
         user = self.users[username]
         seen = None if older is None else max(0, user.version - older)
         begin = BeginCheckout(user.session, key, expected_total, seen)
-        answer = self._do(username, begin)
-        if isinstance(answer, CheckoutBegun):
-            self.begun.append((username, answer))
+        result = self._do(username, begin)
+        if isinstance(result, CheckoutBegun):
+            self.begun.append((username, result))
 
     @rule(choice=st.integers(0, 1000), kind=KINDS)
     def finish(self, choice: int, kind: str) -> None:
@@ -190,25 +190,25 @@ class ShardModel(RuleBasedStateMachine):
 
     def _finish(self, username: str, begun: CheckoutBegun, kind: str) -> None:
         lines = tuple(
-            OrderLine(line.item, f"Item {line.item}", line.quantity, 7)
+            AllocatedLine(line.item, f"Item {line.item}", line.quantity, 7)
             for line in begun.lines
         )
         total = sum(line.quantity * line.price for line in lines)
         decision: Decision
         match kind:
             case "t":
-                decision = Taken(lines, total, self.group.time)
+                decision = Allocated(lines, total, self.group.time)
             case "s":
                 decision = OutOfStock((Shortage(lines[0].item, 2, 1),))
             case "p":
                 decision = PriceChanged(total, lines)
             case _:
-                decision = Lapsed()
+                decision = AlreadyFinished()
         expected = self._expect_finish(self.users[username], begun.index, decision)
 
-        answer = self.group.do(FinishCheckout(begun.order, decision))
+        result = self.group.do(FinishCheckout(begun.order, decision))
 
-        assert answer == expected
+        assert result == expected
 
     @rule(
         choice=st.integers(0, 3),
@@ -220,49 +220,51 @@ class ShardModel(RuleBasedStateMachine):
             return
         self.group.time += seconds
         username, command = self.sent[-1 - choice % len(self.sent)]
-        answer = self._do(username, command)
-        if isinstance(answer, CheckoutBegun):
-            self.begun.append((username, answer))
+        result = self._do(username, command)
+        if isinstance(result, CheckoutBegun):
+            self.begun.append((username, result))
 
-    def _do(self, username: str, command: UserCommand) -> Answer:
+    def _do(self, username: str, command: CartCommand) -> CommandResult:
         self.sent.append((username, command))
         expected = self._expect(self.users[username], command)
-        answer = self.group.do(command)
-        assert answer == expected, (answer, expected)
-        return answer
+        result = self.group.do(command)
+        assert result == expected, (result, expected)
+        return result
 
-    def _expect(self, user: UserModel, command: UserCommand) -> Answer:
+    def _expect(self, user: UserModel, command: CartCommand) -> CommandResult:
         now, index = self.group.time, self.group.index + 1
         if now >= user.session_ends[command.session]:
             return UNAUTHENTICATED
         key = command.key
         if key in user.keys and now - user.keys[key][0] < KEY_SECONDS_MAX:
             _, used_for, outcome = user.keys[key]
-            if used_for != meaning(command):
+            if used_for != key_arguments(command):
                 return CONFLICT
-            if isinstance(outcome, Refusal):
+            if isinstance(outcome, CommandRejected):
                 return outcome
             if outcome is None:
                 return user.cart()
             if user.orders[outcome].status == "pending":
                 return user.begun(outcome)
             return user.orders[outcome]
-        answer = self._expect_new(user, index, command)
-        if key is not None and not isinstance(answer, Frozen):
-            came_to: Refusal | int | None = None
-            if isinstance(answer, Refusal):
-                came_to = answer
-            elif isinstance(answer, CheckoutBegun):
-                came_to = index
-            user.keys[key] = (now, meaning(command), came_to)
-        return answer
+        result = self._expect_new(user, index, command)
+        if key is not None and not isinstance(result, CartFrozen):
+            new_outcome: CommandRejected | int | None = None
+            if isinstance(result, CommandRejected):
+                new_outcome = result
+            elif isinstance(result, CheckoutBegun):
+                new_outcome = index
+            user.keys[key] = (now, key_arguments(command), new_outcome)
+        return result
 
-    def _expect_new(self, user: UserModel, index: int, command: UserCommand) -> Answer:
+    def _expect_new(
+        self, user: UserModel, index: int, command: CartCommand
+    ) -> CommandResult:
         unknown = getattr(command, "unknown_item", False)
         if unknown and command.quantity:
             return UNKNOWN_ITEM
         if user.pending is not None:
-            return Frozen(f"feed-{user.pending}")
+            return CartFrozen(f"feed-{user.pending}")
         before = dict(user.lines)
         match command:
             case AddToCart():
@@ -292,13 +294,15 @@ class ShardModel(RuleBasedStateMachine):
         user.version += user.lines != before
         return user.cart()
 
-    def _expect_finish(self, user: UserModel, index: int, decision: Decision) -> Answer:
+    def _expect_finish(
+        self, user: UserModel, index: int, decision: Decision
+    ) -> CommandResult:
         if index not in user.orders:
-            return Nothing()
+            return NoResult()
         if user.orders[index].status == "placed":
             return user.orders[index]
         user.pending = None
-        if isinstance(decision, Taken):
+        if isinstance(decision, Allocated):
             lines = tuple(
                 ShownLine(line.item, line.name, line.quantity, line.price)
                 for line in decision.lines
@@ -319,8 +323,8 @@ class ShardModel(RuleBasedStateMachine):
                 refusal = results.out_of_stock(decision)
             case PriceChanged():
                 refusal = results.price_changed(decision)
-            case Lapsed():
-                refusal = results.lapsed()
+            case AlreadyFinished():
+                refusal = results.already_finished()
         for key, (time, used_for, outcome) in user.keys.items():
             if outcome == index:
                 user.keys[key] = (time, used_for, refusal)
@@ -333,7 +337,7 @@ class ShardModel(RuleBasedStateMachine):
             cart = self.group.read(lambda c, u=username: carts.read(c, u))
             assert cart == user.cart()
             page = self.group.read(
-                lambda c, u=username: orders.listing(c, u, 1000, None)
+                lambda c, u=username: orders.list_page(c, u, 1000, None)
             )
             newest_first = sorted(user.orders.items(), reverse=True)
             assert list(page.orders) == [order for _, order in newest_first]
@@ -349,7 +353,7 @@ class ShardModel(RuleBasedStateMachine):
 
 
 class ShardModelTests(SynchronousTestCase):
-    def test_model(self) -> None:
+    def test_shard_matches_the_model(self) -> None:
         """Results match the model, and a replay gives equal tables (S4, S6)."""
         run_state_machine_as_test(
             ShardModel,

@@ -9,18 +9,21 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.base.limits import DELIVERY_GIVEN_UP_SECONDS, DELIVERY_SECONDS_MAX
-from cartnet.shop.machines.inventory_commands import KeepReceivers
-from cartnet.shop.notifications.delivery import RETRY_AFTER_SECONDS_MAX, Delivery
-from cartnet.shop.notifications.errors import ReceiverGone, Undelivered
-from cartnet.shop.orders.feed import Event, OrderFeed
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import DELIVERY_SECONDS_MAX, DELIVERY_SUSPEND_SECONDS
+from cartnet.shop.machines.inventory_commands import PruneSubscribers
+from cartnet.shop.notifications.delivery import (
+    RETRY_AFTER_SECONDS_MAX,
+    SubscriberDelivery,
+)
+from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
+from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
 from tests.shop.memory import quiet
 
 
-class Books:
+class FakeSubscriber:
     """A subscriber whose behaviour the test controls.
 
     :ivar accepted: the cursors of the events that it has accepted.
@@ -32,24 +35,24 @@ class Books:
     name = "webhook:books"
 
     def __init__(self) -> None:
-        self.taken: list[str] = []
+        self.accepted: list[str] = []
         self.orders: list[Any] = []
         self.tries = 0
-        self.refuses: str | None = None
+        self.rejection: str | None = None
         self.hangs = False
-        self.breaks: Exception | None = None
+        self.error: Exception | None = None
 
-    async def send(self, event: Event) -> None:
+    async def send(self, event: FeedEvent) -> None:
         self.tries += 1
         try:
             if self.hangs:
                 await Deferred()
         finally:
-            if self.breaks is not None:
-                raise self.breaks
-        if self.refuses is not None:
-            raise Undelivered(self.refuses)
-        self.taken.append(event.cursor)
+            if self.error is not None:
+                raise self.error
+        if self.rejection is not None:
+            raise Undelivered(self.rejection)
+        self.accepted.append(event.cursor)
         self.orders.append(msgspec.json.decode(event.order))
 
 
@@ -60,12 +63,12 @@ class DeliveryTests(SynchronousTestCase):
         self.market = Market()
         self.addCleanup(self.market.stop)
         self.session = self.market.log_in("s1", "ann")
-        self.books = Books()
-        self.given_up: list[tuple[str, str]] = []
-        self.delivery = self.begin()
+        self.subscriber = FakeSubscriber()
+        self.suspensions: list[tuple[str, str]] = []
+        self.delivery = self.start_delivery()
         self.market.run(1)
 
-    def begin(self) -> Delivery:
+    def start_delivery(self) -> SubscriberDelivery:
         """Start a delivery, as a newly elected leader does."""
         market = self.market
         store = market.groups["it"].members["it0"]
@@ -73,21 +76,21 @@ class DeliveryTests(SynchronousTestCase):
         ids = ShardIds(shards)
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
-        delivery = Delivery(
-            self.books,
+        delivery = SubscriberDelivery(
+            self.subscriber,
             store,
             orders,
-            market.seams,
+            market.environment,
             TIMEOUT,
             quiet(),
             market.broken.append,
-            self.note_given_up,
+            self.on_suspended,
         )
         self.addCleanup(delivery.stop)
         return delivery
 
-    async def note_given_up(self, receiver: str, why: str) -> None:
-        self.given_up.append((receiver, why))
+    async def on_suspended(self, receiver: str, why: str) -> None:
+        self.suspensions.append((receiver, why))
 
     def order(self, count: int = 1) -> None:
         for _ in range(count):
@@ -101,40 +104,40 @@ class DeliveryTests(SynchronousTestCase):
         answer = self.market.ask("list_receivers", self.market.operator)
         return answer["receivers"][0]
 
-    def test_in_order(self) -> None:
+    def test_events_arrive_in_feed_order(self) -> None:
         self.order(5)
         self.market.run(1)
 
-        self.assertEqual(self.books.taken, self.expected())
-        self.assertEqual(len(self.books.taken), 5)
+        self.assertEqual(self.subscriber.accepted, self.expected())
+        self.assertEqual(len(self.subscriber.accepted), 5)
         self.assertEqual(self.state()["waiting"], 0)
 
-    def test_new_receiver(self) -> None:
+    def test_new_subscriber_gets_no_earlier_events(self) -> None:
         self.order(3)
         self.market.run(1)
-        self.books = Books()
-        self.books.name = "webhook:other"
-        self.begin()
+        self.subscriber = FakeSubscriber()
+        self.subscriber.name = "webhook:other"
+        self.start_delivery()
         self.market.run(1)
         self.order()
         self.market.run(1)
 
-        self.assertEqual(self.books.taken, self.expected()[3:])
+        self.assertEqual(self.subscriber.accepted, self.expected()[3:])
 
-    def test_away(self) -> None:
+    def test_failing_subscriber_catches_up(self) -> None:
         """A failing subscriber gets every event later, and delays no order."""
         for trouble in ("refuses", "hangs"):
-            setattr(self.books, trouble, "it answers with status 500")
+            setattr(self.subscriber, trouble, "it answers with status 500")
             began = self.market.clock.seconds()
             self.order(3)
             self.assertLess(self.market.clock.seconds() - began, 1)
             self.market.run(2 * DELIVERY_SECONDS_MAX)
             self.assertEqual(self.state()["waiting"], 3)
             self.assertIsNotNone(self.state()["why"])
-            setattr(self.books, trouble, None)
+            setattr(self.subscriber, trouble, None)
             self.market.run(2 * DELIVERY_SECONDS_MAX)
 
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(self.subscriber.accepted, self.expected())
         self.assertEqual(
             {**self.state(), "name": ""},
             {
@@ -149,99 +152,102 @@ class DeliveryTests(SynchronousTestCase):
             },
         )
 
-    def test_given_up(self) -> None:
+    def test_suspended_after_three_days(self) -> None:
         """A subscriber is suspended after three days, and can be resumed intact."""
-        self.books.refuses = "gone"
+        self.subscriber.rejection = "gone"
         self.order(2)
         self.market.run(1)
-        self.market.clock.advance(DELIVERY_GIVEN_UP_SECONDS)
+        self.market.clock.advance(DELIVERY_SUSPEND_SECONDS)
         self.market.run(1)
         self.assertTrue(self.state()["stopped"])
-        tries = self.books.tries
-        self.books.refuses = None
+        tries = self.subscriber.tries
+        self.subscriber.rejection = None
         self.market.run(600)
-        self.assertEqual(self.books.tries, tries)
-        self.assertEqual(self.given_up, [("webhook:books", "gone")])
+        self.assertEqual(self.subscriber.tries, tries)
+        self.assertEqual(self.suspensions, [("webhook:books", "gone")])
 
         self.market.ask("resume_receiver", self.market.operator, name="webhook:books")
         self.market.run(2)
 
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(self.subscriber.accepted, self.expected())
 
-    def test_gone(self) -> None:
+    def test_gone_subscriber_is_suspended(self) -> None:
         """A subscriber that reports 410 is suspended at once, and keeps its events."""
-        self.books.breaks = ReceiverGone("it answers with status 410")
+        self.subscriber.error = SubscriberGone("it answers with status 410")
         self.order(2)
         self.market.run(30)
-        self.assertEqual(self.books.tries, 1)
+        self.assertEqual(self.subscriber.tries, 1)
         self.assertEqual((self.state()["stopped"], self.state()["waiting"]), (True, 2))
-        self.assertEqual(len(self.given_up), 1)
+        self.assertEqual(len(self.suspensions), 1)
 
-        self.books.breaks = None
+        self.subscriber.error = None
         self.market.ask("resume_receiver", self.market.operator, name="webhook:books")
         self.market.run(2)
 
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(self.subscriber.accepted, self.expected())
 
     def test_retry_after(self) -> None:
         """The next attempt waits as long as the subscriber asks, but at most a day."""
-        for asked, waited in ((1000, 1000), (float("inf"), RETRY_AFTER_SECONDS_MAX)):
-            self.books.breaks = Undelivered("busy", retry_after=asked)
+        for requested, waited in (
+            (1000, 1000),
+            (float("inf"), RETRY_AFTER_SECONDS_MAX),
+        ):
+            self.subscriber.error = Undelivered("busy", retry_after=requested)
             self.order()
             self.market.run(1)
-            self.books.breaks, tries = None, self.books.tries
+            self.subscriber.error, tries = None, self.subscriber.tries
             self.market.clock.advance(waited - 5)
-            self.assertEqual(self.books.tries, tries)
+            self.assertEqual(self.subscriber.tries, tries)
             self.market.run(6)
-            self.assertEqual(self.books.taken, self.expected())
+            self.assertEqual(self.subscriber.accepted, self.expected())
 
-    def test_leaders_change(self) -> None:
+    def test_new_leader_continues_the_delivery(self) -> None:
         for hangs in (False, True):
-            self.books.hangs = hangs
+            self.subscriber.hangs = hangs
             self.order(2)
             self.market.run(0.5)
             self.delivery.stop()
-            self.books.hangs = False
-            self.delivery = self.begin()
+            self.subscriber.hangs = False
+            self.delivery = self.start_delivery()
         self.market.run(1)
 
-        self.assertEqual(sorted(set(self.books.taken)), sorted(self.expected()))
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(sorted(set(self.subscriber.accepted)), sorted(self.expected()))
+        self.assertEqual(self.subscriber.accepted, self.expected())
 
-    def test_given_up_while_it_connects(self) -> None:
+    def test_stopped_while_connecting(self) -> None:
         """A stopped delivery sends nothing more, whatever error its transport raises.
 
         The same error during a running delivery is only recorded, and does not stop the
         shop.
         """
-        self.books.breaks = ConnectionAbortedError("given up")
-        self.books.hangs = True
+        self.subscriber.error = ConnectionAbortedError("given up")
+        self.subscriber.hangs = True
         self.order()
         self.market.run(1)
 
         self.delivery.stop()
 
-        tries = self.books.tries
-        self.books.hangs = False
+        tries = self.subscriber.tries
+        self.subscriber.hangs = False
         self.market.run(60)
-        self.assertEqual(self.books.tries, tries)
-        self.delivery = self.begin()
+        self.assertEqual(self.subscriber.tries, tries)
+        self.delivery = self.start_delivery()
         self.market.run(1)
         self.assertEqual(self.state()["why"], "given up")
-        self.books.breaks = None
+        self.subscriber.error = None
         self.market.run(5)
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(self.subscriber.accepted, self.expected())
 
-    def test_inventory_away(self) -> None:
+    def test_inventory_outage_loses_no_event(self) -> None:
         member = self.market.groups["it"].members["it0"]
         self.order()
-        member.reads_refused = Refused("unavailable", "no majority")
+        member.read_error = ApiError("unavailable", "no majority")
         self.market.run(5)
-        member.reads_refused = None
+        member.read_error = None
         self.order()
         self.market.run(3)
 
-        self.assertEqual(self.books.taken, self.expected())
+        self.assertEqual(self.subscriber.accepted, self.expected())
 
 
 class FirstOrdersTests(SynchronousTestCase):
@@ -265,7 +271,7 @@ class FirstOrdersTests(SynchronousTestCase):
         market = Market(receivers=("webhook:books",))
         self.addCleanup(market.stop)
         inventory = market.groups["it"]
-        inventory.members["it0"].propose(KeepReceivers(()))
+        inventory.members["it0"].propose(PruneSubscribers(()))
         inventory.version = versions.V7 - 1
         inventory.elect("it0")
         self.assertEqual(self.waiting(market), {})

@@ -7,12 +7,16 @@ from dataclasses import replace
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.config.shop import Shop
+from cartnet.base.currencies import format_amount
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.machines.results import Change, Contact, Order, Paid, ShownLine
-from cartnet.shop.notifications.mail_texts import shown, to_owner, to_shopper
-from cartnet.shop.pricing.currencies import written
+from cartnet.shop.notifications.mail_texts import (
+    customer_mail,
+    isolate_bidi,
+    owner_mail,
+)
 
-SHOP = Shop("Ännies Laden", "https://shop.example", "Europe/Zurich")
+SHOP = ShopConfig("Ännies Laden", "https://shop.example", "Europe/Zurich")
 ORDER = Order(
     "s1-3",
     "placed",
@@ -30,18 +34,18 @@ ORDER = Order(
 UNPAID = msgspec.structs.replace(ORDER, status="unpaid", pay_by=1_700_003_600)
 
 
-def changed(what: str, status: str = "placed", note: str | None = None) -> Order:
+def changed(event: str, status: str = "placed", note: str | None = None) -> Order:
     """Return the sample order with one change."""
-    change = Change(1_700_000_100, "operator", what, note)
+    change = Change(1_700_000_100, "operator", event, note)
     return msgspec.structs.replace(ORDER, status=status, changes=(change,))
 
 
 class MessageTests(SynchronousTestCase):
     def text(self, order: Order) -> str | None:
-        message = to_shopper(SHOP, order)
+        message = customer_mail(SHOP, order)
         return None if message is None else message.text
 
-    def test_placed(self) -> None:
+    def test_order_confirmation(self) -> None:
         """The confirmation lists the items and the total, and links to the order."""
         self.assertEqual(
             self.text(ORDER),
@@ -56,7 +60,7 @@ class MessageTests(SynchronousTestCase):
             "Ännies Laden",
         )
 
-    def test_when(self) -> None:
+    def test_only_some_events_are_mailed(self) -> None:
         """Customers are mailed about major changes, and the owner about new orders."""
         events = {
             "placed": ORDER,
@@ -70,23 +74,25 @@ class MessageTests(SynchronousTestCase):
             "refunded": changed("refunded", "cancelled"),
         }
 
-        told = [what for what, order in events.items() if to_shopper(SHOP, order)]
+        mailed = [
+            event for event, order in events.items() if customer_mail(SHOP, order)
+        ]
         self.assertEqual(
-            told,
+            mailed,
             ["placed", "paid", "shipped", "cancelled", "paid too late", "refunded"],
         )
-        told = [
-            what
-            for what, order in events.items()
-            if to_owner(SHOP, "owner@example.org", order)
+        mailed = [
+            event
+            for event, order in events.items()
+            if owner_mail(SHOP, "owner@example.org", order)
         ]
-        self.assertEqual(told, ["placed", "paid"])
+        self.assertEqual(mailed, ["placed", "paid"])
         self.assertIn("out of season", self.text(events["cancelled"]) or "")
 
-    def test_to_be_paid(self) -> None:
+    def test_payment_instructions(self) -> None:
         """A shop with payment instructions mails them, with the deadline."""
         shop = replace(SHOP, payment_text="IBAN CH93 0076")
-        message = to_shopper(shop, UNPAID)
+        message = customer_mail(shop, UNPAID)
 
         assert message is not None
         self.assertIn("until 2023-11-15 00:13 (Europe/Zurich).\n", message.text)
@@ -98,31 +104,32 @@ class MessageTests(SynchronousTestCase):
         """A cancellation mail gives the reason and the refund."""
         paid = Paid("r1", 1_890, "due")
         late = msgspec.structs.replace(changed("paid", "cancelled"), payment=paid)
-        back = msgspec.structs.replace(
+        returned = msgspec.structs.replace(
             changed("cancelled", "cancelled"), payment=paid, delivery="returned"
         )
         change = Change(1_700_000_100, None, "cancelled", None)
         expired = msgspec.structs.replace(late, changes=(change,), payment=None)
 
-        for order in (late, back):
+        for order in (late, returned):
             self.assertIn("The shop pays you 18.90 back.", self.text(order) or "")
         self.assertTrue((self.text(expired) or "").startswith("It was not paid in"))
-        message = to_shopper(SHOP, back)
+        message = customer_mail(SHOP, returned)
         assert message is not None
         self.assertIn("has come back", message.subject)
 
-    def test_without_an_address(self) -> None:
+    def test_no_mail_without_an_address(self) -> None:
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))
 
-    def test_typed_text(self) -> None:
+    def test_right_to_left_input_is_isolated(self) -> None:
         """User input cannot reorder the text around it."""
-        owner = to_owner(SHOP, "owner@example.org", ORDER)
+        owner = owner_mail(SHOP, "owner@example.org", ORDER)
         assert owner is not None
         self.assertIn("\u2068Ann\u202eevil\u2069\n", owner.text)
-        self.assertEqual(shown("Zoë"), "Zoë")
-        self.assertEqual(shown("\u05e9\nx"), "\u2068\u05e9\u2069\n\u2068x\u2069")
+        self.assertEqual(isolate_bidi("Zoë"), "Zoë")
+        self.assertEqual(isolate_bidi("\u05e9\nx"), "\u2068\u05e9\u2069\n\u2068x\u2069")
 
-    def test_amounts(self) -> None:
+    def test_amounts_have_two_decimals(self) -> None:
         self.assertEqual(
-            [written(each, 2) for each in (5, 100, 12_345)], ["0.05", "1.00", "123.45"]
+            [format_amount(each, 2) for each in (5, 100, 12_345)],
+            ["0.05", "1.00", "123.45"],
         )

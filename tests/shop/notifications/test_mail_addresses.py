@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.notifications.mail_addresses import encode_address
 
@@ -51,24 +51,24 @@ def decoded(call: str, **args: Any) -> Any:
 
 
 @pytest.mark.parametrize("address", VALID)
-def test_valid(address: str) -> None:
+def test_valid_address_is_accepted(address: str) -> None:
     """A valid address is stored as typed, and encoded for SMTP."""
     assert decoded("checkout", contact={"email": address}).contact.email == address
     assert encode_address(address) == VALID[address]
 
 
 @pytest.mark.parametrize("address", INVALID)
-def test_invalid(address: str) -> None:
+def test_invalid_address_is_rejected(address: str) -> None:
     """Each call that takes an address rejects an invalid one, and names the field."""
-    with pytest.raises(Refused, match=r"contact\.email must be an e-mail address"):
+    with pytest.raises(ApiError, match=r"contact\.email must be an e-mail address"):
         decoded("checkout", contact={"email": address})
-    with pytest.raises(Refused, match="email must be an e-mail address"):
+    with pytest.raises(ApiError, match="email must be an e-mail address"):
         decoded("change_account", email=address)
-    with pytest.raises(Refused, match="email must be an e-mail address"):
+    with pytest.raises(ApiError, match="email must be an e-mail address"):
         decoded("create_account", username="ann", password="long enough", email=address)
 
 
-def test_removed() -> None:
+def test_address_can_be_cleared() -> None:
     assert decoded("change_account", email="").email == ""
 
 

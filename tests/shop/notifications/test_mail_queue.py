@@ -8,14 +8,14 @@ from twisted.internet.defer import Deferred, fail
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
-from cartnet.config.shop import Shop
-from cartnet.shop.machines.inventory_commands import KeepReceivers, NoteReceiver
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.machines.inventory_commands import PruneSubscribers, UpdateSubscriber
 from cartnet.shop.machines.results import Order
-from cartnet.shop.notifications.delivery import Delivery
+from cartnet.shop.notifications.delivery import SubscriberDelivery
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
-from cartnet.shop.notifications.mail import MailReceiver
+from cartnet.shop.notifications.mail import MailSubscriber
 from cartnet.shop.notifications.mail_queue import (
     CONNECTIONS_MAX,
     FAILED_KEPT_SECONDS,
@@ -25,7 +25,7 @@ from cartnet.shop.notifications.mail_queue import (
     RETRY_SECONDS_MIN,
     UNRECORDED_SECONDS_MAX,
 )
-from cartnet.shop.notifications.mail_texts import Message, to_shopper
+from cartnet.shop.notifications.mail_texts import MailMessage, customer_mail
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
@@ -45,9 +45,9 @@ class ScriptedMailer:
     def __init__(self) -> None:
         self.outcomes: dict[str, Exception | Deferred[None]] = {}
         self.tried: list[str] = []
-        self.sent: list[Message] = []
+        self.sent: list[MailMessage] = []
 
-    async def send(self, message: Message, message_id: str) -> None:
+    async def send(self, message: MailMessage, message_id: str) -> None:
         self.tried.append(message.to)
         outcome = self.outcomes.get(message.to)
         if isinstance(outcome, Exception):
@@ -66,37 +66,37 @@ class MailQueueTests(SynchronousTestCase):
         self.session = self.market.log_in("s1", "ann")
         self.mailer: Any = ScriptedMailer()
         self.unwritable: str | None = None
-        self.delivery = self.lead()
+        self.delivery = self.start_delivery()
         self.market.run(1)
 
-    def lead(self) -> Delivery:
+    def start_delivery(self) -> SubscriberDelivery:
         market = self.market
         ids = ShardIds({name: market.clients[name] for name in ("s1", "s2")})
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
-        delivery = Delivery(
-            MailReceiver(CUSTOMERS, self.write, self.mailer),
+        delivery = SubscriberDelivery(
+            MailSubscriber(CUSTOMERS, self.write, self.mailer),
             market.groups["it"].members["it0"],
             orders,
-            market.seams,
+            market.environment,
             TIMEOUT,
             quiet(),
             market.broken.append,
-            self.given_up,
+            self.on_suspended,
         )
         self.addCleanup(delivery.stop)
         return delivery
 
-    async def given_up(self, receiver: str, why: str) -> None:
+    async def on_suspended(self, receiver: str, why: str) -> None:
         self.market.broken.append(why)
 
-    def write(self, order: Order) -> Message | None:
-        message = to_shopper(Shop(), order)
+    def write(self, order: Order) -> MailMessage | None:
+        message = customer_mail(ShopConfig(), order)
         if message is not None and message.to == self.unwritable:
             raise AttributeError(message.to)
         return message
 
-    def ask(self, call: str, **args: Any) -> Any:
+    def call(self, call: str, **args: Any) -> Any:
         return self.market.ask(call, self.market.operator, **args)
 
     def order(self, address: str) -> str:
@@ -112,10 +112,10 @@ class MailQueueTests(SynchronousTestCase):
         return [message.to for message in self.mailer.sent]
 
     def undelivered(self, **args: Any) -> list[Any]:
-        return list(self.ask("list_undelivered_mail", **args)["mails"])
+        return list(self.call("list_undelivered_mail", **args)["mails"])
 
     def state(self, *names: str) -> tuple[Any, ...]:
-        [receiver] = self.ask("list_receivers")["receivers"]
+        [receiver] = self.call("list_receivers")["receivers"]
         return tuple(receiver[name] for name in names)
 
     def test_deferred(self) -> None:
@@ -151,7 +151,7 @@ class MailQueueTests(SynchronousTestCase):
         self.mailer.outcomes.clear()
         self.jump(RETRY_SECONDS_MIN)
         self.assertEqual((self.sent(), len(self.undelivered())), ([], 2))
-        self.lead()
+        self.start_delivery()
         self.market.run(5)
 
         self.assertEqual((self.sent(), self.undelivered()), ([ANN, BOB], []))
@@ -183,7 +183,7 @@ class MailQueueTests(SynchronousTestCase):
         self.market.operator = self.market.log_in("it", "operator", "operator's own")
         self.assertEqual((self.mailer.tried, self.undelivered()), ([ANN], []))
 
-    def test_given_up(self) -> None:
+    def test_deferred_mail_fails_after_five_days(self) -> None:
         """A mail that is still deferred after five days has failed."""
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
@@ -199,14 +199,14 @@ class MailQueueTests(SynchronousTestCase):
         self.order(BOB)
         self.mailer.outcomes.clear()
 
-        self.ask("retry_mail", order=first)
+        self.call("retry_mail", order=first)
         self.market.run(3)
         self.assertEqual(self.sent(), [ANN])
-        self.ask("retry_mail")
+        self.call("retry_mail")
         self.market.run(3)
         self.assertEqual((self.sent(), self.undelivered()), ([ANN, BOB], []))
 
-    def test_unwritable(self) -> None:
+    def test_error_while_composing(self) -> None:
         """A mail that cannot be composed fails, and the next one is sent."""
         self.unwritable = ANN
         self.order(ANN)
@@ -230,7 +230,7 @@ class MailQueueTests(SynchronousTestCase):
 
         self.assertEqual((self.mailer.tried, self.undelivered()), ([ANN, BOB], []))
 
-    def test_connections(self) -> None:
+    def test_connections_are_limited(self) -> None:
         """A server that hangs gets a limited number of connections."""
         for number in range(CONNECTIONS_MAX + 1):
             self.mailer.outcomes[f"{number}@example.org"] = Deferred()
@@ -247,8 +247,8 @@ class MailQueueTests(SynchronousTestCase):
         self.mailer.outcomes[ANN] = GREYLISTED
         order = self.order(ANN)
         self.mailer.outcomes.clear()
-        self.ask("mark_order", order=order, delivery="packed")
-        self.ask("mark_order", order=order, delivery="shipped")
+        self.call("mark_order", order=order, delivery="packed")
+        self.call("mark_order", order=order, delivery="shipped")
         self.market.run(10)
         events = [mail["event"] for mail in self.undelivered()]
         self.assertEqual((self.sent(), events), ([], ["shipped", "placed"]))
@@ -258,7 +258,7 @@ class MailQueueTests(SynchronousTestCase):
         subjects = [message.subject for message in self.mailer.sent]
         self.assertEqual(["on its way" in each for each in subjects], [False, True])
 
-    def test_server_away(self) -> None:
+    def test_server_outage(self) -> None:
         """While the server accepts nothing, mails wait in the feed."""
         self.mailer.outcomes = dict.fromkeys((ANN, BOB), Undelivered("refused"))
         self.order(ANN)
@@ -274,17 +274,17 @@ class MailQueueTests(SynchronousTestCase):
         """A deferred mail is not sent once the customer's account is deleted."""
         self.mailer.outcomes[ANN] = UNKNOWN
         order = self.order(ANN)
-        self.ask("mark_order", order=order, delivery="shipped")
+        self.call("mark_order", order=order, delivery="shipped")
         self.market.run(1)
         self.market.ask("delete_account", self.session, password="correct horse")
         self.mailer.outcomes.clear()
 
-        self.ask("retry_mail", order=order)
+        self.call("retry_mail", order=order)
         self.market.run(10)
 
         self.assertEqual((self.sent(), self.undelivered()), ([], []))
 
-    def test_answer_lost(self) -> None:
+    def test_lost_reply_duplicates_no_mail(self) -> None:
         """A timeout while recording a mail's outcome does not send it again."""
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
@@ -294,11 +294,11 @@ class MailQueueTests(SynchronousTestCase):
         self.market.run(10)
         self.assertEqual((self.sent(), self.undelivered()), ([ANN], []))
 
-    def test_receiver_removed(self) -> None:
+    def test_subscriber_removed(self) -> None:
         """The mails of a subscriber that is no longer configured are forgotten."""
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
-        self.market.groups["it"].members["it0"].propose(KeepReceivers(()))
+        self.market.groups["it"].members["it0"].propose(PruneSubscribers(()))
         self.assertEqual(self.undelivered(), [])
 
     def test_during_an_upgrade(self) -> None:
@@ -329,11 +329,11 @@ class MailQueueTests(SynchronousTestCase):
         self.mailer.outcomes[ANN] = UNKNOWN
         self.order(ANN)
         self.mailer.outcomes.clear()
-        self.ask("retry_mail")
+        self.call("retry_mail")
         self.market.run(3)
         self.assertEqual(self.sent(), [])
 
-    def test_no_mail_expires_while_the_server_is_away(self) -> None:
+    def test_no_mail_expires_during_a_server_outage(self) -> None:
         self.mailer.outcomes[ANN] = GREYLISTED
         self.order(ANN)
         self.mailer.outcomes[ANN] = Undelivered("no connection")
@@ -342,12 +342,12 @@ class MailQueueTests(SynchronousTestCase):
         self.jump(RETRY_SECONDS_MAX)
         self.assertEqual(self.sent(), [ANN])
 
-    def test_refused_note_doubles_no_mail(self) -> None:
+    def test_rejected_progress_record_duplicates_no_mail(self) -> None:
         store = self.market.groups["it"].members["it0"]
-        propose, refusals = store.propose, [Refused("overloaded", "not now")]
+        propose, refusals = store.propose, [ApiError("overloaded", "not now")]
 
         def refuse_once(command: Any) -> Any:
-            if isinstance(command, NoteReceiver) and refusals:
+            if isinstance(command, UpdateSubscriber) and refusals:
                 return fail(refusals.pop())
             return propose(command)
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from cartnet.config.shop import Shop
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.machines.results import Change, Contact, Order, ShownLine
-from cartnet.shop.notifications.mail_texts import to_owner, to_shopper
+from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
 
-SHOP = Shop(url="https://shop.example", currency="JPY", decimals=0)
+SHOP = ShopConfig(url="https://shop.example", currency="JPY", decimals=0)
 ORDER = Order(
     "s1-3",
     "placed",
@@ -24,18 +24,18 @@ ORDER = Order(
 
 def test_private_link_is_for_the_customer():
     link = "https://shop.example/#/orders/s1-3?key=secret"
-    assert link in to_shopper(SHOP, ORDER).text
-    assert "secret" not in to_owner(SHOP, "owner@example.org", ORDER).text
+    assert link in customer_mail(SHOP, ORDER).text
+    assert "secret" not in owner_mail(SHOP, "owner@example.org", ORDER).text
 
 
 def test_amounts_are_in_the_currency_of_the_order():
-    text = to_shopper(SHOP, ORDER).text
+    text = customer_mail(SHOP, ORDER).text
     assert "CHF 73.88" in text
     assert "JPY" not in text
 
 
 def test_shipping_mail_has_the_message_but_not_the_internal_note():
     change = Change(1_700_000_100, "clerk", "shipped", "Enjoy it", "Rude on the phone")
-    text = to_shopper(SHOP, replace(ORDER, changes=(change,))).text
+    text = customer_mail(SHOP, replace(ORDER, changes=(change,))).text
     assert "Enjoy it" in text
     assert "Rude" not in text

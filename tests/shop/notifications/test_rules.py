@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from cartnet.shop.machines.inventory_commands import (
-    ForgetMail,
-    KeepReceivers,
-    NoteMail,
-    NoteReceiver,
+    PruneSubscribers,
+    RecordMailFailure,
+    RemoveMailFailure,
     RetryMail,
+    UpdateSubscriber,
 )
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.orders import feed_offsets
@@ -22,9 +22,13 @@ LATER = START + 60
 def log():
     """Order a has two deferred mails, and order b a failed one."""
     log = inventory()
-    log.do(NoteReceiver("mail", 0))
+    log.do(UpdateSubscriber("mail", 0))
     for place, order, failed in ((1, "a", 0), (2, "a", 0), (3, "b", 1)):
-        log.do(NoteMail("mail", place, order, 1, "placed", START, "why", LATER, failed))
+        log.do(
+            RecordMailFailure(
+                "mail", place, order, 1, "placed", START, "why", LATER, failed
+            )
+        )
     return log
 
 
@@ -37,8 +41,8 @@ def recorded(log):
     return log.read(lambda tables: undelivered.of_order(tables, None))
 
 
-def test_recording_moves_the_receiver_on(log):
-    assert [receiver.place for receiver in log.read(feed_offsets.receivers)] == [3]
+def test_recording_advances_the_subscriber(log):
+    assert [receiver.place for receiver in log.read(feed_offsets.subscribers)] == [3]
 
 
 def test_mails_of_one_order_are_due_in_turn(log):
@@ -46,8 +50,8 @@ def test_mails_of_one_order_are_due_in_turn(log):
     assert (due(log, START), due(log, LATER)) == ([], [1, 3])
     assert log.read(lambda tables: undelivered.is_behind(tables, second))
 
-    log.do(ForgetMail("mail", 1))
-    log.do(ForgetMail("mail", 1))
+    log.do(RemoveMailFailure("mail", 1))
+    log.do(RemoveMailFailure("mail", 1))
 
     assert due(log, LATER) == [2, 3]
 
@@ -59,7 +63,7 @@ def test_a_failed_mail_is_retried_only_by_its_order(log):
     assert due(log, START) == [1, 3]
 
 
-def test_a_removed_receiver_keeps_no_mails(log):
-    log.do(KeepReceivers(()))
-    log.do(NoteMail("mail", 4, "c", 1, "placed", START, "why", LATER, 0))
+def test_a_removed_subscriber_keeps_no_mails(log):
+    log.do(PruneSubscribers(()))
+    log.do(RecordMailFailure("mail", 4, "c", 1, "placed", START, "why", LATER, 0))
     assert recorded(log) == []

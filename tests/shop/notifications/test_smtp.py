@@ -26,13 +26,13 @@ from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
 from cartnet.config.notifications import Mail
-from cartnet.config.shop import Shop
+from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications import smtp
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import Mailer
-from cartnet.shop.notifications.mail_texts import Message
-from cartnet.shop.notifications.reset_mail import LinkMail
-from cartnet.shop.notifications.subscribers import warning
+from cartnet.shop.notifications.mail_texts import MailMessage
+from cartnet.shop.notifications.reset_mail import ResetMailer
+from cartnet.shop.notifications.subscribers import make_suspension_alert
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.smtp_server import SmtpServer
 
@@ -98,7 +98,9 @@ class SmtpTestCase(TestCase):
         await deferLater(reactor, 0)
 
     async def send(self, to: str = ANN, **settings: Any) -> None:
-        message = Message(to, "Ännie\r\nBcc: all@example.org", "Grüezi\n.\n..\nBye", 17)
+        message = MailMessage(
+            to, "Ännie\r\nBcc: all@example.org", "Grüezi\n.\n..\nBye", 17
+        )
         mailer = Mailer(replace(self.settings, **settings), reactor, self.clock)
         await mailer.send(message, "feed-7.customers")
 
@@ -174,13 +176,15 @@ class MessageTests(SmtpTestCase):
         self.assertEqual(mail.options, ["SMTPUTF8"])
         self.assertIn("To: jörg@example.org\r\n".encode(), mail.content)
 
-    async def test_given_up(self) -> None:
+    async def test_suspension_alert(self) -> None:
         """The owner's alert names the suspended subscriber and the reason."""
         mail = replace(self.settings, owner="me@shop")
-        configuration: Any = SimpleNamespace(mail=mail, shop=Shop())
-        seams = memory_seams(self.clock, counting_bytes())
+        configuration: Any = SimpleNamespace(mail=mail, shop=ShopConfig())
+        environment = memory_seams(self.clock, counting_bytes())
 
-        await warning(configuration, reactor, seams, quiet())("webhook:books", "gone")
+        await make_suspension_alert(configuration, reactor, environment, quiet())(
+            "webhook:books", "gone"
+        )
 
         [received] = self.server.received
         self.assertEqual(received.recipient, "me@shop")
@@ -207,7 +211,7 @@ class ReplyTests(SmtpTestCase):
             "the server answers MAIL with 553 5.7.1 Not your address",
         )
 
-    async def test_server_away(self) -> None:
+    async def test_server_unreachable(self) -> None:
         """A refused connection affects all mails."""
         self.assertIn("refused", await self.outage(port=1))
 
@@ -383,10 +387,12 @@ class ResetLinkTests(SmtpTestCase):
     async def test_deferred_and_failed(self) -> None:
         """A curable rejection is retried, and a permanent one is only logged."""
         events: list[Any] = []
-        seams = memory_seams(self.clock, counting_bytes())
+        environment = memory_seams(self.clock, counting_bytes())
         observer: Any = events.append
         logger = Logger(observer=observer)
-        mail_link = LinkMail(Shop(), self.settings, reactor, seams, logger)
+        mail_link = ResetMailer(
+            ShopConfig(), self.settings, reactor, environment, logger
+        )
         self.server.replies["RCPT", ANN] = "554 5.7.1 Relay access denied"
         self.server.replies["RCPT", "bob@example.org"] = "550 5.1.1 bob@example.org?"
 

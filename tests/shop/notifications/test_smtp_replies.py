@@ -14,8 +14,8 @@ from twisted.internet.testing import StringTransport
 from twisted.python.failure import Failure
 
 from cartnet.shop.notifications.errors import Undelivered
-from cartnet.shop.notifications.smtp import _Connection
-from cartnet.shop.notifications.smtp_replies import Reply, rejection
+from cartnet.shop.notifications.smtp import _SmtpConnection
+from cartnet.shop.notifications.smtp_replies import SmtpReply, rejection
 
 FRAGMENTS = st.sampled_from(
     [b"250", b"550", b" ", b"-", b"\r\n", b"\n", b"5.1.1", b"@"]
@@ -24,9 +24,9 @@ FRAGMENTS = st.sampled_from(
 
 def read(chunks):
     """Return the reply in some chunks of bytes, or None if they hold none."""
-    connection, results = _Connection(Clock()), []
+    connection, results = _SmtpConnection(Clock()), []
     connection.makeConnection(StringTransport())
-    Deferred.fromCoroutine(connection.ask("RCPT", b"RCPT")).addBoth(results.append)
+    Deferred.fromCoroutine(connection.command("RCPT", b"RCPT")).addBoth(results.append)
     for chunk in chunks:
         connection.dataReceived(chunk)
     connection.connectionLost(Failure(ConnectionDone()))
@@ -46,13 +46,13 @@ def test_any_bytes_in_any_chunks(chunks):
 
 
 def test_all_lines_have_one_code():
-    assert read([b"550-no\r\n550 never\r\n"]) == Reply(550, ("no", "never"))
+    assert read([b"550-no\r\n550 never\r\n"]) == SmtpReply(550, ("no", "never"))
     assert read([b"550-no\r\n250 ok\r\n"]) is None
 
 
 def test_long_reply_takes_no_time():
     began = time.process_time()
-    rejection(Reply(550, ("x" * 60_000,)), "RCPT")
+    rejection(SmtpReply(550, ("x" * 60_000,)), "RCPT")
     assert time.process_time() - began < 1
 
 
@@ -68,5 +68,5 @@ def test_long_reply_takes_no_time():
     ],
 )
 def test_causes(code, text, cause, permanent):
-    error = rejection(Reply(code, (text,)), "RCPT")
+    error = rejection(SmtpReply(code, (text,)), "RCPT")
     assert (cause in str(error), error.permanent) == (True, permanent)

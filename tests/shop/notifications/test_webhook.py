@@ -16,16 +16,16 @@ from twisted.web.server import NOT_DONE_YET, Site
 from typing_extensions import override
 
 from cartnet.config.notifications import Webhook
-from cartnet.shop.notifications.errors import ReceiverGone, Undelivered
-from cartnet.shop.notifications.webhook import WebhookReceiver
-from cartnet.shop.orders.feed import Event
+from cartnet.shop.notifications.errors import SubscriberGone, Undelivered
+from cartnet.shop.notifications.webhook import WebhookSubscriber
+from cartnet.shop.orders.feed import FeedEvent
 
 reactor: Any = global_reactor
 SECRET = b"s" * 24
-EVENT = Event("feed-7", msgspec.Raw(b'{"id":"s1-3","status":"placed"}'))
+EVENT = FeedEvent("feed-7", msgspec.Raw(b'{"id":"s1-3","status":"placed"}'))
 
 
-class Server(Resource):
+class WebhookEndpoint(Resource):
     """Responds with the configured status, or never if that is None."""
 
     isLeaf = True  # noqa: N815 (Twisted's name)
@@ -34,8 +34,8 @@ class Server(Resource):
         super().__init__()
         self.status: int | None = 204
         self.retry_after: str | None = None
-        self.got: list[tuple[dict[str, str], bytes]] = []
-        self.asked: Deferred[None] = Deferred()
+        self.requests: list[tuple[dict[str, str], bytes]] = []
+        self.request_received: Deferred[None] = Deferred()
 
     @override
     def render(self, request: Any) -> Any:
@@ -43,9 +43,9 @@ class Server(Resource):
             name.decode().lower(): values[0].decode()
             for name, values in request.requestHeaders.getAllRawHeaders()
         }
-        self.got.append((headers, request.content.read()))
+        self.requests.append((headers, request.content.read()))
         if self.status is None:
-            self.asked.callback(None)
+            self.request_received.callback(None)
             return NOT_DONE_YET
         request.setResponseCode(self.status)
         if self.retry_after is not None:
@@ -57,27 +57,29 @@ class Server(Resource):
 
 class WebhookTests(TestCase):
     def setUp(self) -> None:
-        self.server = Server()
+        self.server = WebhookEndpoint()
         port = reactor.listenTCP(0, Site(self.server), interface="127.0.0.1")
         self.addCleanup(port.stopListening)
         self.port = port.getHost().port
-        self.receiver = self.at(f"http://127.0.0.1:{self.port}/hook?a=1")
+        self.subscriber = self.subscriber_for(f"http://127.0.0.1:{self.port}/hook?a=1")
 
-    def at(self, url: str) -> WebhookReceiver:
-        return WebhookReceiver(Webhook("books", url, SECRET), reactor, lambda: 1_700.9)
+    def subscriber_for(self, url: str) -> WebhookSubscriber:
+        return WebhookSubscriber(
+            Webhook("books", url, SECRET), reactor, lambda: 1_700.9
+        )
 
-    async def refused(self, receiver: WebhookReceiver) -> str:
+    async def failure_reason(self, subscriber: WebhookSubscriber) -> str:
         try:
-            await receiver.send(EVENT)
+            await subscriber.send(EVENT)
         except Undelivered as undelivered:
             return str(undelivered)
         raise AssertionError("it was taken")
 
     async def test_signed(self) -> None:
         """The body is the feed's event, signed according to Standard Webhooks."""
-        await self.receiver.send(EVENT)
+        await self.subscriber.send(EVENT)
 
-        [(headers, body)] = self.server.got
+        [(headers, body)] = self.server.requests
         self.assertEqual(
             body, b'{"cursor":"feed-7","order":{"id":"s1-3","status":"placed"}}'
         )
@@ -89,19 +91,19 @@ class WebhookTests(TestCase):
         )
         self.assertEqual(headers["content-type"], "application/json")
 
-    async def test_other_answers(self) -> None:
+    async def test_other_statuses_are_failures(self) -> None:
         """Only 2xx acknowledges an event, and redirects are not followed."""
         for status in (500, 404, 302):
             self.server.status = status
-            said = await self.refused(self.receiver)
-            self.assertEqual(said, f"it answers with status {status}")
-        self.assertEqual(len(self.server.got), 3)
+            reason = await self.failure_reason(self.subscriber)
+            self.assertEqual(reason, f"it answers with status {status}")
+        self.assertEqual(len(self.server.requests), 3)
 
     async def test_gone(self) -> None:
         """410 is reported as a subscriber that wants no more events."""
         self.server.status = 410
-        with self.assertRaises(ReceiverGone):
-            await self.receiver.send(EVENT)
+        with self.assertRaises(SubscriberGone):
+            await self.subscriber.send(EVENT)
 
     async def test_retry_after(self) -> None:
         """Retry-After is read as seconds or as any of HTTP's three date formats."""
@@ -119,16 +121,16 @@ class WebhookTests(TestCase):
         }.items():
             self.server.retry_after = header
             with self.assertRaises(Undelivered) as caught:
-                await self.receiver.send(EVENT)
+                await self.subscriber.send(EVENT)
             self.assertEqual(caught.exception.retry_after, seconds, header)
 
     async def test_credentials(self) -> None:
         """``user:password@`` is percent-decoded and sent as Basic authentication."""
         host = f"127.0.0.1:{self.port}"
-        await self.at(f"http://ann:p%2Fw:@%C3%A4@{host}/a@b").send(EVENT)
-        await self.at(f"http://{host}/a@b?next=http://c:d@e").send(EVENT)
+        await self.subscriber_for(f"http://ann:p%2Fw:@%C3%A4@{host}/a@b").send(EVENT)
+        await self.subscriber_for(f"http://{host}/a@b?next=http://c:d@e").send(EVENT)
 
-        [(first, _), (second, _)] = self.server.got
+        [(first, _), (second, _)] = self.server.requests
         expected = base64.b64encode("ann:p/w:@ä".encode()).decode()
         self.assertEqual(first["authorization"], f"Basic {expected}")
         self.assertEqual(first["host"], host)
@@ -139,19 +141,21 @@ class WebhookTests(TestCase):
         self.server.status = 401
         for password in ("hunter2", "hunter2/x", "hunter2#x", "hunter2?x"):
             url = f"http://127.0.0.1:{password}@127.0.0.1:{self.port}/"
-            self.assertNotIn("hunter2", await self.refused(self.at(url)))
+            self.assertNotIn(
+                "hunter2", await self.failure_reason(self.subscriber_for(url))
+            )
             self.assertNotIn("hunter2", repr(Webhook("books", url, SECRET)))
 
-    async def test_nobody_there(self) -> None:
-        said = await self.refused(self.at("http://127.0.0.1:1/"))
-        self.assertIn("refused", said)
-        self.assertNotIn("\n", said)
+    async def test_connection_error_is_one_line(self) -> None:
+        reason = await self.failure_reason(self.subscriber_for("http://127.0.0.1:1/"))
+        self.assertIn("refused", reason)
+        self.assertNotIn("\n", reason)
 
-    async def test_given_up(self) -> None:
+    async def test_cancelled(self) -> None:
         """Cancelling raises CancelledError, however Twisted wraps it."""
         self.server.status = None
-        sending = Deferred.fromCoroutine(self.receiver.send(EVENT))
-        await self.server.asked
+        sending = Deferred.fromCoroutine(self.subscriber.send(EVENT))
+        await self.server.request_received
 
         sending.cancel()
 

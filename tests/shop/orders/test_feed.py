@@ -9,7 +9,7 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.shard_ids import ShardIds
 
@@ -34,7 +34,7 @@ class Shard:
         self, call: str, args: dict[str, Any], *, stale: bool, **_: Any
     ) -> bytes:
         if stale or args["group_id"] != self.group_id:
-            raise Refused("not_found", "There is no such order.")
+            raise ApiError("not_found", "There is no such order.")
         orders = [
             {"id": number + 1} for number in range(args["after"], args["through"])
         ]
@@ -50,12 +50,12 @@ class OrderFeedTests(SynchronousTestCase):
     def read(self) -> Deferred[list[Any]]:
         return Deferred.fromCoroutine(self.feed.read(None, 10, 1.0))
 
-    def test_new_replica(self) -> None:
+    def test_empty_follower_does_not_invalidate_a_cursor(self) -> None:
         events = self.successResultOf(self.read())
 
         self.assertEqual([event.cursor for event in events], ["f-1", "f-2"])
 
-    def test_new_shard(self) -> None:
+    def test_feed_continues_after_a_shard_lost_its_data(self) -> None:
         self.successResultOf(self.read())
         self.shard.group_id = "another"
 

@@ -7,9 +7,9 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.machines.inventory_commands import (
-    KeepReceivers,
-    NoteReceiver,
-    PlaceEvents,
+    AssignOffsets,
+    PruneSubscribers,
+    UpdateSubscriber,
 )
 from cartnet.shop.orders import feed_offsets
 from tests import examples
@@ -23,7 +23,9 @@ REPORTS = st.lists(
 class FeedTests(SynchronousTestCase):
     @given(REPORTS, st.integers(1, 7))
     @examples(60)
-    def test_each_once(self, reports: list[tuple[str, int]], limit: int) -> None:
+    def test_each_event_gets_one_offset_in_shard_order(
+        self, reports: list[tuple[str, int]], limit: int
+    ) -> None:
         """Reading from any offset returns the next events, whatever the order of the
         reports.
         """
@@ -31,7 +33,7 @@ class FeedTests(SynchronousTestCase):
         expected: list[tuple[str, int]] = []
         known = dict.fromkeys(["s1", "s2", "s3"], 0)
         for shard, events in reports:
-            group.do(PlaceEvents(shard, events))
+            group.do(AssignOffsets(shard, events))
             new = range(known[shard] + 1, events + 1)
             expected += [(shard, number) for number in new]
             known[shard] = max(known[shard], events)
@@ -40,7 +42,7 @@ class FeedTests(SynchronousTestCase):
         while len(read) < len(expected):
             place = len(read)
             parts = group.read(
-                lambda tables, at=place: feed_offsets.parts(tables, at, limit)
+                lambda tables, at=place: feed_offsets.ranges_after(tables, at, limit)
             )
             assert parts
             assert sum(part.through - part.after for part in parts) <= limit
@@ -51,40 +53,42 @@ class FeedTests(SynchronousTestCase):
                     for number in range(part.after + 1, part.through + 1)
                 ]
         assert read == expected
-        assert group.read(feed_offsets.last_place) == len(expected)
+        assert group.read(feed_offsets.last_offset) == len(expected)
         assert (
-            group.read(lambda tables: feed_offsets.parts(tables, len(read), limit))
+            group.read(
+                lambda tables: feed_offsets.ranges_after(tables, len(read), limit)
+            )
             == ()
         )
 
-    def test_receivers(self) -> None:
+    def test_subscriber_starts_at_the_end_and_never_moves_back(self) -> None:
         group = inventory()
-        group.do(PlaceEvents("s1", 5))
+        group.do(AssignOffsets("s1", 5))
 
-        group.do(NoteReceiver("webhook:books"))
-        group.do(NoteReceiver("webhook:books", 7, 1_000, "500"))
-        group.do(NoteReceiver("webhook:books", 6))
+        group.do(UpdateSubscriber("webhook:books"))
+        group.do(UpdateSubscriber("webhook:books", 7, 1_000, "500"))
+        group.do(UpdateSubscriber("webhook:books", 6))
 
-        [receiver] = group.read(feed_offsets.receivers)
+        [receiver] = group.read(feed_offsets.subscribers)
         self.assertEqual((receiver.place, receiver.failing_since), (7, None))
-        group.do(NoteReceiver("mail"))
+        group.do(UpdateSubscriber("mail"))
         self.assertEqual(
-            [each.place for each in group.read(feed_offsets.receivers)], [5, 7]
+            [each.place for each in group.read(feed_offsets.subscribers)], [5, 7]
         )
 
-    def test_kept(self) -> None:
+    def test_unlisted_subscribers_are_pruned(self) -> None:
         group = inventory()
         for name in ("parcels", "books"):
-            group.do(NoteReceiver(name))
-        group.do(KeepReceivers(("books",)))
+            group.do(UpdateSubscriber(name))
+        group.do(PruneSubscribers(("books",)))
 
-        names = [each.name for each in group.read(feed_offsets.receivers)]
+        names = [each.name for each in group.read(feed_offsets.subscribers)]
         self.assertEqual(names, ["books"])
 
 
-def test_shards_with_orders():
+def test_report_without_a_name_keeps_the_known_shard_name():
     log = inventory()
-    log.do(PlaceEvents("one", 1))
-    log.do(PlaceEvents("two", 1, "s2"))
-    log.do(PlaceEvents("two", 2))
+    log.do(AssignOffsets("one", 1))
+    log.do(AssignOffsets("two", 1, "s2"))
+    log.do(AssignOffsets("two", 2))
     assert log.read(feed_offsets.shards_with_orders) == ["s2"]

@@ -11,15 +11,15 @@ from cartnet.shop.machines.commands import (
     ConfirmRefund,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
+    FinishRestock,
     MarkOrder,
 )
 from cartnet.shop.machines.results import (
-    Answer,
     CheckoutBegun,
+    CommandRejected,
+    CommandResult,
     Order,
-    Refusal,
-    ReturnBegun,
+    RestockBegun,
 )
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
@@ -27,7 +27,7 @@ from cartnet.shop.orders import search
 from tests.shop.orders.test_rules import OrderCase
 
 
-class Fulfilment(OrderCase):
+class FulfilmentCase(OrderCase):
     """A shard with a placed order and an unpaid one."""
 
     def setUp(self) -> None:
@@ -41,12 +41,12 @@ class Fulfilment(OrderCase):
             )
         )
 
-    def cancel(self, begun: CheckoutBegun, **more: Any) -> Answer:
+    def cancel(self, begun: CheckoutBegun, **more: Any) -> CommandResult:
         return self.group.do(
             CancelOrder(None, None, begun.order, **{"by": "operator", **more})
         )
 
-    def mark(self, begun: CheckoutBegun, delivery: str, **more: Any) -> Answer:
+    def mark(self, begun: CheckoutBegun, delivery: str, **more: Any) -> CommandResult:
         key = more.pop("key", None)
         return self.group.do(
             MarkOrder(None, key, begun.order, delivery, by="operator", **more)
@@ -54,36 +54,36 @@ class Fulfilment(OrderCase):
 
     def pay(
         self, begun: CheckoutBegun, reference: str = "r1", amount: int = 600
-    ) -> Answer:
+    ) -> CommandResult:
         return self.group.do(
             ConfirmPayment(None, None, begun.order, amount, reference, "bank")
         )
 
-    def code(self, answer: Answer) -> str:
-        assert isinstance(answer, Refusal), answer
+    def code(self, answer: CommandResult) -> str:
+        assert isinstance(answer, CommandRejected), answer
         return answer.code
 
-    def now(self, begun: CheckoutBegun) -> Order:
+    def current(self, begun: CheckoutBegun) -> Order:
         found = self.find(begun.order)
         assert found is not None
         return found
 
-    def returning(self) -> tuple[ReturnBegun, ...]:
+    def pending_restocks(self) -> tuple[RestockBegun, ...]:
         time = self.group.time
-        return self.group.read(lambda tables: orders.returning(tables, time))
+        return self.group.read(lambda tables: orders.due_for_restock(tables, time))
 
 
-class DeliveryTests(Fulfilment):
+class DeliveryTests(FulfilmentCase):
     """Marking an order as packed or shipped."""
 
-    def test_on_its_way(self) -> None:
+    def test_marks_are_recorded_as_changes(self) -> None:
         """Each mark records who made it and when, and leaves the lines unchanged."""
-        before = self.now(self.placed)
+        before = self.current(self.placed)
 
         self.mark(self.placed, "packed", note="two boxes")
         self.mark(self.placed, "shipped", tracking="CH 1")
 
-        order = self.now(self.placed)
+        order = self.current(self.placed)
         assert order.changes is not None
         self.assertEqual((order.delivery, order.tracking), ("shipped", "CH 1"))
         self.assertEqual(
@@ -92,11 +92,11 @@ class DeliveryTests(Fulfilment):
         )
         self.assertEqual((order.lines, order.total), (before.lines, before.total))
 
-    def test_nothing_new(self) -> None:
+    def test_identical_mark_is_not_recorded(self) -> None:
         self.mark(self.placed, "packed")
 
-        self.assertEqual(self.mark(self.placed, "packed"), self.now(self.placed))
-        self.assertEqual(len(self.now(self.placed).changes or ()), 1)
+        self.assertEqual(self.mark(self.placed, "packed"), self.current(self.placed))
+        self.assertEqual(len(self.current(self.placed).changes or ()), 1)
 
     def test_repeated(self) -> None:
         """Retrying a mark with its idempotency key does not undo later marks."""
@@ -105,11 +105,11 @@ class DeliveryTests(Fulfilment):
 
         again = self.mark(self.placed, "packed", key="k")
 
-        self.assertEqual(again, self.now(self.placed))
-        self.assertEqual(self.now(self.placed).delivery, "shipped")
+        self.assertEqual(again, self.current(self.placed))
+        self.assertEqual(self.current(self.placed).delivery, "shipped")
         self.assertEqual(self.code(self.mark(self.placed, "open", key="k")), "conflict")
 
-    def test_not_to_be_sent(self) -> None:
+    def test_only_placed_orders_can_be_marked(self) -> None:
         self.cancel(self.placed)
 
         self.assertEqual(self.code(self.mark(self.placed, "packed")), "conflict")
@@ -117,65 +117,65 @@ class DeliveryTests(Fulfilment):
         pending = self.begin()
         self.assertEqual(self.code(self.mark(pending, "packed")), "unavailable")
 
-    def test_bound(self) -> None:
+    def test_change_limit(self) -> None:
         """The number of changes is limited, but a cancellation is always possible."""
         for number in range(ORDER_CHANGES_MAX):
             self.mark(self.placed, "open", note=str(number))
 
         self.assertEqual(self.code(self.mark(self.placed, "packed")), "too_large")
-        self.assertIsInstance(self.cancel(self.placed), ReturnBegun)
+        self.assertIsInstance(self.cancel(self.placed), RestockBegun)
 
 
-class CancellationTests(Fulfilment):
+class CancellationTests(FulfilmentCase):
     """Cancelling an order, and restocking its items."""
 
-    def test_until_its_stock_is_back(self) -> None:
+    def test_restock_happens_once(self) -> None:
         """Repeated cancellations share a single restock."""
         for _ in "ab":
             answer = self.cancel(self.placed, reason="broken")
-            self.assertEqual(answer, ReturnBegun(self.placed.order, self.placed.index))
-        self.assertEqual(self.returning(), (answer,))
+            self.assertEqual(answer, RestockBegun(self.placed.order, self.placed.index))
+        self.assertEqual(self.pending_restocks(), (answer,))
 
-        done = self.group.do(FinishReturn(self.placed.order))
+        done = self.group.do(FinishRestock(self.placed.order))
 
-        self.assertEqual(self.returning(), ())
+        self.assertEqual(self.pending_restocks(), ())
         self.assertEqual(self.cancel(self.placed), done)
-        self.assertEqual(self.now(self.placed), done)
-        self.assertEqual(self.now(self.placed).status, "cancelled")
-        self.assertEqual(len(self.now(self.placed).changes or ()), 1)
+        self.assertEqual(self.current(self.placed), done)
+        self.assertEqual(self.current(self.placed).status, "cancelled")
+        self.assertEqual(len(self.current(self.placed).changes or ()), 1)
 
-    def test_not_fit_to_be_sold(self) -> None:
+    def test_cancellation_without_restock(self) -> None:
         """With ``restock=False``, not even an unpaid order is ever restocked."""
         for begun in (self.placed, self.unpaid):
             self.assertIsInstance(self.cancel(begun, restock=False), Order)
         self.group.time += 3_600
 
-        self.assertEqual(self.returning(), ())
+        self.assertEqual(self.pending_restocks(), ())
 
-    def test_taken_back(self) -> None:
+    def test_cancelling_a_shipped_order_marks_it_returned(self) -> None:
         self.mark(self.placed, "shipped")
         self.cancel(self.placed)
 
-        self.assertEqual(self.now(self.placed).delivery, "returned")
+        self.assertEqual(self.current(self.placed).delivery, "returned")
 
-    def test_by_its_user(self) -> None:
+    def test_cancellation_by_the_customer(self) -> None:
         """A customer can cancel only their own unpaid orders."""
 
-        def ask(begun: CheckoutBegun, session: str) -> Answer:
+        def cancel(begun: CheckoutBegun, session: str) -> CommandResult:
             # A customer's restock=False is ignored.
             return self.group.do(CancelOrder(session, None, begun.order, restock=False))
 
         other = self.group.log_in("bob")
-        self.assertEqual(self.code(ask(self.unpaid, other)), "not_found")
-        self.assertEqual(self.code(ask(self.unpaid, "nobody's")), "unauthenticated")
-        self.assertEqual(self.code(ask(self.placed, self.session)), "conflict")
-        self.assertIsInstance(ask(self.unpaid, self.session), ReturnBegun)
+        self.assertEqual(self.code(cancel(self.unpaid, other)), "not_found")
+        self.assertEqual(self.code(cancel(self.unpaid, "nobody's")), "unauthenticated")
+        self.assertEqual(self.code(cancel(self.placed, self.session)), "conflict")
+        self.assertIsInstance(cancel(self.unpaid, self.session), RestockBegun)
 
-    def test_undecided(self) -> None:
+    def test_pending_order_cannot_be_cancelled(self) -> None:
         self.assertEqual(self.code(self.cancel(self.begin())), "unavailable")
 
 
-class PaymentTests(Fulfilment):
+class PaymentTests(FulfilmentCase):
     """Of a payment, an expiry and a cancellation, the first in the log wins."""
 
     def test_paid(self) -> None:
@@ -188,26 +188,26 @@ class PaymentTests(Fulfilment):
         assert isinstance(first, Order)
         self.assertEqual((first.status, first.delivery), ("placed", "open"))
         self.assertEqual(
-            self.group.do(ExpireOrder(self.unpaid.order)), self.now(self.unpaid)
+            self.group.do(ExpireOrder(self.unpaid.order)), self.current(self.unpaid)
         )
-        self.assertEqual(self.now(self.unpaid).status, "placed")
-        self.assertEqual(self.returning(), ())
+        self.assertEqual(self.current(self.unpaid).status, "placed")
+        self.assertEqual(self.pending_restocks(), ())
 
     def test_expired(self) -> None:
         """An unpaid order expires at its deadline and not before, and is restocked."""
         order = self.unpaid.order
-        self.assertEqual(self.now(self.unpaid).pay_by, self.group.time + 60)
+        self.assertEqual(self.current(self.unpaid).pay_by, self.group.time + 60)
         self.group.time += 59
         self.assertIsInstance(self.group.do(ExpireOrder(order)), Order)
-        self.assertEqual(self.returning(), ())
+        self.assertEqual(self.pending_restocks(), ())
 
         self.group.time += 1
 
-        self.assertEqual([each.order for each in self.returning()], [order])
-        self.assertIsInstance(self.group.do(ExpireOrder(order)), ReturnBegun)
-        self.assertEqual(self.now(self.unpaid).status, "cancelled")
+        self.assertEqual([each.order for each in self.pending_restocks()], [order])
+        self.assertIsInstance(self.group.do(ExpireOrder(order)), RestockBegun)
+        self.assertEqual(self.current(self.unpaid).status, "cancelled")
 
-    def test_too_late(self) -> None:
+    def test_late_payment_is_refunded(self) -> None:
         """A cancelled order's payment is due for a refund until that is confirmed."""
         self.cancel(self.unpaid)
 
@@ -216,22 +216,22 @@ class PaymentTests(Fulfilment):
         assert isinstance(late, Order)
         assert late.payment is not None
         self.assertEqual((late.status, late.payment.refund), ("cancelled", "due"))
-        self.assertEqual(self.due(), [self.unpaid.order])
+        self.assertEqual(self.refunds_due(), [self.unpaid.order])
         refund = ConfirmRefund(None, None, self.unpaid.order, by="operator")
         done = self.group.do(refund)
         assert isinstance(done, Order)
         assert done.payment is not None
         self.assertEqual(done.payment.refund, "done")
-        self.assertEqual(self.due(), [])
+        self.assertEqual(self.refunds_due(), [])
         self.assertEqual(self.group.do(refund), done)
         self.assertEqual(self.pay(self.unpaid), late)
 
-    def test_cancelled_after_it_was_paid(self) -> None:
+    def test_cancelling_a_paid_order_makes_a_refund_due(self) -> None:
         self.pay(self.unpaid)
-        self.assertEqual(self.due(), [])
+        self.assertEqual(self.refunds_due(), [])
         self.cancel(self.unpaid)
 
-        self.assertEqual(self.due(), [self.unpaid.order])
+        self.assertEqual(self.refunds_due(), [self.unpaid.order])
 
     def test_other_payments(self) -> None:
         """Another amount or a second reference is a conflict, and changes nothing."""
@@ -250,32 +250,34 @@ class PaymentTests(Fulfilment):
         self.cancel(self.placed)
 
         self.assertEqual(self.code(self.group.do(refund)), "conflict")
-        self.assertEqual(self.due(), [self.placed.order])
+        self.assertEqual(self.refunds_due(), [self.placed.order])
 
-    def due(self) -> list[str]:
+    def refunds_due(self) -> list[str]:
         found = self.group.read(
-            lambda tables: search.find(tables, search.Wanted(refund=True))
+            lambda tables: search.find(tables, search.OrderFilter(refund=True))
         )
         return [order.id for order in found.orders]
 
 
-class EventTests(Fulfilment):
+class EventTests(FulfilmentCase):
     """Each placed order, and each change to one, is a numbered event."""
 
-    def test_as_it_was_then(self) -> None:
-        seen = [self.now(self.placed), self.now(self.unpaid)]
+    def test_event_shows_the_order_at_that_time(self) -> None:
+        seen = [self.current(self.placed), self.current(self.unpaid)]
         self.mark(self.placed, "packed")
-        seen.append(self.now(self.placed))
+        seen.append(self.current(self.placed))
         self.pay(self.unpaid)
-        seen.append(self.now(self.unpaid))
+        seen.append(self.current(self.unpaid))
         self.cancel(self.unpaid)
-        seen.append(self.now(self.unpaid))
+        seen.append(self.current(self.unpaid))
 
         events = self.group.read(lambda tables: order_events.between(tables, 0, 99))
 
         self.assertEqual([event.number for event in events], [1, 2, 3, 4, 5])
         shown = [
-            self.group.read(lambda tables, event=event: orders.then(tables, event))
+            self.group.read(
+                lambda tables, event=event: orders.order_at_event(tables, event)
+            )
             for event in events
         ]
         # The payment deadline is not kept after the payment.
@@ -284,6 +286,6 @@ class EventTests(Fulfilment):
 
     def test_replicas_agree(self) -> None:
         """Replaying the log gives the same tables."""
-        self.test_as_it_was_then()
+        self.test_event_shows_the_order_at_that_time()
 
         self.assertEqual(self.group.replay().tables(), self.group.replica.tables())

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cartnet.config.shop import Shop, Terms
+from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.orders.test_routes import MarketCase
 
 CONTACT = {"email": "guest@example.org"}
@@ -10,7 +10,7 @@ PASSWORD = "correct horse"
 
 
 class GuestCase(MarketCase):
-    shop = Shop(terms=Terms(payment_seconds=600))
+    shop = ShopConfig(terms=Terms(payment_seconds=600))
 
     def guest_order(self, **args):
         guest = self.market.ask("create_guest")["session"]

@@ -17,6 +17,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AllocatedLine,
     BeginCheckout,
     CancelOrder,
     Command,
@@ -24,18 +26,16 @@ from cartnet.shop.machines.commands import (
     ConfirmRefund,
     ExpireOrder,
     FinishCheckout,
-    FinishReturn,
+    FinishRestock,
     MarkOrder,
-    OrderLine,
-    Taken,
 )
 from cartnet.shop.machines.results import (
     Change,
     CheckoutBegun,
+    CommandRejected,
     Order,
     Paid,
-    Refusal,
-    ReturnBegun,
+    RestockBegun,
     ShownLine,
 )
 from cartnet.shop.orders import events
@@ -48,7 +48,7 @@ ANY = st.integers(0, 1000)
 STAFF = st.sampled_from(("boss", "boss", None))
 """The staff member who makes a call, or None for the order's customer."""
 
-SHOWN = "shown"
+CURRENT_ORDER = "shown"
 """Stands for the order in its current state, as an expected result."""
 
 
@@ -63,7 +63,7 @@ class OrderModel:
     """
 
     begun: CheckoutBegun
-    now: Order | None = None
+    current: Order | None = None
     held_until: int | None = None
     paid: tuple[str, Order] | None = None
 
@@ -72,10 +72,10 @@ class OrderModel:
 class Expected:
     """The expected result: an order, a rejection's code, or the start of a restock."""
 
-    answer: Order | str | ReturnBegun = field(default=SHOWN)
+    answer: Order | str | RestockBegun = field(default=CURRENT_ORDER)
 
 
-class OrderLives(RuleBasedStateMachine):
+class OrderLifecycle(RuleBasedStateMachine):
     """One customer's orders in a shop with external payments, handled by staff."""
 
     def __init__(self) -> None:
@@ -93,7 +93,7 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule()
     def begin(self) -> None:
-        if self.orders and self.orders[-1].now is None:
+        if self.orders and self.orders[-1].current is None:
             return  # The pending order has frozen the cart.
         self.group.do(AddToCart(self.session, None, "A", 2))
         begun = self.group.do(BeginCheckout(self.session, None, None))
@@ -106,11 +106,11 @@ class OrderLives(RuleBasedStateMachine):
         if not self.orders:
             return
         order = self.orders[choice % len(self.orders)]
-        taken = Taken((OrderLine("A", "Item A", 2, 7),), 14, self.group.time)
+        taken = Allocated((AllocatedLine("A", "Item A", 2, 7),), 14, self.group.time)
         seconds = PAYMENT_SECONDS if held else 0
-        if order.now is None:
+        if order.current is None:
             order.held_until = self.group.time + seconds if held else None
-            order.now = Order(
+            order.current = Order(
                 order.begun.order,
                 "unpaid" if held else "placed",
                 (ShownLine("A", "Item A", 2, 7),),
@@ -121,9 +121,9 @@ class OrderLives(RuleBasedStateMachine):
                 changes=(),
                 pay_by=order.held_until,
             )
-            self.events.append(order.now)
+            self.events.append(order.current)
         answer = self.group.do(FinishCheckout(order.begun.order, taken, seconds))
-        assert answer == order.now
+        assert answer == order.current
 
     @rule(seconds=st.sampled_from((1, PAYMENT_SECONDS // 2, PAYMENT_SECONDS)))
     def wait(self, seconds: int) -> None:
@@ -138,13 +138,13 @@ class OrderLives(RuleBasedStateMachine):
     def mark(
         self, choice: int, delivery: str, tracking: str | None, note: str | None
     ) -> None:
-        def expect(order: OrderModel, now: Order) -> Expected:
-            if now.status != "placed":
+        def expect(order: OrderModel, current: Order) -> Expected:
+            if current.status != "placed":
                 return Expected("conflict")
-            kept = now.tracking if tracking is None else tracking or None
-            marked = replace(now, delivery=delivery, tracking=kept)
-            if marked != now or note is not None:
-                self._happened(order, marked, delivery, "boss", note)
+            kept = current.tracking if tracking is None else tracking or None
+            marked = replace(current, delivery=delivery, tracking=kept)
+            if marked != current or note is not None:
+                self._record_change(order, marked, delivery, "boss", note)
             return Expected()
 
         self._do(
@@ -155,11 +155,11 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(choice=ANY, restock=st.booleans(), by=STAFF)
     def cancel(self, choice: int, restock: bool, by: str | None) -> None:
-        def expect(order: OrderModel, now: Order) -> Expected:
-            if now.status == "placed" and by is None:
+        def expect(order: OrderModel, current: Order) -> Expected:
+            if current.status == "placed" and by is None:
                 return Expected("conflict")
-            if now.status != "cancelled":
-                self._cancel(order, now, by or "ada", "gone", restock or by is None)
+            if current.status != "cancelled":
+                self._cancel(order, current, by or "ada", "gone", restock or by is None)
             return _cancelled(order)
 
         self._do(
@@ -174,10 +174,10 @@ class OrderLives(RuleBasedStateMachine):
     def expire(self, choice: int) -> None:
         """Propose an expiry, whether or not the deadline has passed."""
 
-        def expect(order: OrderModel, now: Order) -> Expected:
+        def expect(order: OrderModel, current: Order) -> Expected:
             ends_at = order.held_until
-            if now.status == "unpaid" and ends_at and self.group.time >= ends_at:
-                self._cancel(order, now, None, "not paid in time", restock=True)
+            if current.status == "unpaid" and ends_at and self.group.time >= ends_at:
+                self._cancel(order, current, None, "not paid in time", restock=True)
             return _cancelled(order)
 
         self._do(choice, ExpireOrder, expect, pending=None)
@@ -186,12 +186,12 @@ class OrderLives(RuleBasedStateMachine):
     def return_stock(self, choice: int) -> None:
         """Report a finished restock, possibly a late or repeated one."""
 
-        def expect(order: OrderModel, now: Order) -> Expected:
-            if now.status == "cancelled":
+        def expect(order: OrderModel, current: Order) -> Expected:
+            if current.status == "cancelled":
                 order.held_until = None
             return Expected()
 
-        self._do(choice, FinishReturn, expect, pending=None)
+        self._do(choice, FinishRestock, expect, pending=None)
 
     @rule(
         choice=ANY,
@@ -199,23 +199,25 @@ class OrderLives(RuleBasedStateMachine):
         reference=st.sampled_from(("r1", "r1", "r2")),
     )
     def pay(self, choice: int, amount: int, reference: str) -> None:
-        def expect(order: OrderModel, now: Order) -> Expected:
+        def expect(order: OrderModel, current: Order) -> Expected:
             if amount != 14:
                 return Expected("conflict")
             if order.paid is not None:
-                known, then = order.paid
-                return Expected(then if known == reference else "conflict")
+                known, when_paid = order.paid
+                return Expected(when_paid if known == reference else "conflict")
             paid = Paid(reference, amount, None)
             # A placed order was not waiting for payment.
-            what = "settled" if now.status == "placed" else "paid"
-            if now.status == "unpaid":
+            what = "settled" if current.status == "placed" else "paid"
+            if current.status == "unpaid":
                 order.held_until = None
-                now = replace(now, status="placed", pay_by=None)
-            elif now.status == "cancelled":
+                current = replace(current, status="placed", pay_by=None)
+            elif current.status == "cancelled":
                 paid = replace(paid, refund="due")
-            self._happened(order, replace(now, payment=paid), what, "boss", reference)
-            assert order.now is not None
-            order.paid = reference, order.now
+            self._record_change(
+                order, replace(current, payment=paid), what, "boss", reference
+            )
+            assert order.current is not None
+            order.paid = reference, order.current
             return Expected()
 
         self._do(
@@ -226,13 +228,13 @@ class OrderLives(RuleBasedStateMachine):
 
     @rule(choice=ANY)
     def refund(self, choice: int) -> None:
-        def expect(order: OrderModel, now: Order) -> Expected:
-            if now.payment is None or now.payment.refund is None:
+        def expect(order: OrderModel, current: Order) -> Expected:
+            if current.payment is None or current.payment.refund is None:
                 return Expected("conflict")
-            if now.payment.refund == "due":
-                paid = replace(now.payment, refund="done")
-                now = replace(now, payment=paid)
-                self._happened(order, now, "refunded", "boss", None)
+            if current.payment.refund == "due":
+                paid = replace(current.payment, refund="done")
+                current = replace(current, payment=paid)
+                self._record_change(order, current, "refunded", "boss", None)
             return Expected()
 
         self._do(
@@ -259,74 +261,82 @@ class OrderLives(RuleBasedStateMachine):
         if not self.orders:
             return
         order = self.orders[choice % len(self.orders)]
-        if order.now is None:
+        if order.current is None:
             if pending is not None:
                 answer = self.group.do(command(order.begun.order))
-                assert isinstance(answer, Refusal)
+                assert isinstance(answer, CommandRejected)
                 assert answer.code == pending
             return
-        expected = expect(order, order.now).answer
+        expected = expect(order, order.current).answer
         answer = self.group.do(command(order.begun.order))
-        if isinstance(answer, Refusal):
+        if isinstance(answer, CommandRejected):
             assert answer.code == expected, (answer, expected)
         else:
-            assert answer == (order.now if expected is SHOWN else expected)
+            assert answer == (order.current if expected is CURRENT_ORDER else expected)
 
     def _cancel(
         self,
         order: OrderModel,
-        now: Order,
+        current: Order,
         by: str | None,
         reason: str,
         restock: bool,
     ) -> None:
         order.held_until = 0 if restock else None
-        delivery = "returned" if now.delivery == "shipped" else now.delivery
-        now = replace(now, status="cancelled", delivery=delivery, pay_by=None)
-        if now.payment is not None:
-            now = replace(now, payment=replace(now.payment, refund="due"))
-        self._happened(order, now, "cancelled", by, reason)
+        delivery = "returned" if current.delivery == "shipped" else current.delivery
+        current = replace(current, status="cancelled", delivery=delivery, pay_by=None)
+        if current.payment is not None:
+            current = replace(current, payment=replace(current.payment, refund="due"))
+        self._record_change(order, current, "cancelled", by, reason)
 
-    def _happened(
-        self, order: OrderModel, now: Order, what: str, by: str | None, note: str | None
+    def _record_change(
+        self,
+        order: OrderModel,
+        current: Order,
+        what: str,
+        by: str | None,
+        note: str | None,
     ) -> None:
-        assert now.changes is not None
+        assert current.changes is not None
         change = Change(self.group.time, by, what, note)
-        order.now = replace(now, changes=(*now.changes, change))
-        self.events.append(order.now)
+        order.current = replace(current, changes=(*current.changes, change))
+        self.events.append(order.current)
 
     @invariant()
-    def reads_are_the_models(self) -> None:
+    def reads_match_the_model(self) -> None:
         """Orders, pending restocks and past events all match the model."""
         for order in self.orders:
             found = self.group.read(
                 lambda tables, name=order.begun.order: orders.find(tables, None, name)
             )
-            assert order.now is None or found == order.now, (found, order.now)
+            assert order.current is None or found == order.current, (
+                found,
+                order.current,
+            )
         held = sorted(
             (order.held_until, order.begun.index, order.begun.order)
             for order in self.orders
             if order.held_until is not None and order.held_until <= self.group.time
         )
         assert self.group.read(
-            lambda tables: orders.returning(tables, self.group.time)
-        ) == tuple(ReturnBegun(name, index) for _, index, name in held)
-        told = self.group.read(
+            lambda tables: orders.due_for_restock(tables, self.group.time)
+        ) == tuple(RestockBegun(name, index) for _, index, name in held)
+        event_orders = self.group.read(
             lambda tables: [
-                orders.then(tables, event)
+                orders.order_at_event(tables, event)
                 for event in events.between(tables, 0, len(self.events) + 1)
             ]
         )
         # An event shows the payment deadline only while the order is still unpaid.
-        assert [replace(each, pay_by=None) for each in told] == [
+        assert [replace(each, pay_by=None) for each in event_orders] == [
             replace(each, pay_by=None) for each in self.events
         ]
         payable = {
             order.begun.order: order.held_until
             for order in self.orders
-            if order.now is not None and order.now.status == "unpaid"
+            if order.current is not None and order.current.status == "unpaid"
         }
-        for each in told:
+        for each in event_orders:
             expected = payable.get(each.id) if each.status == "unpaid" else None
             assert each.pay_by == expected
 
@@ -336,16 +346,16 @@ class OrderLives(RuleBasedStateMachine):
 
 def _cancelled(order: OrderModel) -> Expected:
     """Return the expected result of a cancellation, which may need a restock first."""
-    assert order.now is not None
-    if order.now.status == "cancelled" and order.held_until is not None:
-        return Expected(ReturnBegun(order.begun.order, order.begun.index))
+    assert order.current is not None
+    if order.current.status == "cancelled" and order.held_until is not None:
+        return Expected(RestockBegun(order.begun.order, order.begun.index))
     return Expected()
 
 
 class OrderModelTests(SynchronousTestCase):
-    def test_model(self) -> None:
+    def test_orders_match_the_model(self) -> None:
         """The first of payment, expiry and cancellation wins permanently."""
         run_state_machine_as_test(
-            OrderLives,
+            OrderLifecycle,
             settings=examples(60, stateful_step_count=40),
         )

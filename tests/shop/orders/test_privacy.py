@@ -8,7 +8,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.base.limits import OPERATOR_WATCH_SECONDS
-from cartnet.config.shop import Shop, Terms
+from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.rpc.requests import Request
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.market import Sink
@@ -18,14 +18,16 @@ CONTACT = {"name": "Ann Secret", "email": "secret@example.org", "address": "Secr
 
 
 class PaymentsRightTests(MarketCase):
-    shop = Shop(terms=Terms(payment_seconds=600))
+    shop = ShopConfig(terms=Terms(payment_seconds=600))
 
     def token(self, *rights):
         name = "-".join(rights)
-        made = self.market.ask("create_token", self.operator, name=name, rights=rights)
-        return made["token"]
+        created = self.market.ask(
+            "create_token", self.operator, name=name, rights=rights
+        )
+        return created["token"]
 
-    def test_answers_do_not_identify_the_customer(self):
+    def test_responses_do_not_identify_the_customer(self):
         ask, token = self.market.ask, self.token("payments")
         order = self.market.order(self.ann, contact=CONTACT)
         payment = {"order": order["id"], "amount": order["total"], "reference": "r1"}

@@ -7,15 +7,15 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
-from cartnet.config.shop import Shop, Terms
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig, Terms
 from tests.shop.market import Market, Sink
 
 
 class MarketCase(SynchronousTestCase):
     """A balancer with customers on two shards."""
 
-    shop: Shop | None = None
+    shop: ShopConfig | None = None
 
     def setUp(self) -> None:
         self.market = Market(self.shop)
@@ -25,7 +25,7 @@ class MarketCase(SynchronousTestCase):
         self.bob = self.market.log_in("s2", "bob")
 
     def refused(self, call: str, session: str | None, **args: Any) -> str:
-        with self.assertRaises(Refused) as caught:
+        with self.assertRaises(ApiError) as caught:
             self.market.ask(call, session, **args)
         return caught.exception.code
 
@@ -74,11 +74,11 @@ class StaffTests(MarketCase):
             self.assertEqual(answer["status"], "cancelled")
             self.assertEqual(self.market.stock(), 100)
 
-        mine = self.market.ask("get_order", self.ann, order=order)
-        del mine["access_key"]
-        self.assertEqual(mine, answer)
+        customer_view = self.market.ask("get_order", self.ann, order=order)
+        del customer_view["access_key"]
+        self.assertEqual(customer_view, answer)
 
-    def test_shoppers(self) -> None:
+    def test_customers_have_no_staff_rights(self) -> None:
         """A customer cannot make staff calls, or see another customer's order."""
         order = self.market.order(self.ann)["id"]
 
@@ -103,10 +103,10 @@ class StaffTests(MarketCase):
     def test_tokens(self) -> None:
         """An API token can do only what its rights allow, and its name is recorded."""
         order = self.market.order(self.ann)["id"]
-        made = self.market.ask(
+        created = self.market.ask(
             "create_token", self.operator, name="parcels", rights=["orders"]
         )
-        token = made["token"]
+        token = created["token"]
 
         marked = self.market.ask("mark_order", token, order=order, delivery="packed")
 
@@ -120,7 +120,7 @@ class StaffTests(MarketCase):
         self.market.ask("remove_token", self.operator, name="parcels")
         self.assertEqual(self.refused("find_orders", token), "unauthenticated")
 
-    def test_no_such_order(self) -> None:
+    def test_unknown_order_is_not_found(self) -> None:
         for order in ("x", "shard-1", "0-0-0"):
             for call in ("get_order", "cancel_order"):
                 self.assertEqual(
@@ -166,7 +166,7 @@ class FeedTests(MarketCase):
             self.market.run(0.1)
             self.assertEqual(sink.events, events[at:])
 
-    def test_slow_watcher(self) -> None:
+    def test_slow_subscriber(self) -> None:
         """A slow subscriber still gets every event, without merging."""
         sink = Sink(room=1)
         subscription = self.watch(sink)
@@ -193,7 +193,7 @@ class FeedTests(MarketCase):
                     self.refused(call, self.operator, after=after), "not_found"
                 )
 
-    def test_shard_away(self) -> None:
+    def test_shard_outage(self) -> None:
         """No event is skipped while a shard is unavailable."""
         first = self.market.order(self.ann)["id"]
         self.market.run(1)
@@ -201,10 +201,10 @@ class FeedTests(MarketCase):
         sink = Sink()
         subscription = self.watch(sink, None)
         self.market.run(0.1)
-        member.reads_refused = Refused("unavailable", "no leader")
+        member.read_error = ApiError("unavailable", "no leader")
         self.market.order(self.bob)
         self.market.run(3)
-        member.reads_refused = None
+        member.read_error = None
         self.market.run(3)
         subscription.cancel()
 
@@ -215,7 +215,7 @@ class FeedTests(MarketCase):
 class PaymentTests(MarketCase):
     """A shop with an external payment provider."""
 
-    shop = Shop(
+    shop = ShopConfig(
         payment_url="https://pay.example/", terms=Terms(payment_seconds=60, shipping=5)
     )
 
@@ -247,7 +247,7 @@ class PaymentTests(MarketCase):
         found = self.market.ask("get_order", self.ann, order=order["id"])
         self.assertEqual(found["status"], "cancelled")
 
-    def test_cancelled_by_its_user(self) -> None:
+    def test_customer_can_cancel_an_unpaid_order(self) -> None:
         order = self.market.order(self.ann)["id"]
 
         self.market.ask("cancel_order", self.ann, order=order)
@@ -258,15 +258,15 @@ class PaymentTests(MarketCase):
 class UnpaidTests(MarketCase):
     """A shop that limits how many units a customer can hold unpaid."""
 
-    shop = Shop(terms=Terms(payment_seconds=60), unpaid_pieces=2)
+    shop = ShopConfig(terms=Terms(payment_seconds=60), unpaid_pieces=2)
 
-    def test_bound(self) -> None:
+    def test_unpaid_units_are_limited(self) -> None:
         """The limit applies per customer and item, and paying frees it again."""
         first = self.market.order(self.ann, key="k")
         second = self.market.order(self.ann)
         self.assertEqual(self.market.order(self.ann, "B")["status"], "unpaid")
 
-        with self.assertRaises(Refused) as caught:
+        with self.assertRaises(ApiError) as caught:
             self.market.order(self.ann)
         self.assertEqual(caught.exception.code, "too_large")
         self.assertEqual(caught.exception.details, {"item": "A", "most": 2})
@@ -282,9 +282,9 @@ class UnpaidTests(MarketCase):
 class ContactTests(MarketCase):
     """A shop that requires contact details."""
 
-    shop = Shop(ask=("email",))
+    shop = ShopConfig(ask=("email",))
 
-    def test_asked(self) -> None:
+    def test_required_contact_details(self) -> None:
         """A checkout needs the required details, which are stored with the order."""
         self.market.ask("add_to_cart", self.ann, item="A", quantity=1)
         self.assertEqual(self.refused("checkout", self.ann), "bad_request")

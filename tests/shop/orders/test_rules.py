@@ -5,33 +5,33 @@ from __future__ import annotations
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
-from cartnet.replication.objects.group import FORMING
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines.commands import (
     AddToCart,
+    Allocated,
+    AllocatedLine,
+    AlreadyFinished,
     BeginCheckout,
     Decision,
     FinishCheckout,
-    Lapsed,
-    OrderLine,
     OutOfStock,
     Shortage,
-    Taken,
 )
-from cartnet.shop.machines.inventory_commands import TakeLine
+from cartnet.shop.machines.inventory_commands import RequestedLine
 from cartnet.shop.machines.results import (
-    Answer,
     Cart,
     CheckoutBegun,
-    Nothing,
+    CommandRejected,
+    CommandResult,
+    NoResult,
     Order,
     Orders,
-    Refusal,
     ShownLine,
 )
-from cartnet.shop.machines.shard import EMPTY_CART, Shard
+from cartnet.shop.machines.shard import EMPTY_CART, ShardMachine
 from cartnet.shop.orders import rules as orders
 from tests.shop.feeding import Replica, shard
 
@@ -54,15 +54,17 @@ class OrderCase(SynchronousTestCase):
         assert isinstance(begun, CheckoutBegun)
         return begun
 
-    def taken(self, begun: CheckoutBegun) -> Taken:
+    def taken(self, begun: CheckoutBegun) -> Allocated:
         lines = tuple(
-            OrderLine(line.item, f"Item {line.item}", line.quantity, 200)
+            AllocatedLine(line.item, f"Item {line.item}", line.quantity, 200)
             for line in begun.lines
         )
         total = sum(line.quantity * line.price for line in lines)
-        return Taken(lines, total, self.group.time + 5)
+        return Allocated(lines, total, self.group.time + 5)
 
-    def finish(self, begun: CheckoutBegun, decision: Decision | None = None) -> Answer:
+    def finish(
+        self, begun: CheckoutBegun, decision: Decision | None = None
+    ) -> CommandResult:
         decision = decision or self.taken(begun)
         return self.group.do(FinishCheckout(begun.order, decision))
 
@@ -70,7 +72,7 @@ class OrderCase(SynchronousTestCase):
         return self.group.read(lambda c: orders.find(c, username, order))
 
     def page(self, limit: int = 100, before: str | None = None) -> Orders:
-        return self.group.read(lambda c: orders.listing(c, "ada", limit, before))
+        return self.group.read(lambda c: orders.list_page(c, "ada", limit, before))
 
     def pending(self) -> tuple[CheckoutBegun, ...]:
         return self.group.read(orders.pending)
@@ -88,7 +90,7 @@ class OrderTests(OrderCase):
             CheckoutBegun(
                 f"feed-{self.group.index}",
                 self.group.index,
-                (TakeLine("B", 2), TakeLine("A", 1)),
+                (RequestedLine("B", 2), RequestedLine("A", 1)),
                 600,
             ),
         )
@@ -106,7 +108,7 @@ class OrderTests(OrderCase):
         self.assertEqual(self.find(begun.order), shown)
         self.assertEqual(self.page(), Orders((shown,), None))
 
-    def test_empty_cart(self) -> None:
+    def test_empty_cart_is_rejected(self) -> None:
         self.assertEqual(
             self.group.do(BeginCheckout(self.session, None, None)), EMPTY_CART
         )
@@ -137,13 +139,16 @@ class OrderTests(OrderCase):
     def test_refused(self) -> None:
         """A rejected checkout leaves no order, and leaves the cart as it was (S8)."""
         before = None
-        for decision, code in ((SHORT, "out_of_stock"), (Lapsed(), "conflict")):
+        for decision, code in (
+            (SHORT, "out_of_stock"),
+            (AlreadyFinished(), "conflict"),
+        ):
             begun = self.begin()
             before = self.group.read(lambda c: carts.read(c, "ada"))
 
             answer = self.finish(begun, decision)
 
-            assert isinstance(answer, Refusal)
+            assert isinstance(answer, CommandRejected)
             self.assertEqual(answer.code, code)
             self.assertIsNone(self.find(begun.order))
             self.assertEqual(self.page(), Orders((), None))
@@ -151,7 +156,7 @@ class OrderTests(OrderCase):
             after = self.group.read(lambda c: carts.read(c, "ada"))
             self.assertEqual(after, Cart(before.version, before.items, None))
 
-    def test_finished_before(self) -> None:
+    def test_finish_is_idempotent(self) -> None:
         """Finishing an order that is already finished, or unknown, changes nothing."""
         placed = self.begin()
         order = self.finish(placed)
@@ -160,19 +165,19 @@ class OrderTests(OrderCase):
         before = self.group.replica.tables()
 
         self.assertEqual(self.finish(placed, SHORT), order)
-        self.assertEqual(self.finish(refused), Nothing())
-        self.assertEqual(self.group.do(FinishCheckout("feed-999", SHORT)), Nothing())
-        self.assertEqual(self.group.do(FinishCheckout("odd", SHORT)), Nothing())
+        self.assertEqual(self.finish(refused), NoResult())
+        self.assertEqual(self.group.do(FinishCheckout("feed-999", SHORT)), NoResult())
+        self.assertEqual(self.group.do(FinishCheckout("odd", SHORT)), NoResult())
         self.assertEqual(self.group.replica.tables(), before)
 
     def test_other_lines_than_ordered(self) -> None:
         """An order is never placed with other lines than were allocated for it."""
         begun = self.begin()
-        other = Taken((OrderLine("A", "Item A", 1, 200),), 200, self.group.time)
+        other = Allocated((AllocatedLine("A", "Item A", 1, 200),), 200, self.group.time)
 
         self.assertRaises(AssertionError, self.finish, begun, other)
 
-    def test_find_is_private(self) -> None:
+    def test_only_its_user_finds_an_order(self) -> None:
         begun = self.begin()
         self.group.log_in("bob")
 
@@ -210,7 +215,7 @@ class OrderTests(OrderCase):
 
         self.assertEqual(finished, [first.index - 1, first.index - 1, second.index])
 
-    def test_before_the_group_is_founded(self) -> None:
+    def test_checkout_before_bootstrap(self) -> None:
         """Until the group has an id, a checkout is rejected and nothing is stored."""
         group = self.group
         group.replica, log = Replica("shard"), group.log[1:]
@@ -220,8 +225,8 @@ class OrderTests(OrderCase):
 
         answer = group.do(BeginCheckout(self.session, "k", None))
 
-        assert isinstance(group.replica.machine, Shard)
-        self.assertEqual(answer, FORMING)
+        assert isinstance(group.replica.machine, ShardMachine)
+        self.assertEqual(answer, NOT_BOOTSTRAPPED)
         self.assertEqual(group.replica.rows("orders"), [])
         self.assertEqual(group.replica.rows("remembered_keys"), [])
 
@@ -252,7 +257,7 @@ class ListingTests(OrderCase):
         self.assertEqual(self.page(5).next, None)
         self.assertEqual(self.page(4).next, newest_first[3])
 
-    def test_goes_on_after_a_refused_one(self) -> None:
+    def test_paging_continues_after_a_rejected_order(self) -> None:
         """A page may start after an order that has since been rejected."""
         placed = self.begin()
         self.finish(placed)
@@ -263,14 +268,14 @@ class ListingTests(OrderCase):
 
         self.assertEqual(self.ids(self.page(1, page.next)), [placed.order])
 
-    def test_before_what(self) -> None:
+    def test_invalid_cursor_is_not_found(self) -> None:
         self.finish(self.begin())
         for before in ("", "odd", "feed-", "other-9"):
-            with self.assertRaises(Refused) as caught:
+            with self.assertRaises(ApiError) as caught:
                 self.page(1, before)
             self.assertEqual(caught.exception.code, "not_found")
 
-    def test_a_page_fits_a_line(self) -> None:
+    def test_page_size_is_limited(self) -> None:
         """A page ends before it would exceed the size limit of a response."""
         lines = [(f"{number:032}", 1_000_000) for number in range(CART_LINES_MAX)]
         begun = 0
@@ -279,9 +284,9 @@ class ListingTests(OrderCase):
                 self.group.do(AddToCart(self.session, None, item, quantity))
             order = self.group.do(BeginCheckout(self.session, None, None))
             assert isinstance(order, CheckoutBegun)
-            taken = Taken(
+            taken = Allocated(
                 tuple(
-                    OrderLine(item, "€" * 50, quantity, 10_000_000)
+                    AllocatedLine(item, "€" * 50, quantity, 10_000_000)
                     for item, quantity in lines
                 ),
                 10**15,

@@ -16,11 +16,11 @@ from cartnet.shop.orders import contacts, search
 from tests.shop.orders.test_rules import OrderCase
 
 
-class FindingTests(OrderCase):
+class SearchTests(OrderCase):
     def order(self, contact: Contact | None = None) -> CheckoutBegun:
         self.group.do(AddToCart(self.session, None, "A", 1))
-        kept = None if contact is None else contacts.stored(contact)
-        found_by = None if contact is None else contacts.found_by(contact)
+        kept = None if contact is None else contacts.encode(contact)
+        found_by = None if contact is None else contacts.search_text(contact)
         begun = self.group.do(
             BeginCheckout(self.session, None, None, contact=kept, found_by=found_by)
         )
@@ -28,14 +28,16 @@ class FindingTests(OrderCase):
         self.finish(begun)
         return begun
 
-    def find_all(self, **wanted: Any) -> list[str]:
+    def find_all(self, **filters: Any) -> list[str]:
         """Return the ids of all matching orders, across all pages."""
         found: list[str] = []
         before = None
         while True:
-            asked = search.Wanted(**wanted, before=before)
+            order_filter = search.OrderFilter(**filters, before=before)
             page = self.group.read(
-                lambda tables, asked=asked: search.find(tables, asked)
+                lambda tables, order_filter=order_filter: search.find(
+                    tables, order_filter
+                )
             )
             found += [order.id for order in page.orders]
             before = page.next
@@ -49,7 +51,7 @@ class FindingTests(OrderCase):
         self.assertEqual(self.find_all(limit=4), ids[::-1])
         self.assertEqual(self.find_all(limit=25), ids[::-1])
 
-    def test_tracking_in_any_case(self) -> None:
+    def test_tracking_number_ignores_case(self) -> None:
         order = self.order().order
         self.group.do(MarkOrder(None, None, order, "shipped", "RR12ch", by="boss"))
 

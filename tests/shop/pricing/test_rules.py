@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from cartnet.base import versions
+from cartnet.base.currencies import Currency
 from cartnet.replication.objects import group
 from cartnet.shop.machines.commands import AddToCart, BeginCheckout, RecordCurrency
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.pricing import rules as currency
-from cartnet.shop.pricing.currencies import Currency
 from tests.shop.feeding import Group, inventory, shard
 
 TODAY = Currency("EUR", 3)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.verification.simulator.checks.resources import excess
+from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
 
 
@@ -18,24 +18,24 @@ class ResourcesTests(SynchronousTestCase):
         cluster.start()
         cluster.run_until_serving()
         cluster.run_for(5)
-        self.assertIsNone(excess(cluster))
+        self.assertIsNone(find_leak(cluster))
 
         somebody = cluster.world.host("somebody")
         member = cluster.topology.group("s1").members[0]
         for _ in range(3):
-            endpoint = somebody.seams.network.client(member.address)
+            endpoint = somebody.environment.network.client(member.address)
             endpoint.connect(Factory.forProtocol(Protocol))
         cluster.run_for(1)
         self.assertEqual(
-            excess(cluster), f"{member.name} has 3 connections with somebody"
+            find_leak(cluster), f"{member.name} has 3 connections with somebody"
         )
 
         cluster.world.network.cut(["somebody"], [member.name], "lost")
         somebody.crash()
         cluster.run_for(1)
-        held = [end.remote for end in cluster.world.network.ends(member.name)]
+        held = [end.remote for end in cluster.world.network.transports(member.name)]
         self.assertEqual(held.count("somebody"), 3)
-        self.assertIsNone(excess(cluster))
+        self.assertIsNone(find_leak(cluster))
 
     def test_half_a_connection(self) -> None:
         """Connections whose dialer died before they were established are no leak."""
@@ -47,12 +47,12 @@ class ResourcesTests(SynchronousTestCase):
         late = cluster.world.host("late")
         member = cluster.topology.group("s1").members[0]
         for _ in range(2):
-            endpoint = late.seams.network.client(member.address)
+            endpoint = late.environment.network.client(member.address)
             endpoint.connect(Factory.forProtocol(Protocol))
         late.pause()
         cluster.run_for(1)
         late.crash()
         cluster.run_for(1)
-        held = [end.remote for end in cluster.world.network.ends(member.name)]
+        held = [end.remote for end in cluster.world.network.transports(member.name)]
         self.assertEqual(held.count("late"), 2)
-        self.assertIsNone(excess(cluster))
+        self.assertIsNone(find_leak(cluster))

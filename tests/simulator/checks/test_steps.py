@@ -11,11 +11,11 @@ from cartnet.replication.raft.messages import Entry, HardState, RequestVoteReply
 from cartnet.replication.raft.raft import NO_OP
 from cartnet.replication.rpc.raft_messages import encode_message
 from cartnet.replication.storage import journal
-from cartnet.verification.simulator.checks.truth import Truth
-from cartnet.verification.simulator.checks.verdict import Checks
-from cartnet.verification.simulator.checks.votes import Votes
+from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.checks.votes import VoteChecker
 from cartnet.verification.simulator.cluster import SimulatedCluster
-from cartnet.verification.workload.findings import Incorrect, Tally
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 
 
 class StepTests(SynchronousTestCase):
@@ -24,7 +24,7 @@ class StepTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.cluster = SimulatedCluster(seed=2)
         self.tally = Tally()
-        self.checks = Checks(self.cluster, self.tally)
+        self.checks = ClusterChecks(self.cluster, self.tally)
         self.cluster.start()
         self.cluster.run_until_serving()
         self.cluster.run_for(1)
@@ -33,7 +33,7 @@ class StepTests(SynchronousTestCase):
         return self.cluster.replicas[name].raft
 
     def assert_incorrect(self, check: str, seconds: float = 12) -> None:
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.cluster.run_for(seconds)
         self.assertIn(check, caught.exception.check)
 
@@ -44,7 +44,7 @@ class StepTests(SynchronousTestCase):
         self.cluster.start("s1r0")
         self.cluster.run_for(12)
 
-        self.assertIsNone(self.checks.unsettled())
+        self.assertIsNone(self.checks.unconverged())
         for check in ("R1", "R2", "R3", "R4", "R5", "R7", "R8", "S1"):
             made = sum(n for each, n in self.tally.checks.items() if check in each)
             self.assertGreater(made, 0, check)
@@ -55,7 +55,7 @@ class StepTests(SynchronousTestCase):
         follower.term, follower.vote = leader.term, "s1r1"
         follower.become_leader()
 
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.check_step("s1r1")
         self.assertIn("R1", caught.exception.check)
 
@@ -67,7 +67,7 @@ class StepTests(SynchronousTestCase):
         raft.term, raft.vote = raft.term + 1, "s1r1"
         raft.become_leader()
 
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.check_step("s1r1")
         self.assertIn("R4 a leader has all", caught.exception.check)
 
@@ -76,7 +76,7 @@ class StepTests(SynchronousTestCase):
         self.cluster.kill("s1r0")
         candidate, other = self.cluster.replicas["s1r1"], self.raft("s1r2")
         self.cluster.run_until(
-            lambda: other.vote == "s1r1" and not candidate.leads, seconds_max=10
+            lambda: other.vote == "s1r1" and not candidate.is_leader, seconds_max=10
         )
         candidate.gate.inject("pause")
         term = self.raft("s1r1").term
@@ -105,7 +105,7 @@ class StepTests(SynchronousTestCase):
         self.check_step("s1r1")
         raft.log.truncate_after(raft.commit_index - 1)
 
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.check_step("s1r1")
         self.assertEqual(caught.exception.check, "R8 applied <= commit <= last")
 
@@ -117,7 +117,7 @@ class StepTests(SynchronousTestCase):
             raft.applied_index -= 1
             raft.commit_index -= both
 
-            with self.assertRaises(Incorrect) as caught:
+            with self.assertRaises(GuaranteeViolation) as caught:
                 self.check_step("s1r1")
             self.assertEqual(
                 caught.exception.check, "R8 commit and applied index never fall"
@@ -131,20 +131,20 @@ class StepTests(SynchronousTestCase):
         commit_index = journal.last(cursor)[0] + 1
         journal.save(cursor, replace(journal.state(cursor), commit_index=commit_index))
 
-        with self.assertRaises(Incorrect) as caught:
-            self.checks._files["it"].written("it1", disk.generation, file)
+        with self.assertRaises(GuaranteeViolation) as caught:
+            self.checks._files["it"].on_written("it1", disk.generation, file)
         self.assertEqual(
             caught.exception.check, "R8 applied <= commit <= last, in the file"
         )
 
     def test_another_entry(self) -> None:
         """Different entries committed at one index are detected (S3)."""
-        truth = Truth(self.cluster.topology.group("s1"), self.tally)
-        self.assertTrue(truth.commit("s1r0", 1, 1, b"[1]"))
-        self.assertFalse(truth.commit("s1r1", 1, 1, b"[1]"))
+        truth = CommittedLog(self.cluster.topology.group("s1"), self.tally)
+        self.assertTrue(truth.record_commit("s1r0", 1, 1, b"[1]"))
+        self.assertFalse(truth.record_commit("s1r1", 1, 1, b"[1]"))
 
-        with self.assertRaises(Incorrect) as caught:
-            truth.commit("s1r2", 1, 1, b"[2]")
+        with self.assertRaises(GuaranteeViolation) as caught:
+            truth.record_commit("s1r2", 1, 1, b"[2]")
         self.assertIn("S3", caught.exception.check)
 
     def test_other_tables(self) -> None:
@@ -213,11 +213,11 @@ class StepTests(SynchronousTestCase):
         state = journal.state(cursor)
 
         # A new generation makes the checker read the log from its start.
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.write("it1", state.hard_state, 1)
         self.assertIn("R3", caught.exception.check)
 
-        disk.hurt = True
+        disk.damaged = True
         self.write("it1", state.hard_state, 2)
 
     def test_vote_of_a_new_file(self) -> None:
@@ -231,7 +231,7 @@ class StepTests(SynchronousTestCase):
             lambda: files.durable["it1"].generation == 1, seconds_max=5
         )
 
-        with self.assertRaises(Incorrect) as caught:
+        with self.assertRaises(GuaranteeViolation) as caught:
             self.write("it1", HardState(99, "it2"), disk.generation)
         self.assertEqual(
             caught.exception.check,
@@ -241,14 +241,14 @@ class StepTests(SynchronousTestCase):
     def test_two_votes_of_two_files(self) -> None:
         """A second vote in one term is detected even across two files."""
         group = self.cluster.topology.group("it")
-        votes = Votes(group, self.checks._files["it"], self.tally)
+        votes = VoteChecker(group, self.checks._files["it"], self.tally)
         granted = encode_message(RequestVoteReply(99, granted=True))
         self.write("it1", HardState(99, "it0"), 0)
-        votes.hear("it1", "it0", granted)
+        votes.on_delivery("it1", "it0", granted)
         self.write("it1", HardState(99, "it2"), 1)
 
-        with self.assertRaises(Incorrect) as caught:
-            votes.hear("it1", "it2", granted)
+        with self.assertRaises(GuaranteeViolation) as caught:
+            votes.on_delivery("it1", "it2", granted)
         self.assertEqual(
             caught.exception.check, "R7 S2 one vote a term, over all lives and files"
         )
@@ -256,24 +256,26 @@ class StepTests(SynchronousTestCase):
     def test_vote_that_is_not_kept(self) -> None:
         """A vote that is sent before it is on disk is detected (R7)."""
         group = self.cluster.topology.group("it")
-        votes = Votes(group, self.checks._files["it"], self.tally)
+        votes = VoteChecker(group, self.checks._files["it"], self.tally)
 
-        with self.assertRaises(Incorrect) as caught:
-            votes.hear("it1", "it0", encode_message(RequestVoteReply(99, granted=True)))
+        with self.assertRaises(GuaranteeViolation) as caught:
+            votes.on_delivery(
+                "it1", "it0", encode_message(RequestVoteReply(99, granted=True))
+            )
         self.assertEqual(
             caught.exception.check, "R7 S2 a vote is on the disk before it is said"
         )
 
     def check_step(self, name: str) -> None:
-        self.checks.stepped(self.cluster.replicas[name])
+        self.checks.on_step(self.cluster.replicas[name])
 
     def write(self, name: str, new: HardState, generation: int) -> None:
         """Sync a term and vote, and report the write as from disk ``generation``."""
         self.save(name, new)
         (file,) = self.cluster.world.hosts[name].disk.files.values()
-        file.synced()
+        file.mark_synced()
         group = self.cluster.topology.group_of(name).name
-        self.checks._files[group].written(name, generation, file)
+        self.checks._files[group].on_written(name, generation, file)
 
     def save(self, name: str, new: HardState) -> None:
         cursor = self.cluster.cursor(name)

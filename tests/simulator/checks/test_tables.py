@@ -15,19 +15,19 @@ from cartnet.replication.objects.layout import create
 from cartnet.replication.objects.machine import Machine, machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.verification.simulator.checks import tables
-from cartnet.verification.simulator.checks.directory_model import DirectoryBook
-from cartnet.verification.simulator.checks.inventory_model import InventoryBook
-from cartnet.verification.simulator.checks.shard_model import ShardBook
-from cartnet.verification.workload.findings import Incorrect, Tally
+from cartnet.verification.simulator.checks.directory_model import DirectoryModel
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 
 
 class Replayed:
     """A state machine's tables and a reference model, fed with the same log."""
 
-    def __init__(self, machine: Machine, book: Any) -> None:
+    def __init__(self, machine: Machine, model: Any) -> None:
         connection = sqlite3.connect(":memory:", isolation_level=None)
         self.cursor = connection.cursor()
-        self.book = book
+        self.book = model
         self._machine = machine
         self._index = 0
         self._tables = Tables(self.cursor)
@@ -47,8 +47,8 @@ class TablesTests(SynchronousTestCase, abc.ABC):
 
     replayed: Replayed
 
-    def found(self, machine: Machine, book: Any) -> Replayed:
-        self.replayed = Replayed(machine, book)
+    def found(self, machine: Machine, model: Any) -> Replayed:
+        self.replayed = Replayed(machine, model)
         self.addCleanup(self.replayed.cursor.connection.close)
         return self.replayed
 
@@ -63,7 +63,7 @@ class TablesTests(SynchronousTestCase, abc.ABC):
         """Assert that ``check`` passes before ``sql`` is run, and fails after it."""
         self.check()
         self.replayed.cursor.execute(sql)
-        self.assertRaisesRegex(Incorrect, check, self.check)
+        self.assertRaisesRegex(GuaranteeViolation, check, self.check)
 
     def assert_each_incorrect(self, updates: Iterable[str], check: str) -> None:
         """Run :meth:`assert_incorrect` for each update, on fresh tables."""
@@ -77,14 +77,14 @@ class DirectoryTests(TablesTests):
     """Ann's username was assigned to s1, and then requested for s2."""
 
     def setUp(self) -> None:
-        replayed = self.found(machine_for("balancer"), DirectoryBook())
+        replayed = self.found(machine_for("balancer"), DirectoryModel())
         for shard in ("s1", "s2"):
             replayed.apply("assign_shard", username="ann", shard=shard)
 
     @override
     def check(self) -> None:
-        book, cursor = self.replayed.book, self.replayed.cursor
-        tables.check_entry(book, cursor, 3, Tally())
+        model, cursor = self.replayed.book, self.replayed.cursor
+        tables.check_entry(model, cursor, 3, Tally())
 
     def test_home(self) -> None:
         """A shard other than the first one assigned is detected (D3)."""
@@ -95,7 +95,7 @@ class InventoryTests(TablesTests):
     """Two units of A were sold, and ten units of B were added."""
 
     def setUp(self) -> None:
-        replayed = self.found(machine_for("inventory"), InventoryBook())
+        replayed = self.found(machine_for("inventory"), InventoryModel())
         lines = [{"item": "A", "quantity": 2}]
         about = {"group_id": "s", "index": 7, "expected_total": None, "finished": 0}
         replayed.apply("take", lines=lines, **about)
@@ -105,9 +105,9 @@ class InventoryTests(TablesTests):
 
     @override
     def check(self) -> None:
-        book, cursor = self.replayed.book, self.replayed.cursor
-        tables.check_entry(book, cursor, 5, Tally())
-        tables.check_takings(book, cursor, Tally())
+        model, cursor = self.replayed.book, self.replayed.cursor
+        tables.check_entry(model, cursor, 5, Tally())
+        tables.check_allocations(model, cursor, Tally())
 
     def test_stock(self) -> None:
         """Wrong stock is detected even if the operator's changes match it (I1)."""
@@ -137,7 +137,7 @@ class ShardTests(TablesTests):
     """Ann has a pending order for two items."""
 
     def setUp(self) -> None:
-        replayed = self.found(machine_for("shard"), ShardBook())
+        replayed = self.found(machine_for("shard"), ShardModel())
         account = {"username": "ann", "password_hash": "h"}
         replayed.apply("create_account", key="k", **account)
         replayed.apply("open_session", session="s", **account)
@@ -147,9 +147,9 @@ class ShardTests(TablesTests):
 
     @override
     def check(self) -> None:
-        book, cursor = self.replayed.book, self.replayed.cursor
-        tables.check_entry(book, cursor, 6, Tally())
-        tables.check_orders(book, cursor, Tally())
+        model, cursor = self.replayed.book, self.replayed.cursor
+        tables.check_entry(model, cursor, 6, Tally())
+        tables.check_orders(model, cursor, Tally())
 
     def test_account(self) -> None:
         """A wrong password, a wrong key and an extra account are detected (D1)."""
@@ -194,7 +194,7 @@ class ShardTests(TablesTests):
         """A total that is not the sum of the order's lines is detected (O2)."""
         self.place(1001)
 
-        self.assertRaisesRegex(Incorrect, "O2 a total", self.check)
+        self.assertRaisesRegex(GuaranteeViolation, "O2 a total", self.check)
 
     def place(self, total: int) -> None:
         """Place the order with ``total``. Its lines add up to 1000."""

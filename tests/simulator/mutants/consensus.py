@@ -11,12 +11,12 @@ from cartnet.replication.raft.candidate import Candidate
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
 from cartnet.replication.raft.messages import RequestVoteReply
-from cartnet.replication.raft.preference import HandOver
+from cartnet.replication.raft.preference import TransferPolicy
 from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.raft.reads import ConfirmedRead
-from cartnet.replication.replica.bootstrap import Formation
-from cartnet.replication.replica.pending import Reads
+from cartnet.replication.replica.bootstrap import Bootstrap
+from cartnet.replication.replica.pending import PendingReads
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
@@ -25,7 +25,7 @@ def _(replace: Replace) -> None:
     def commit(self: Any) -> None:
         self.raft.commit_through(self.progress[self.raft.name].match_index)
 
-    replace(Leader, "_commit", commit)
+    replace(Leader, "_maybe_commit", commit)
 
 
 @mutant("M3", "entries of earlier terms are committed by counting replicas (3.6.2)")
@@ -34,7 +34,7 @@ def _(replace: Replace) -> None:
         index = self._reached_by_majority(lambda progress: progress.match_index)
         self.raft.commit_through(index)
 
-    replace(Leader, "_commit", commit)
+    replace(Leader, "_maybe_commit", commit)
     # Send entries singly, or the new term's first entry would arrive with the old ones.
     replace(leader, "APPEND_ENTRIES_MAX", 1)
 
@@ -47,9 +47,9 @@ def _(replace: Replace) -> None:
             end = max(sent.previous_index, self.raft.commit_index)
             if end < log.last_index:
                 self.raft.truncate_after(end)
-        former(self, sender, sent)
+        original(self, sender, sent)
 
-    former = replace(Follower, "_append", append)
+    original = replace(Follower, "_handle_append", append)
 
 
 @mutant("M6", "a leader reads its own tables, and asks nobody whether it leads (6.4)")
@@ -71,24 +71,24 @@ def _(replace: Replace) -> None:
 
     def installed(self: Any, sender: str, last_index: int, *more: Any) -> None:
         self.commit_index = min(self.commit_index, last_index - 1)
-        former(self, sender, last_index, *more)
+        original(self, sender, last_index, *more)
 
-    replace(Follower, "_consider_snapshot", consider)
-    replace(Raft, "begins_install", begins)
-    former = replace(Raft, "installed", installed)
+    replace(Follower, "_handle_snapshot", consider)
+    replace(Raft, "begin_install", begins)
+    original = replace(Raft, "finish_install", installed)
 
 
 @mutant("M15", "who is preferred gets every vote, out of date or not")
 def _(replace: Replace) -> None:
     def favouring(name: str) -> None:
-        def consider(voter: Any, sender: str, asked: Any) -> None:
+        def consider(voter: Any, sender: str, request: Any) -> None:
             if sender == voter.voters[0]:
-                asked = msgspec.structs.replace(
-                    asked, last_index=2**62, last_term=voter.log.last_term
+                request = msgspec.structs.replace(
+                    request, last_index=2**62, last_term=voter.log.last_term
                 )
-            former(voter, sender, asked)
+            original(voter, sender, request)
 
-        former = replace(raft, name, consider)
+        original = replace(raft, name, consider)
 
     favouring("consider_pre_vote")
     favouring("consider_vote")
@@ -106,9 +106,9 @@ def _(replace: Replace) -> None:
         if isinstance(message, RequestVoteReply) and voter != self.name:
             self.send(voter, message)
         else:
-            former(self, voter, message)
+            original(self, voter, message)
 
-    former = replace(Raft, "send_when_synced", send)
+    original = replace(Raft, "send_when_synced", send)
 
 
 @mutant("M18", "entries that conflict with the leader's are kept (3.5)")
@@ -124,23 +124,23 @@ def _(replace: Replace) -> None:
                 previous_term=log.term(previous),
                 entries=tuple(fresh),
             )
-        former(self, sender, sent)
+        original(self, sender, sent)
 
-    former = replace(Follower, "_append", append)
+    original = replace(Follower, "_handle_append", append)
 
 
 @mutant("M19", "a leader that hands over drops what is not committed yet")
 def _(replace: Replace) -> None:
     def hand_over(self: Any, voter: str) -> None:
         self.truncate_after(self.commit_index)
-        former(self, voter)
+        original(self, voter)
 
-    former = replace(Raft, "hand_over", hand_over)
+    original = replace(Raft, "transfer_leadership", hand_over)
 
 
 @mutant("M20", "whoever leads never hands over to who is preferred")
 def _(replace: Replace) -> None:
-    replace(HandOver, "target", lambda self, name, heard, progress: None)
+    replace(TransferPolicy, "target", lambda self, name, heard, progress: None)
 
 
 @mutant("M21", "a replica that has stood for election once does not do so again")
@@ -148,25 +148,25 @@ def _(replace: Replace) -> None:
     def campaign(self: Any) -> None:
         if not hasattr(self.raft, "has_stood"):
             self.raft.has_stood = True
-            former(self)
+            original(self)
 
-    former = replace(Follower, "_campaign", campaign)
+    original = replace(Follower, "_campaign", campaign)
 
 
 @mutant("M23", "a replica with an empty file votes and counts at once")
 def _(replace: Replace) -> None:
     def init(self: Any, *args: Any, **named: Any) -> None:
-        former(self, *args, **named)
+        original(self, *args, **named)
         self.admitted = True
 
-    former = replace(Raft, "__init__", init)
-    replace(Raft, "count", lambda self, voter, *, counts: None)
+    original = replace(Raft, "__init__", init)
+    replace(Raft, "set_counted", lambda self, voter, *, counts: None)
 
 
 @mutant("M24", "an old copy of a replica's file is taken for the newest")
 def _(replace: Replace) -> None:
-    replace(Formation, "knows_newer", lambda self, identity: False)
-    replace(Progress, "lacks_what_it_had", lambda self, rejected_index: False)
+    replace(Bootstrap, "has_seen_newer_file", lambda self, identity: False)
+    replace(Progress, "has_lost_entry", lambda self, rejected_index: False)
 
 
 @mutant("M25", "a new leader reads before an entry of its own is committed (6.4)")
@@ -177,17 +177,17 @@ def _(replace: Replace) -> None:
 @mutant("M26", "a read does not wait until what it must see is applied (6.4)")
 def _(replace: Replace) -> None:
     def confirmed(self: Any, ticket: int, read_index: int) -> None:
-        former(self, ticket, 0)
+        original(self, ticket, 0)
 
-    former = replace(Reads, "confirmed", confirmed)
+    original = replace(PendingReads, "on_confirmed", confirmed)
 
 
 @mutant("M56", "a candidate takes a refused vote for a granted one")
 def _(replace: Replace) -> None:
     def answered(self: Any, sender: str, reply: Any) -> None:
-        former(self, sender, msgspec.structs.replace(reply, granted=True))
+        original(self, sender, msgspec.structs.replace(reply, granted=True))
 
-    former = replace(Candidate, "answered", answered)
+    original = replace(Candidate, "on_vote_reply", answered)
 
 
 @mutant("M80", "a leader that hands over puts another entry in place of its last")
@@ -196,9 +196,9 @@ def _(replace: Replace) -> None:
         if self.log.last_index > self.commit_index:
             self.truncate_after(self.log.last_index - 1)
             self.propose([raft.NO_OP])
-        former(self, voter)
+        original(self, voter)
 
-    former = replace(Raft, "hand_over", hand_over)
+    original = replace(Raft, "transfer_leadership", hand_over)
 
 
 @mutant("M81", "a replica takes a smaller commit index than it had")
@@ -211,9 +211,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M82", "a replica votes on a new file before that is let in")
 def _(replace: Replace) -> None:
-    def consider(voter: Any, sender: str, asked: Any) -> None:
+    def consider(voter: Any, sender: str, request: Any) -> None:
         admitted, voter.admitted = voter.admitted, True
-        former(voter, sender, asked)
+        original(voter, sender, request)
         voter.admitted = admitted
 
-    former = replace(raft, "consider_vote", consider)
+    original = replace(raft, "handle_vote", consider)

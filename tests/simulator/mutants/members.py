@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from cartnet.replication.raft.candidate import _Campaign
-from cartnet.replication.raft.configurations import Rosters
+from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.leader import Leader
 from cartnet.replication.raft.quorum import reached_by_majority
 from cartnet.replication.raft.raft import Raft
-from cartnet.replication.replica.reconfiguration import Changing
+from cartnet.replication.replica.reconfiguration import Reconfiguration
 from cartnet.replication.storage import storage
 from tests.simulator.mutants.mutant import Replace, mutant
 
@@ -18,45 +18,47 @@ from tests.simulator.mutants.mutant import Replace, mutant
 def _(replace: Replace) -> None:
     def may_change(self: Any) -> bool:
         is_new = self.leads and self.log.last_index == self.role.first_index
-        return bool(is_new or former.fget(self))
+        return bool(is_new or original.fget(self))
 
-    former = replace(Raft, "may_change", property(may_change))
+    original = replace(Raft, "may_change", property(may_change))
 
 
 @mutant("M121", "a change of the members does not wait for the one before (4.1)")
 def _(replace: Replace) -> None:
     def change(self: Any, command: Any) -> None:
-        former(self, command)
+        original(self, command)
         self.role.changed_index = 0
 
-    former = replace(Raft, "change", change)
+    original = replace(Raft, "propose_change", change)
 
 
 @mutant("M122", "a roster is not in force when it is appended (4.1)")
 def _(replace: Replace) -> None:
     def regroup(self: Any) -> None:
-        former(self)
-        self.voters = self.applied_roster.voters
+        original(self)
+        self.voters = self.applied_configuration.voters
 
-    former = replace(Raft, "regroup", regroup)
+    original = replace(Raft, "switch_configuration", regroup)
 
 
 @mutant("M123", "a roster stays in force though its entry is dropped (4.1)")
 def _(replace: Replace) -> None:
-    replace(Rosters, "truncate_after", lambda self, index: None)
+    replace(ConfigurationHistory, "truncate_after", lambda self, index: None)
 
 
 @mutant("M124", "a restart forgets the rosters that are not applied")
 def _(replace: Replace) -> None:
-    former: Any = replace(storage, "rosters", lambda cursor: former(cursor)[:1])
+    original: Any = replace(
+        storage, "read_configurations", lambda cursor: original(cursor)[:1]
+    )
 
 
 @mutant("M125", "a snapshot brings no roster")
 def _(replace: Replace) -> None:
     def installed(self: Any, leader: str, index: int, term: int, roster: Any) -> None:
-        former(self, leader, index, term, None)
+        original(self, leader, index, term, None)
 
-    former = replace(Raft, "installed", installed)
+    original = replace(Raft, "finish_install", installed)
 
 
 @mutant("M126", "what a replica without a vote has counts towards a commit (4.2.1)")
@@ -79,7 +81,7 @@ def _(replace: Replace) -> None:
 
 @mutant("M128", "a learner never becomes a voter")
 def _(replace: Replace) -> None:
-    replace(Changing, "_promote", lambda self, name, roster: None)
+    replace(Reconfiguration, "_promote", lambda self, name, roster: None)
 
 
 @mutant("M129", "the vote of a replica that is no voter counts")
@@ -87,4 +89,4 @@ def _(replace: Replace) -> None:
     def are_majority(self: Any, names: set[str]) -> bool:
         return 2 * len(names) > len(self.raft.voters)
 
-    replace(_Campaign, "_are_majority", are_majority)
+    replace(_Campaign, "_is_quorum", are_majority)

@@ -21,21 +21,21 @@ class Mutant:
     """
 
     name: str
-    broken: str
-    put: Callable[[Replace], None]
+    description: str
+    install: Callable[[Replace], None]
 
     @contextmanager
-    def alive(self) -> Iterator[None]:
+    def applied(self) -> Iterator[None]:
         """Apply the mutant until the context exits. Apply only one at a time."""
         with ExitStack() as restored:
 
             def replace(owner: Any, attribute: str, replacement: Any) -> Any:
-                former = vars(owner)[attribute]
-                restored.callback(setattr, owner, attribute, former)
+                original = vars(owner)[attribute]
+                restored.callback(setattr, owner, attribute, original)
                 setattr(owner, attribute, replacement)
-                return former
+                return original
 
-            self.put(replace)
+            self.install(replace)
             yield
 
 
@@ -43,11 +43,11 @@ MUTANTS: dict[str, Mutant] = {}
 """All defined mutants, by name."""
 
 
-def mutant(name: str, broken: str) -> Callable[[Callable[[Replace], None]], None]:
+def mutant(name: str, description: str) -> Callable[[Callable[[Replace], None]], None]:
     """Return a decorator that registers a function as a mutant's installer."""
 
-    def define(put: Callable[[Replace], None]) -> None:
+    def define(install: Callable[[Replace], None]) -> None:
         assert name not in MUTANTS, f"there are two {name}"
-        MUTANTS[name] = Mutant(name, broken, put)
+        MUTANTS[name] = Mutant(name, description, install)
 
     return define

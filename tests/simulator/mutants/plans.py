@@ -10,7 +10,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from cartnet.config.shop import Terms
-from cartnet.verification.simulator.disk import Speed
+from cartnet.verification.simulator.disk import DiskSpeed
 from tests.simulator.mutants import scripts
 from tests.simulator.profiles import Profile, random_faults, scripted
 
@@ -31,7 +31,7 @@ class Plan:
 
 SINGLE = {"lb": 1, "s1": 1, "it": 1}
 TWO_SHARDS = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
-SLOW_DISK = Speed(job=0.000_3, sync=0.02)
+SLOW_DISK = DiskSpeed(job=0.000_3, sync=0.02)
 HOLD = Terms(payment_seconds=2)
 
 PROFILES: dict[str, Profile] = {

@@ -14,10 +14,10 @@ from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.task import deferLater
 
 from cartnet.base import versions
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.replication.raft.raft import Raft
 from cartnet.verification.simulator.faults.disks import WRITES
-from cartnet.verification.simulator.faults.replays import Replays
+from cartnet.verification.simulator.faults.replays import ReplayFaults
 from cartnet.verification.simulator.faults.victims import Victims
 from tests.simulator.profiles import NotReached, ScriptedRun
 
@@ -45,7 +45,11 @@ def _leader(run: ScriptedRun, other_than: str | None = None) -> str:
 
 
 def _others(run: ScriptedRun, name: str) -> list[str]:
-    return [each for each in run.cluster.roster(SHARD).members if each != name]
+    return [
+        each
+        for each in run.cluster.committed_configuration(SHARD).members
+        if each != name
+    ]
 
 
 def _follower(run: ScriptedRun) -> str:
@@ -103,11 +107,11 @@ def _cut_at_message(
     run.wait(f"{source} writes {part!r}", lambda: cut not in hooks)
 
 
-def _give_up_calls(run: ScriptedRun) -> None:
+def _abandon_calls(run: ScriptedRun) -> None:
     """Let the customers' current calls time out, without retries."""
-    run.crowd.stop()
-    for device in run.crowd.devices:
-        device.patience = 0.0
+    run.workload.stop()
+    for device in run.workload.devices:
+        device.retry_probability = 0.0
     run.cluster.run_for(6)
 
 
@@ -126,8 +130,10 @@ def _damage_follower(run: ScriptedRun, table: str, assignment: str) -> None:
     cluster.start(name)
 
 
-def _ask(run: ScriptedRun, leader: str, call: str, **args: str) -> None:
-    run.cluster.ask(leader, call, **args).addErrback(lambda f: f.trap(Refused))
+def _request(run: ScriptedRun, leader: str, call: str, **args: str) -> None:
+    run.cluster.call_as_operator(leader, call, **args).addErrback(
+        lambda f: f.trap(ApiError)
+    )
 
 
 def _ready_leader(run: ScriptedRun) -> str:
@@ -139,26 +145,32 @@ def _ready_leader(run: ScriptedRun) -> str:
 
 def _add_replica(run: ScriptedRun, leader: str) -> str:
     """Start a new replica, and ask the leader to add it."""
-    member = run.cluster.provide(SHARD)
+    member = run.cluster.add_host(SHARD)
     run.cluster.start(member.name)
-    _ask(run, leader, "add_replica", name=member.name, address=member.address)
+    _request(run, leader, "add_replica", name=member.name, address=member.address)
     return member.name
 
 
 def _add_voter(run: ScriptedRun) -> str:
     name = _add_replica(run, _ready_leader(run))
-    run.wait(f"{name} votes", lambda: name in run.cluster.roster(SHARD).voters)
+    run.wait(
+        f"{name} votes",
+        lambda: name in run.cluster.committed_configuration(SHARD).voters,
+    )
     return name
 
 
 def _log_removal_alone(run: ScriptedRun, leader: str, name: str) -> None:
     """Cut the leader off, and have it sync a removal that no follower receives."""
-    raft, committed = _raft(run, leader), run.cluster.roster(SHARD).index
+    raft, committed = (
+        _raft(run, leader),
+        run.cluster.committed_configuration(SHARD).index,
+    )
     run.cluster.world.network.partition([leader], _others(run, leader))
-    _ask(run, leader, "remove_replica", name=name)
+    _request(run, leader, "remove_replica", name=name)
     run.wait(
         "the removal is synced",
-        lambda: committed < raft.rosters.latest.index <= raft.synced_index,
+        lambda: committed < raft.configurations.latest.index <= raft.synced_index,
     )
 
 
@@ -172,7 +184,7 @@ def _return_by_snapshot(run: ScriptedRun, name: str) -> None:
 
 def _depose_preferred(run: ScriptedRun) -> str:
     """Have the preferred replica follow another leader; return its name."""
-    preferred, other, _ = run.cluster.roster(SHARD).members
+    preferred, other, _ = run.cluster.committed_configuration(SHARD).members
     if _leader(run) == preferred:
         run.cluster.replicas[preferred].transfer(other)
     _commit_beyond(run, preferred, _raft(run, _leader(run, preferred)).commit_index)
@@ -211,7 +223,7 @@ def depose_leader_with_replicated_entry(run: ScriptedRun) -> None:
     """A leader steps down without learning that its followers have its last entry."""
     run.open_shop()
     former = _cut_until_append(run, both_ways=False)
-    run.wait("it steps down", lambda: not _raft(run, former).leads)
+    run.wait("it steps down", lambda: not _raft(run, former).is_leader)
     _leader(run, other_than=former)
 
 
@@ -251,7 +263,9 @@ def separate_all_twice(run: ScriptedRun) -> None:
     for _ in range(2):
         network.heal()
         run.cluster.run_for(2)
-        network.partition(*([name] for name in run.cluster.roster(SHARD).members))
+        network.partition(
+            *([name] for name in run.cluster.committed_configuration(SHARD).members)
+        )
         run.cluster.run_for(2)
         run.wait("nobody leads", lambda: run.cluster.leader(SHARD) is None)
 
@@ -291,7 +305,7 @@ def catch_up_by_snapshot(run: ScriptedRun) -> None:
 def replay_snapshot(run: ScriptedRun) -> None:
     """A follower receives a snapshot again after it has committed later entries."""
     cluster = run.cluster
-    replays = Replays(Victims(cluster, cluster.random("script"), SHARD))
+    replays = ReplayFaults(Victims(cluster, cluster.random("script"), SHARD))
     catch_up_by_snapshot(run)
     run.wait(
         "a snapshot is installed",
@@ -344,7 +358,7 @@ def elect_with_empty_disk(run: ScriptedRun) -> None:
     """A follower loses its disk; elections come before and after it is admitted."""
     run.open_shop()
     cluster, name = run.cluster, _follower(run)
-    members = cluster.roster(SHARD).members
+    members = cluster.committed_configuration(SHARD).members
     log = _raft(run, _leader(run)).log
     run.wait("the log is compacted", lambda: log.base_index > 0)
     cluster.kill(*members)
@@ -352,7 +366,7 @@ def elect_with_empty_disk(run: ScriptedRun) -> None:
     cluster.start(*members)
     _leader(run)
     # Some mutants never admit it. The liveness checks report that.
-    if run.run_until(lambda: cluster.all_count(SHARD), 3):
+    if run.run_until(lambda: cluster.is_fully_joined(SHARD), 3):
         cluster.kill(_leader(run))
 
 
@@ -381,7 +395,7 @@ def lose_checkout_request(run: ScriptedRun) -> None:
     run.open_shop()
     leader = _leader(run)
     _cut_at_message(run, leader, b'"take"', lost=(leader, INVENTORY))
-    _give_up_calls(run)
+    _abandon_calls(run)
     run.cluster.kill(leader)
 
 
@@ -393,7 +407,7 @@ def lose_checkout_decision(run: ScriptedRun) -> None:
     run.open_shop()
     leader = _leader(run)
     _cut_at_message(run, INVENTORY, b'"taken"', lost=(INVENTORY, leader))
-    _give_up_calls(run)
+    _abandon_calls(run)
     run.cluster.kill(leader)
 
 
@@ -402,32 +416,34 @@ def crash_shard_before_reply(run: ScriptedRun) -> None:
     run.open_shop()
     _cut_until_append(run, both_ways=False)
     run.cluster.run_for(0.05)
-    run.cluster.kill(*run.cluster.roster(SHARD).members)
-    _give_up_calls(run)
+    run.cluster.kill(*run.cluster.committed_configuration(SHARD).members)
+    _abandon_calls(run)
 
 
 def race_for_usernames(run: ScriptedRun) -> None:
     """Two customers register each of several usernames at the same moment."""
     run.open_idle_shop()
     calls = [
-        device.do(
+        device.call(
             name,
             "create_account",
             {"username": name, "password": f"password of {device.name}"},
-            key=device.key(),
+            key=device.new_key(),
             anonymous=True,
         )
         for name in (f"contested{number}" for number in range(8))
-        for device in run.crowd.devices[:2]
+        for device in run.workload.devices[:2]
     ]
-    run.cluster.do(gatherResults([Deferred.fromCoroutine(call) for call in calls]))
+    run.cluster.run_until_complete(
+        gatherResults([Deferred.fromCoroutine(call) for call in calls])
+    )
 
 
 def leave_order_unpaid(run: ScriptedRun) -> None:
     """The last thing that any customer does is an order that is never paid."""
     run.open_idle_shop()
     run.call("add_to_cart", item="A", quantity=1)
-    if run.call("checkout").answer["status"] != "unpaid":
+    if run.call("checkout").response["status"] != "unpaid":
         raise NotReached("an unpaid order")
 
 
@@ -448,17 +464,19 @@ def shop_during_checkout(run: ScriptedRun) -> None:
     run.open_idle_shop()
     run.call("add_to_cart", item="A", quantity=1)
     run.cluster.world.hosts[INVENTORY].disk.stall(0.5)
-    device = run.crowd.devices[0]
+    device = run.workload.devices[0]
     checkout = Deferred.fromCoroutine(
-        device.do(device.user, "checkout", key=device.key())
+        device.call(device.user, "checkout", key=device.new_key())
     )
     run.cluster.run_for(0.1)
     if checkout.called:
         raise NotReached("an undecided checkout")
     run.call("add_to_cart", item="A", quantity=2)
-    run.cluster.do(checkout)
+    run.cluster.run_until_complete(checkout)
     run.call("checkout")
-    run.cluster.do(device.do(device.user, "list_orders", {"limit": 1000}))
+    run.cluster.run_until_complete(
+        device.call(device.user, "list_orders", {"limit": 1000})
+    )
 
 
 def check_out_at_wrong_total(run: ScriptedRun) -> None:
@@ -472,15 +490,15 @@ def repeat_refused_call(run: ScriptedRun) -> None:
     """A customer repeats a refused call with the same key."""
     run.open_idle_shop()
     operation = run.call("add_to_cart", item="unknown", quantity=1)
-    if operation.ending != "refused":
+    if operation.outcome != "refused":
         raise NotReached("a refusal")
-    run.cluster.do(run.crowd.devices[0].ask_again(operation))
+    run.cluster.run_until_complete(run.workload.devices[0].repeat_call(operation))
 
 
 def take_out_too_much_stock(run: ScriptedRun) -> None:
     """The operator lowers an item's stock by more than there is."""
     run.open_idle_shop()
-    run.cluster.do(run.crowd.operator.change_stock("A", -11))
+    run.cluster.run_until_complete(run.workload.operator.change_stock("A", -11))
 
 
 def log_in_before_operator_exists(run: ScriptedRun) -> None:
@@ -488,9 +506,9 @@ def log_in_before_operator_exists(run: ScriptedRun) -> None:
     host = run.cluster.world.hosts[INVENTORY]
 
     def slowly(*call: Any) -> Any:
-        return deferLater(host.seams.clock, 0.5, *call)
+        return deferLater(host.environment.clock, 0.5, *call)
 
-    host.seams = replace(host.seams, in_thread=slowly)
+    host.environment = replace(host.environment, in_thread=slowly)
     run.open_shop()
 
 
@@ -502,13 +520,13 @@ def change_members_too_early(run: ScriptedRun) -> None:
     run.open_shop()
     former, successor = _leader(run), _follower(run)
     run.cluster.replicas[former].transfer(successor)
-    run.wait("an election is won", lambda: _raft(run, successor).leads)
+    run.wait("an election is won", lambda: _raft(run, successor).is_leader)
     name = _add_replica(run, successor)
     added = run.cluster.topology.member(name)
     run.cluster.run_for(0.3)  # A leader removes nobody until its peers have replied.
     leader = _ready_leader(run)
-    _ask(run, leader, "remove_replica", name=former)
-    _ask(run, leader, "add_replica", name=added.name, address=added.address)
+    _request(run, leader, "remove_replica", name=former)
+    _request(run, leader, "add_replica", name=added.name, address=added.address)
 
 
 def leave_leader_with_learner(run: ScriptedRun) -> None:
@@ -517,7 +535,9 @@ def leave_leader_with_learner(run: ScriptedRun) -> None:
     leader = _ready_leader(run)
     voters = _others(run, leader)
     name = _add_replica(run, leader)
-    run.wait("a learner", lambda: name in run.cluster.roster(SHARD).learners)
+    run.wait(
+        "a learner", lambda: name in run.cluster.committed_configuration(SHARD).learners
+    )
     run.cluster.world.network.partition([leader], voters)
 
 
@@ -547,8 +567,11 @@ def remove_leader_with_slow_follower(run: ScriptedRun) -> None:
     run.open_shop()
     leader = _ready_leader(run)
     run.cluster.world.hosts[_follower(run)].disk.stall(0.5)
-    _ask(run, leader, "remove_replica", name=leader)
-    run.wait("it is removed", lambda: leader not in run.cluster.roster(SHARD).members)
+    _request(run, leader, "remove_replica", name=leader)
+    run.wait(
+        "it is removed",
+        lambda: leader not in run.cluster.committed_configuration(SHARD).members,
+    )
 
 
 def campaign_after_own_removal(run: ScriptedRun) -> None:
@@ -567,8 +590,8 @@ def campaign_after_own_removal(run: ScriptedRun) -> None:
 
 def lead_old_followers(run: ScriptedRun) -> None:
     """The shard's leader has the new release, and its followers have the old one."""
-    preferred, *others = run.cluster.roster(SHARD).members
-    run.cluster.behind.update(others)
+    preferred, *others = run.cluster.committed_configuration(SHARD).members
+    run.cluster.old_hosts.update(others)
     run.open_shop()
     run.wait("the new release leads", lambda: run.cluster.leader(SHARD) == preferred)
 
@@ -580,5 +603,5 @@ def return_with_old_release(run: ScriptedRun) -> None:
     run.wait("the upgrade", lambda: cluster.replicas[name].version == versions.NEWEST)
     cluster.kill(name)
     cluster.world.hosts[name].disk.wipe()
-    cluster.behind.add(name)
+    cluster.old_hosts.add(name)
     cluster.start(name)

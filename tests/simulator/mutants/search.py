@@ -8,7 +8,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from cartnet.verification.simulator.run import Outcome
+from cartnet.verification.simulator.run import RunResult
 from tests.simulator.mutants import (
     consensus,
     members,
@@ -40,7 +40,7 @@ class Result:
     caught: Counter[str] = field(default_factory=Counter)
     unexpected: Counter[str] = field(default_factory=Counter)
 
-    def add(self, outcome: Outcome) -> None:
+    def add(self, outcome: RunResult) -> None:
         self.seeds += 1
         if outcome.status:
             check = _failed_check(outcome)
@@ -55,12 +55,12 @@ class Result:
         )
 
 
-def run(name: str, seed: int, former: Path) -> Outcome:
+def run(name: str, seed: int, former: Path) -> RunResult:
     """Run a mutant's profile once, with the mutant applied.
 
     :param former: the source of the release that upgrades start from.
     """
-    with MUTANTS[name].alive():
+    with MUTANTS[name].applied():
         outcome = PROFILES[PLANS[name].profile].run(seed, former)
     gc.collect()  # Unhandled errors of this run must not be logged during another.
     return outcome
@@ -82,8 +82,8 @@ def measure(name: str, former: Path, seeds: Iterable[int]) -> Result:
     return result
 
 
-def _failed_check(outcome: Outcome) -> str:
+def _failed_check(outcome: RunResult) -> str:
     """Return the name of the check that failed, or the last line of a traceback."""
     if outcome.status == 127:
-        return f"crash: {outcome.told.splitlines()[-1]}"
-    return outcome.told.partition(": ")[0]
+        return f"crash: {outcome.error.splitlines()[-1]}"
+    return outcome.error.partition(": ")[0]

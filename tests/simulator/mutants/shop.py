@@ -25,13 +25,13 @@ changed = msgspec.structs.replace
 @mutant("M8", "a checkout whose decision is asked for again is taken again")
 def _(replace: Replace) -> None:
     def decided(tables: Any, group_id: str, order_index: int) -> Any:
-        decision = former(tables, group_id, order_index)
-        if isinstance(decision, allocation.Taken):
+        decision = original(tables, group_id, order_index)
+        if isinstance(decision, allocation.Allocated):
             sold = [(line.item, line.quantity) for line in decision.lines]
             catalogue.sell(tables, catalogue.revision(tables), sold)
         return decision
 
-    former = replace(allocation, "_decided", decided)
+    original = replace(allocation, "_stored_decision", decided)
 
 
 @mutant("M9", "log time is what the replica's own clock has when it applies an entry")
@@ -39,15 +39,15 @@ def _(replace: Replace) -> None:
     clock = count()
 
     def advance(tables: Any, stamped: int) -> Any:
-        return former(tables, stamped + next(clock) // 50)
+        return original(tables, stamped + next(clock) // 50)
 
-    former = replace(group, "advance", advance)
+    original = replace(group, "advance", advance)
 
 
 @mutant("M10", "the operator may take out more than there is: stock falls below zero")
 def _(replace: Replace) -> None:
     def set_stock(tables: Any, index: int, item: Any, stock: int) -> None:
-        old = tables.get(state.Item, item.id)
+        old = tables.get(state.ItemRow, item.id)
         put_in = old.operator_changes + stock - old.stock
         new = changed(old, stock=stock, operator_changes=put_in, revision=index)
         catalogue._write(tables, new)
@@ -58,31 +58,31 @@ def _(replace: Replace) -> None:
 @mutant("M12", "a second claim of a username moves its home")
 def _(replace: Replace) -> None:
     def assign(tables: Any, command: Any) -> Any:
-        tables.remove(state.Home(command.username, ""))
-        return former(tables, command)
+        tables.remove(state.ShardAssignmentRow(command.username, ""))
+        return original(tables, command)
 
-    former = replace(directory, "_assign", assign)
+    original = replace(directory, "_assign", assign)
 
 
 @mutant("M30", "an account is made anew where there is one: the last password counts")
 def _(replace: Replace) -> None:
     def create(tables: Any, now: int, command: Any) -> Any:
-        tables.remove(state.Account(command.username, "", None, 0))
-        former(tables, now, command)
+        tables.remove(state.AccountRow(command.username, "", None, 0))
+        original(tables, now, command)
         return AccountCreated(command.username)
 
-    former = replace(accounts, "create_account", create)
+    original = replace(accounts, "create_account", create)
 
 
 @mutant("M31", "keys are forgotten at once")
 def _(replace: Replace) -> None:
-    replace(idempotency, "recall", lambda tables, keyed, now: None)
+    replace(idempotency, "find_outcome", lambda tables, keyed, now: None)
 
 
 @mutant("M32", "what a removal takes out of stock is not in the books")
 def _(replace: Replace) -> None:
     def remove(tables: Any, index: int, item: str) -> None:
-        old = tables.get(state.Item, item)
+        old = tables.get(state.ItemRow, item)
         catalogue._write(tables, changed(old, removed=1, revision=index, stock=0))
 
     replace(catalogue, "remove", remove)
@@ -91,17 +91,17 @@ def _(replace: Replace) -> None:
 @mutant("M33", "a checkout is taken at any price, whatever its user has confirmed")
 def _(replace: Replace) -> None:
     def judge(tables: Any, now: int, take: Any) -> Any:
-        return former(tables, now, changed(take, expected_total=None))
+        return original(tables, now, changed(take, expected_total=None))
 
-    former = replace(allocation, "_judge", judge)
+    original = replace(allocation, "_evaluate", judge)
 
 
 @mutant("M34", "a cart is written to while its checkout is not decided")
 def _(replace: Replace) -> None:
     def with_quantity(cart: Any, index: int, item: str, quantity: int) -> Any:
-        return former(changed(cart, pending=None), index, item, quantity)
+        return original(changed(cart, pending=None), index, item, quantity)
 
-    former = replace(carts, "with_quantity", with_quantity)
+    original = replace(carts, "with_quantity", with_quantity)
 
 
 @mutant("M35", "a placed order leaves its lines in the cart")
@@ -122,16 +122,16 @@ def _(replace: Replace) -> None:
 @mutant("M38", "orders are shown without their last line")
 def _(replace: Replace) -> None:
     def shown(*args: Any) -> Any:
-        found = former(*args)
+        found = original(*args)
         return changed(found, lines=found.lines[:-1])
 
-    former = replace(orders, "shown", shown)
+    original = replace(orders, "to_response", shown)
 
 
 @mutant("M39", "log time goes back where a leader's clock is behind")
 def _(replace: Replace) -> None:
     def advance(tables: Any, stamped: int) -> Any:
-        tables.put(changed(tables.get(state.Group, 1), log_time=stamped))
+        tables.put(changed(tables.get(state.GroupRow, 1), log_time=stamped))
         return stamped, False
 
     replace(group, "advance", advance)
@@ -140,27 +140,27 @@ def _(replace: Replace) -> None:
 @mutant("M58", "a total is not that of its lines")
 def _(replace: Replace) -> None:
     def judge(tables: Any, now: int, take: Any) -> Any:
-        decision = former(tables, now, take)
-        if isinstance(decision, allocation.Taken):
+        decision = original(tables, now, take)
+        if isinstance(decision, allocation.Allocated):
             return changed(decision, total=decision.total + 1)
         return decision
 
-    former = replace(allocation, "_judge", judge)
+    original = replace(allocation, "_evaluate", judge)
 
 
 @mutant("M59", "a line of nothing stays in its cart")
 def _(replace: Replace) -> None:
     def find(tables: Any, username: str) -> Any:
-        cart = former(tables, username)
-        return changed(cart, lines=cart.lines or (state.CartLine("i1", 0, 0),))
+        cart = original(tables, username)
+        return changed(cart, lines=cart.lines or (state.CartLineRow("i1", 0, 0),))
 
-    former = replace(carts, "find", find)
+    original = replace(carts, "find", find)
 
 
 @mutant("M60", "a placed order begins the versions of its cart anew")
 def _(replace: Replace) -> None:
     def empty(tables: Any, username: str) -> None:
-        tables.put(state.Cart(username, 1))
+        tables.put(state.CartRow(username, 1))
 
     replace(carts, "empty", empty)
 
@@ -168,21 +168,21 @@ def _(replace: Replace) -> None:
 @mutant("M71", "lists of orders begin with the oldest")
 def _(replace: Replace) -> None:
     def listing(*args: Any) -> Any:
-        found = former(*args)
+        found = original(*args)
         return changed(found, orders=found.orders[::-1])
 
-    former = replace(orders, "listing", listing)
+    original = replace(orders, "list_page", listing)
 
 
 @mutant("M72", "a key is answered for, whatever its arguments are now")
 def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
-        key = tables.get(state.Key, (keyed.username, keyed.key))
+        key = tables.get(state.IdempotencyKeyRow, (keyed.username, keyed.key))
         if key is not None:
             keyed = changed(keyed, call=key.call, arguments=key.arguments)
-        return former(tables, keyed, now)
+        return original(tables, keyed, now)
 
-    former = replace(idempotency, "recall", recall)
+    original = replace(idempotency, "find_outcome", recall)
 
 
 @mutant("M73", "a session that was ended goes on")
@@ -193,35 +193,35 @@ def _(replace: Replace) -> None:
 @mutant("M67", "a call that was refused is answered with success when it is repeated")
 def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
-        recalled = former(tables, keyed, now)
-        if isinstance(recalled, idempotency.Remembered):
+        recalled = original(tables, keyed, now)
+        if isinstance(recalled, idempotency.StoredOutcome):
             return changed(recalled, refusal=None)
         return recalled
 
-    former = replace(idempotency, "recall", recall)
+    original = replace(idempotency, "find_outcome", recall)
 
 
 @mutant("M77", "what is sold leaves stock with the log's next entry")
 def _(replace: Replace) -> None:
     def sell(tables: Any, index: int, lines: Any) -> None:
-        former(tables, index, [(item, 0) for item, _ in lines])
+        original(tables, index, [(item, 0) for item, _ in lines])
         tables.notes["sold"] = lines
 
     def apply(self: Any, tables: Any, index: int, payload: Any) -> Any:
         for item, quantity in tables.notes.pop("sold", ()):
-            old = tables.get(state.Item, item)
+            old = tables.get(state.ItemRow, item)
             tables.put(changed(old, stock=old.stock - quantity))
         return applied(self, tables, index, payload)
 
-    former = replace(catalogue, "sell", sell)
+    original = replace(catalogue, "sell", sell)
     applied = replace(inventory.InventoryMachine, "apply", apply)
 
 
 @mutant("M78", "an item whose quantity changes goes to the end of its cart")
 def _(replace: Replace) -> None:
     def with_quantity(cart: Any, index: int, item: str, quantity: int) -> Any:
-        found = former(cart, index, item, quantity)
-        if not isinstance(found, state.Cart):
+        found = original(cart, index, item, quantity)
+        if not isinstance(found, state.CartRow):
             return found
         rest = [line for line in found.lines if line.item != item]
         moved = [
@@ -231,20 +231,20 @@ def _(replace: Replace) -> None:
         ]
         return changed(found, lines=(*rest, *moved))
 
-    former = replace(carts, "with_quantity", with_quantity)
+    original = replace(carts, "with_quantity", with_quantity)
 
 
 @mutant("M79", "an order that is placed puts up the prices of those before it")
 def _(replace: Replace) -> None:
     def place(tables: Any, *args: Any) -> Any:
-        for old in tables.select(state.Order, "placed_at IS NOT NULL"):
+        for old in tables.select(state.OrderRow, "placed_at IS NOT NULL"):
             dearer = [changed(line, price=line.price + 1) for line in old.lines]
             tables.put(changed(old, lines=tuple(dearer)))
-        return former(tables, *args)
+        return original(tables, *args)
 
-    former = replace(orders, "place", place)
+    original = replace(orders, "place", place)
 
 
 @mutant("M105", "a catalogue that comes in as a whole counts without its last part")
 def _(replace: Replace) -> None:
-    former = replace(imports, "_items_of", lambda staged: former(staged[:-1]))
+    original = replace(imports, "_items_of", lambda staged: original(staged[:-1]))

@@ -14,31 +14,31 @@ from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.replica.driver import Driver
 from cartnet.replication.storage import digest, journal, owner, schema, storage
-from cartnet.replication.storage.digest import Comparison
+from cartnet.replication.storage.digest import ScrubResult
 from cartnet.replication.storage.storage import Storage
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.replication.storage.transaction import Writer, WriterJob
+from cartnet.replication.storage.transaction import WriterJob, WriterState
 from cartnet.shop.machines import idempotency
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-class Unheeding:
+class CommitErrorSwallower:
     """Wraps a connection or cursor, and swallows the errors of failed commits."""
 
-    def __init__(self, behind: Any) -> None:
-        self._behind = behind
+    def __init__(self, wrapped: Any) -> None:
+        self._wrapped = wrapped
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._behind, name)
+        return getattr(self._wrapped, name)
 
-    def cursor(self) -> Unheeding:
-        return Unheeding(self._behind.cursor())
+    def cursor(self) -> CommitErrorSwallower:
+        return CommitErrorSwallower(self._wrapped.cursor())
 
     def execute(self, sql: str, *parameters: Any) -> Any:
         try:
-            return self._behind.execute(sql, *parameters)
+            return self._wrapped.execute(sql, *parameters)
         except (sqlite3.OperationalError, SyncFailed):
-            if self._behind.connection.in_transaction:
+            if self._wrapped.connection.in_transaction:
                 raise
             return self
 
@@ -47,21 +47,21 @@ class Unheeding:
 def _(replace: Replace) -> None:
     def save(cursor: Any, new: Any) -> None:
         blank = msgspec.structs.replace(new.hard_state, vote=None)
-        former(cursor, changed(new, hard_state=blank))
+        original(cursor, changed(new, hard_state=blank))
 
-    former = replace(journal, "save", save)
+    original = replace(journal, "save", save)
 
 
 @mutant("M5", "a restart applies the last entry once more")
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
-        recovered, cursor = former(self, writer), writer.cursor
+        recovered, cursor = original(self, writer), writer.cursor
         again = max(recovered.base_index, recovered.applied_index - 1)
         journal.save(cursor, changed(journal.state(cursor), applied_index=again))
         writer.applied_index = again
         return changed(recovered, applied_index=again)
 
-    former = replace(Storage, "_recover", recover)
+    original = replace(Storage, "_recover", recover)
 
 
 @mutant("M7", "the keys that were used are in no snapshot and in no digest")
@@ -73,39 +73,39 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def write(self: Any, cursor: Any, changes: Any) -> None:
         with contextlib.suppress(sqlite3.Error):
-            former(self, cursor, changes)
+            original(self, cursor, changes)
 
-    former = replace(Tables, "write", write)
+    original = replace(Tables, "write", write)
 
 
 @mutant("M14", "nothing is synced")
 def _(replace: Replace) -> None:
     def synchronize(self: Any, cursor: Any, sync: bool) -> None:
-        former(self, cursor, False)
+        original(self, cursor, False)
 
-    former = replace(Writer, "synchronize", synchronize)
+    original = replace(WriterState, "set_synchronous", synchronize)
 
 
 @mutant("M27", "the checksums of log entries are not looked at")
 def _(replace: Replace) -> None:
     def entry(row: Any) -> Any:
         index, term, command, _ = row
-        return former((index, term, command, journal.checksum(index, term, command)))
+        return original((index, term, command, journal.checksum(index, term, command)))
 
-    former = replace(journal, "_checked", entry)
+    original = replace(journal, "_verify_row", entry)
 
 
 @mutant("M28", "tables that differ from their digest are believed")
 def _(replace: Replace) -> None:
-    replace(Comparison, "difference", property(lambda self: None))
+    replace(ScrubResult, "difference", property(lambda self: None))
 
 
 @mutant("M57", "a commit that fails is taken for done")
 def _(replace: Replace) -> None:
     def call(self: Any, connection: Any) -> Any:
-        return former(self, Unheeding(connection))
+        return original(self, CommitErrorSwallower(connection))
 
-    former = replace(WriterJob, "__call__", call)
+    original = replace(WriterJob, "__call__", call)
 
 
 @mutant("M63", "what is appended to the log is not synced")
@@ -113,9 +113,9 @@ def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
         # Write's constructor would reject this combination.
         msgspec.structs.force_setattr(write, "sync", write.sync and not write.entries)
-        return former(self, write)
+        return original(self, write)
 
-    former = replace(Storage, "write", write)
+    original = replace(Storage, "write", write)
 
 
 @mutant("M64", "a replica that has lost a file keeps no votes in the next")
@@ -126,13 +126,13 @@ def _(replace: Replace) -> None:
         try:
             meta = owner.read(cursor)
         except sqlite3.OperationalError:
-            return former(cursor, new)  # The file is still being created.
+            return original(cursor, new)  # The file is still being created.
         if first.setdefault(meta["replica"], meta["file_id"]) != meta["file_id"]:
             blank = msgspec.structs.replace(new.hard_state, vote=None)
             new = changed(new, hard_state=blank)
-        return former(cursor, new)
+        return original(cursor, new)
 
-    former = replace(journal, "save", save)
+    original = replace(journal, "save", save)
 
 
 @mutant("M65", "compacting the log asks for a table that is not there")
@@ -146,29 +146,29 @@ def _(replace: Replace) -> None:
 @mutant("M66", "a file that was started on before is taken for a damaged one")
 def _(replace: Replace) -> None:
     def count_start(cursor: Any) -> int:
-        starts: int = former(cursor)
+        starts: int = original(cursor)
         if starts > 1:
             raise journal.Damaged("started on before")
         return starts
 
-    former = replace(owner, "count_start", count_start)
+    original = replace(owner, "count_start", count_start)
 
 
 @mutant("M89", "what is not in memory is taken for what never was")
 def _(replace: Replace) -> None:
     def read(self: Any, kind: type, key: Any) -> Any:
         always = LAYOUTS[kind].always  # No replica could start without these rows.
-        return former(self, kind, key) if always else None
+        return original(self, kind, key) if always else None
 
-    former = replace(Tables, "_read", read)
+    original = replace(Tables, "_read", read)
 
 
 @mutant("M90", "the index in the file runs ahead of the tables there")
 def _(replace: Replace) -> None:
     def save(cursor: Any, new: Any) -> None:
-        former(cursor, changed(new, applied_index=new.commit_index))
+        original(cursor, changed(new, applied_index=new.commit_index))
 
-    former = replace(journal, "save", save)
+    original = replace(journal, "save", save)
 
 
 @mutant("M91", "a query sees tables that are behind what was applied")
@@ -181,9 +181,9 @@ def _(replace: Replace) -> None:
     def recall(tables: Any, keyed: Any, now: int) -> Any:
         if tables.generation and keyed.username not in tables.keys_used:
             return None
-        return former(tables, keyed, now)
+        return original(tables, keyed, now)
 
-    former = replace(idempotency, "recall", recall)
+    original = replace(idempotency, "find_outcome", recall)
 
 
 @mutant("M111", "the tables of a recorded digest have one entry more than it says")
@@ -192,54 +192,54 @@ def _(replace: Replace) -> None:
         return index % 8 == 1
 
     def take(self: Any) -> Any:
-        flush = former(self)
+        flush = original(self)
         return msgspec.structs.replace(flush, index=flush.index - flush.records)
 
-    replace(digest, "due", due)
-    former = replace(Writer, "take", take)
+    replace(digest, "is_due", due)
+    original = replace(WriterState, "take_flush", take)
 
 
 @mutant("M112", "the log is compacted past what the tables hold")
 def _(replace: Replace) -> None:
     def perform(writer: Any, write: Any, **rest: Any) -> Any:
         kept = msgspec.structs.replace(write, compact_through=0)
-        written = former(writer, kept, **rest)
+        written = original(writer, kept, **rest)
         journal.compact(writer.cursor, write.compact_through)
         return written
 
     def write(self: Any, write: Any) -> Any:
         flush = write.flush and not write.compact_through
-        return former_write(self, msgspec.structs.replace(write, flush=flush))
+        return original_write(self, msgspec.structs.replace(write, flush=flush))
 
-    former_write = replace(Storage, "write", write)
-    former = replace(storage, "perform", perform)
+    original_write = replace(Storage, "write", write)
+    original = replace(storage, "perform", perform)
 
 
 @mutant("M113", "what is in memory is read without a round of heartbeats")
 def _(replace: Replace) -> None:
     def read(self: Any, query: Any) -> Any:
-        if self.raft.leads:
+        if self.raft.is_leader:
             with contextlib.suppress(NotInMemory):
-                return succeed(self._storage.glance(query))
-        return former(self, query)
+                return succeed(self._storage.read_cached(query))
+        return original(self, query)
 
-    former = replace(Driver, "read", read)
+    original = replace(Driver, "read", read)
 
 
 @mutant("M114", "the tables are written ahead of the entries that they follow")
 def _(replace: Replace) -> None:
     def apply(self: Any, entries: Any, written_index: int) -> Any:
-        return former(self, entries, entries[-1].index)
+        return original(self, entries, entries[-1].index)
 
-    former = replace(Storage, "apply", apply)
+    original = replace(Storage, "apply", apply)
 
 
 @mutant("M115", "later changes overtake those that wait for their member's turn")
 def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
         cut, self._cut = self._cut, None
-        written = former(self, write)
+        written = original(self, write)
         self._cut = cut
         return written
 
-    former = replace(Storage, "write", write)
+    original = replace(Storage, "write", write)

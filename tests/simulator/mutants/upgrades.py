@@ -7,7 +7,7 @@ from typing import Any
 from cartnet.base import versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.replica import snapshots
-from cartnet.replication.replica.version_upgrade import Upgrading
+from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage import apply, digest, schema
 from cartnet.replication.storage.storage import Storage
 from cartnet.shop.api import shard_handlers
@@ -18,14 +18,14 @@ from tests.simulator.mutants.mutant import Replace, mutant
 @mutant("M83", "a release changes the tables when it opens its file")
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
-        recovered = former(self, writer)
-        apply.upgrade(writer.tables, versions.NEWEST)
+        recovered = original(self, writer)
+        apply.migrate(writer.tables, versions.NEWEST)
         writer.tables.flush()
         digest.save(writer.cursor, writer.tables)
-        schema.keep(writer.cursor)
+        schema.save_definitions(writer.cursor)
         return recovered
 
-    former = replace(Storage, "_recover", recover)
+    original = replace(Storage, "_recover", recover)
 
 
 @mutant("M84", "what is in the columns of an upgrade is not written")
@@ -33,28 +33,30 @@ def _(replace: Replace) -> None:
     replace(Tables, "_width", lambda self, _, table: len(table.first_columns))
 
 
-class Outspoken(BeginCheckout, frozen=True, omit_defaults=False, tag="begin_checkout"):
+class VerboseBeginCheckout(
+    BeginCheckout, frozen=True, omit_defaults=False, tag="begin_checkout"
+):
     """A command that also encodes the fields which have their default value."""
 
 
 @mutant("M85", "a command names new fields before its group knows them")
 def _(replace: Replace) -> None:
-    replace(shard_handlers, "BeginCheckout", Outspoken)
+    replace(shard_handlers, "BeginCheckout", VerboseBeginCheckout)
 
 
 @mutant("M86", "a member of the former release is let in after the upgrade")
 def _(replace: Replace) -> None:
-    replace(Upgrading, "too_old", lambda self, identity: None)
+    replace(VersionUpgrader, "too_old_reason", lambda self, identity: None)
 
 
 @mutant("M87", "a leader upgrades its group while members cannot follow")
 def _(replace: Replace) -> None:
-    replace(Upgrading, "awaited", property(lambda self: {}))
+    replace(VersionUpgrader, "blockers", property(lambda self: {}))
 
 
 @mutant("M88", "a snapshot does not say which version its tables have")
 def _(replace: Replace) -> None:
     def part(*args: Any, **named: Any) -> Any:
-        return former(*args, **{**named, "version": versions.FIRST})
+        return original(*args, **{**named, "version": versions.FIRST})
 
-    former = replace(snapshots, "InstallSnapshot", part)
+    original = replace(snapshots, "InstallSnapshot", part)

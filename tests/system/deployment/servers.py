@@ -12,8 +12,8 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.machines import Machine
-from tests.system.waiting import CONDITION_SECONDS_MAX, eventually
 
 HERE = Path(__file__).resolve().parent
 TOP = HERE.parents[2]
@@ -96,7 +96,7 @@ def booted(machine: Machine, root: Path) -> Iterator[Server]:
         if Path(folder).is_dir():
             shared += [folder, f"/packages/{number}"]
     namespaces = ["unshare", "--mount", "--pid", "--fork", "--kill-child"]
-    shell: subprocess.Popen[str] = machine.do(
+    shell: subprocess.Popen[str] = machine.call(
         subprocess.Popen,
         [*namespaces, "bash", HERE / "boot.sh", root, *shared],
         env={

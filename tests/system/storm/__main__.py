@@ -11,8 +11,8 @@ import time
 from dataclasses import replace
 from pathlib import Path
 
-from tests.system.storm.namespaces import command_alone, is_alone
-from tests.system.storm.storm import Options, blow
+from tests.system.storm.namespaces import is_isolated, isolated_command
+from tests.system.storm.storm import Options, run_storm
 
 
 def parser() -> argparse.ArgumentParser:
@@ -24,7 +24,7 @@ def parser() -> argparse.ArgumentParser:
         " folder. Exit status 0: all is well; 1: something is wrong, the lines say"
         " what, and the folder is left.",
     )
-    for name, kind, default, what in (
+    for name, kind, default, help_text in (
         ("--seconds", float, 60, "how long it blows"),
         ("--shoppers", int, 6, "how many shop, besides the live check's customers"),
         ("--shards", int, 2, "how many there are, of three replicas each"),
@@ -34,7 +34,7 @@ def parser() -> argparse.ArgumentParser:
             type=kind,
             default=default,
             metavar="S" if kind is float else "N",
-            help=f"{what} [default: {default}]",
+            help=f"{help_text} [default: {default}]",
         )
     found.add_argument(
         "--seed",
@@ -61,20 +61,20 @@ def parser() -> argparse.ArgumentParser:
 def main() -> int:
     options = Options(**vars(parser().parse_args()))
     options = replace(options, each=options.each or options.namespaces)
-    if options.namespaces and not is_alone():
-        command = command_alone(
+    if options.namespaces and not is_isolated():
+        command = isolated_command(
             [sys.executable, "-m", "tests.system.storm", *sys.argv[1:]]
         )
         if command is not None:
             os.execvp(command[0], command)
         print("no namespaces can be made here: a proxy is between the replicas")
         options = replace(options, namespaces=False)
-    where = "a process a replica" if options.each else "all in one process"
+    layout = "a process a replica" if options.each else "all in one process"
     if options.namespaces:
-        where += ", each in a network namespace"
-    print(f"seed {options.seed}, {where}, {options.seconds:g} s", flush=True)
+        layout += ", each in a network namespace"
+    print(f"seed {options.seed}, {layout}, {options.seconds:g} s", flush=True)
     folder = Path(tempfile.mkdtemp(prefix="storm-"))
-    lines, findings = blow(folder / "cluster", options)
+    lines, findings = run_storm(folder / "cluster", options)
     print("\n".join(lines))
     if findings.broken:
         print(f"the cluster's folder is left: {folder / 'cluster'}")

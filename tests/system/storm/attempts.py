@@ -11,13 +11,13 @@ from typing import Any, Final
 
 from typing_extensions import override
 
-from tests.system.customers import TRANSIENT, Customer
-from tests.system.lines import Lost, Refused
+from tests.system.customers import TRANSIENT, RetryingClient
+from tests.system.line_clients import ErrorResponse, NoResponse
 
-NOTED_SECONDS: Final = 0.2
+SLOW_SECONDS: Final = 0.2
 """Slower attempts are recorded in full, to be checked against the outages."""
 
-PATIENCE_SECONDS: Final = 5.0
+TIMEOUT_SECONDS: Final = 5.0
 """A balancer must respond within the request timeout (3 s) plus a second. A client that
 has waited longer drops the connection.
 """
@@ -46,7 +46,7 @@ class Attempt:
     sent: float
     ended: float
     outcome: str
-    said: str = ""
+    message: str = ""
 
     @property
     def seconds(self) -> float:
@@ -54,7 +54,7 @@ class Attempt:
 
 
 @dataclass
-class Record:
+class AttemptLog:
     """Statistics of all attempts, with full details for the slow or failed ones.
 
     :ivar noted: the attempts that were slow, failed with a transient error or were
@@ -71,16 +71,16 @@ class Record:
     _lock: threading.Lock = field(default_factory=threading.Lock)
 
     def add(self, attempt: Attempt) -> None:
-        troubled = attempt.outcome == LOST or attempt.outcome in TRANSIENT
+        failed = attempt.outcome == LOST or attempt.outcome in TRANSIENT
         call = attempt.call
         with self._lock:
             self.outcomes[call][attempt.outcome] += 1
             self.slowest[call] = max(self.slowest[call], attempt.seconds)
-            if troubled or attempt.seconds > NOTED_SECONDS:
+            if failed or attempt.seconds > SLOW_SECONDS:
                 self.noted.append(attempt)
 
 
-class Watched(Customer):
+class RecordingClient(RetryingClient):
     """A client that records every attempt.
 
     :param balancers: the balancers' names by address, in the order to try them.
@@ -93,9 +93,9 @@ class Watched(Customer):
         password: str,
         balancers: Mapping[str, str],
         shards: frozenset[str],
-        record: Record,
+        record: AttemptLog,
     ) -> None:
-        super().__init__(user, list(balancers), password, PATIENCE_SECONDS)
+        super().__init__(user, list(balancers), password, TIMEOUT_SECONDS)
         self._names = balancers
         self._shards = shards
         self._record = record
@@ -110,12 +110,12 @@ class Watched(Customer):
         if self._line is None:
             self._address = balancer
             self._connected = sent
-        outcome, said = ANSWERED, ""
+        outcome, message = ANSWERED, ""
         try:
             return super()._attempt(balancer, call, args, fields)
-        except (Refused, Lost) as error:
-            outcome = error.code if isinstance(error, Refused) else LOST
-            said = error.message if isinstance(error, Refused) else str(error)
+        except (ErrorResponse, NoResponse) as error:
+            outcome = error.code if isinstance(error, ErrorResponse) else LOST
+            message = error.message if isinstance(error, ErrorResponse) else str(error)
             raise
         finally:
             self._record.add(
@@ -128,7 +128,7 @@ class Watched(Customer):
                     sent,
                     time.monotonic(),
                     outcome,
-                    said,
+                    message,
                 )
             )
 
@@ -136,7 +136,9 @@ class Watched(Customer):
         """Return the groups that a call needs. A session token's prefix names its
         shard.
         """
-        home = frozenset({session.partition(".")[0]}) if session else frozenset()
+        session_group = (
+            frozenset({session.partition(".")[0]}) if session else frozenset()
+        )
         match call:
             case "create_account":
                 return self._shards | {"lb"}
@@ -145,8 +147,8 @@ class Watched(Customer):
             case "login" | "get_inventory":
                 return frozenset({"it"})
             case "checkout":
-                return home | {"it"}
+                return session_group | {"it"}
             case "get_order" | "mark_order" | "confirm_payment" | "cancel_order":
-                return home | self._shards | {"it"}
+                return session_group | self._shards | {"it"}
             case _:
-                return home
+                return session_group

@@ -9,10 +9,10 @@ from typing import Any, Final
 
 from typing_extensions import override
 
-from tests.system.clusters import Cluster
-from tests.system.customers import PASSWORD, Customer
-from tests.system.shoppers import Client, Crowd, is_over
-from tests.system.storm.attempts import Record, Watched
+from tests.system.clusters import ProcessCluster
+from tests.system.customers import PASSWORD, RetryingClient
+from tests.system.shoppers import ClientThread, ShopperGroup, is_logged_out
+from tests.system.storm.attempts import AttemptLog, RecordingClient
 
 RESTOCKED_MAX: Final = 20
 """The most units that the operator adds or removes in one call."""
@@ -31,7 +31,7 @@ this.
 
 
 @dataclass(frozen=True)
-class Guest:
+class NewAccount:
     """A newly registered account, and the state in which its user left it.
 
     :ivar order: the acknowledged order. One more unit is in the cart.
@@ -44,7 +44,7 @@ class Guest:
     stays: bool
 
 
-class Guests(Client):
+class SignUpClient(ClientThread):
     """Registers accounts that each buy one unit and leave another in the cart.
 
     Every second account then logs out.
@@ -52,16 +52,16 @@ class Guests(Client):
     :ivar guests: the accounts that have completed these steps.
     """
 
-    def __init__(self, market: Market) -> None:
-        super().__init__(market.customer("guest0"))
-        self.guests: list[Guest] = []
-        self._market = market
+    def __init__(self, workload: StormWorkload) -> None:
+        super().__init__(workload.customer("guest0"))
+        self.guests: list[NewAccount] = []
+        self._market = workload
 
     @override
     def step(self, number: int) -> None:
         stays = number % 2 == 0
         with self._market.customer(f"guest{number}") as guest:
-            guest.enter()
+            guest.sign_up()
             session = guest.session
             unit = {"item": OFFER, "quantity": 1}
             guest.call("add_to_cart", unit)
@@ -69,8 +69,8 @@ class Guests(Client):
             guest.call("add_to_cart", unit)
             if not stays:
                 guest.log_out()
-        self.guests.append(Guest(guest.user, session, order, stays))
-        self.enough.wait(GUEST_PAUSE_SECONDS)
+        self.guests.append(NewAccount(guest.user, session, order, stays))
+        self.stop_requested.wait(GUEST_PAUSE_SECONDS)
 
     @override
     def progress(self) -> tuple[int, ...]:
@@ -87,7 +87,7 @@ class Guests(Client):
                 if guest.stays:
                     customer.session = guest.session
                 else:
-                    assert is_over(customer, guest.session), guest
+                    assert is_logged_out(customer, guest.session), guest
                     customer.log_in()
                 assert customer.call("whoami")["user"] == guest.user
                 (order,) = customer.orders()
@@ -99,7 +99,7 @@ class Guests(Client):
             assert guest.order["total"] in prices, guest
 
 
-class Operator(Client):
+class RestockClient(ClientThread):
     """Adds and removes stock, changes a price, and periodically logs in again.
 
     :ivar restocked: the net number of units added by acknowledged calls.
@@ -108,7 +108,7 @@ class Operator(Client):
 
     SESSION_STEPS: Final = 100
 
-    def __init__(self, customer: Customer, random: Random) -> None:
+    def __init__(self, customer: RetryingClient, random: Random) -> None:
         super().__init__(customer)
         self.restocked = 0
         self.changes = 0
@@ -129,11 +129,11 @@ class Operator(Client):
             self._restock()
         else:
             self._offer()
-        self.enough.wait(OPERATOR_PAUSE_SECONDS)
+        self.stop_requested.wait(OPERATOR_PAUSE_SECONDS)
 
     def _restock(self) -> None:
         change = self._random.randint(1, RESTOCKED_MAX) * self._random.choice((-1, 1))
-        args = {"item": Crowd.ITEM, "quantity_change": change}
+        args = {"item": ShopperGroup.ITEM, "quantity_change": change}
         self.customer.call("update_inventory", args)
         self.restocked += change
         self.changes += 1
@@ -148,7 +148,7 @@ class Operator(Client):
         return self.changes, len(self.prices)
 
 
-class Market(Crowd):
+class StormWorkload(ShopperGroup):
     """Shoppers, new accounts and an operator, each using the balancers in random order.
 
     :param entrances: the balancers' names, by the address that clients connect to.
@@ -156,9 +156,9 @@ class Market(Crowd):
 
     def __init__(
         self,
-        cluster: Cluster,
+        cluster: ProcessCluster,
         entrances: Mapping[str, str],
-        record: Record,
+        record: AttemptLog,
         random: Random,
     ) -> None:
         self._names = entrances
@@ -167,12 +167,12 @@ class Market(Crowd):
         self._record = record
         self._random = random
         manager = self.customer("operator", self._operator_password)
-        self._manager = Operator(manager, Random(random.random()))
-        self._guests = Guests(self)
+        self._manager = RestockClient(manager, Random(random.random()))
+        self._guests = SignUpClient(self)
 
     @property
     @override
-    def clients(self) -> Sequence[Client]:
+    def clients(self) -> Sequence[ClientThread]:
         return [self._manager, *self.shoppers, self._guests]
 
     @property
@@ -186,10 +186,10 @@ class Market(Crowd):
         return sum(self._manager.progress())
 
     @override
-    def customer(self, user: str, password: str = PASSWORD) -> Customer:
+    def customer(self, user: str, password: str = PASSWORD) -> RetryingClient:
         names = list(self._names.items())
         self._random.shuffle(names)
-        return Watched(user, password, dict(names), self._shards, self._record)
+        return RecordingClient(user, password, dict(names), self._shards, self._record)
 
     @override
     def open(self, count: int) -> None:

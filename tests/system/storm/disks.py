@@ -14,8 +14,8 @@ from pathlib import Path
 from random import Random
 from typing import Final
 
-from tests.system.clusters import Cluster
-from tests.system.waiting import POLL_SECONDS
+from tests.system.clusters import ProcessCluster
+from tests.system.conditions import POLL_SECONDS
 
 PAGE_BYTES: Final = 4096
 ROOM_BYTES_LEFT: Final = (128 * 1024, 512 * 1024)
@@ -34,7 +34,7 @@ STOPPED: Final = "this replica stops: its disk says"
 """The log message of a replica that stops because it cannot write."""
 
 
-class Disks:
+class DiskFaults:
     """Corrupts the files of stopped replicas and fills the disks of running ones.
 
     :ivar counts: the number of times that each effect was observed.
@@ -42,7 +42,7 @@ class Disks:
     """
 
     def __init__(
-        self, cluster: Cluster, folder: Callable[[str], Path], random: Random
+        self, cluster: ProcessCluster, folder: Callable[[str], Path], random: Random
     ) -> None:
         self.counts: Counter[str] = Counter()
         self._cluster = cluster
@@ -107,7 +107,7 @@ class Disks:
 
     # --- Disks of running replicas ---
 
-    def has_its_own(self, name: str) -> bool:
+    def has_own_disk(self, name: str) -> bool:
         """Return whether a replica has its own file system."""
         return self._folder(name).is_mount()
 
@@ -131,7 +131,7 @@ class Disks:
         process = self._cluster.processes[name]
         resource.prlimit(process.pid, resource.RLIMIT_FSIZE, (room, hard))
 
-    def see_stop(self, name: str) -> None:
+    def wait_for_stop(self, name: str) -> None:
         """Wait, for a limited time, until a replica logs that its disk is full."""
         deadline = time.monotonic() + FULL_SECONDS_MAX
         while time.monotonic() < deadline:

@@ -10,18 +10,18 @@ from contextlib import AbstractContextManager
 from random import Random
 from typing import Any, Final
 
-from tests.system.storm.hands import Hands
-from tests.system.storm.outages import Outages
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
+from tests.system.storm.injectors import FaultInjector
+from tests.system.storm.outages import OutageLog
 
-TROUBLE_SECONDS_MAX: Final = 3.0
-LONG_TROUBLE_SECONDS_MAX: Final = 25.0
+FAULT_SECONDS_MAX: Final = 3.0
+LONG_FAULT_SECONDS_MAX: Final = 25.0
 LONG_SHARE: Final = 0.1
 """The share of faults that, in a long run, last long enough for TCP's retransmission to
 back off.
 """
 
-ESTRANGED_SECONDS_MAX: Final = 6.0
+PARTITION_SECONDS_MAX: Final = 6.0
 BETWEEN_SECONDS_MAX: Final = 6.0
 """Sometimes long enough for leadership to return to the preferred replica, and for
 calls to be checked outside any outage.
@@ -34,7 +34,7 @@ SHARES: Final = {"transfer": 0.1, "lose": 0.15, "several": 0.15, "estrange": 0.1
 VOTERS: Final = frozenset({"leader", "follower", "candidate"})
 
 
-class Trouble(threading.Thread):
+class FaultScheduler(threading.Thread):
     """A thread that injects faults into one group until it is stopped.
 
     A fault affects one replica or several, possibly a majority. Data is never lost
@@ -50,8 +50,8 @@ class Trouble(threading.Thread):
         self,
         group: str,
         members: Sequence[str],
-        hands: Hands,
-        outages: Outages,
+        injector: FaultInjector,
+        outages: OutageLog,
         random: Random,
         storm_seconds: float,
     ) -> None:
@@ -60,41 +60,45 @@ class Trouble(threading.Thread):
         self.counts: Counter[str] = Counter()
         self.failure: BaseException | None = None
         self.healed_at = time.monotonic()
-        self.enough = threading.Event()
+        self.stop_requested = threading.Event()
         self._members = members
-        self._hands = hands
+        self._injector = injector
         self._outages = outages
         self._random = random
-        self._long_seconds = min(storm_seconds / 20, LONG_TROUBLE_SECONDS_MAX)
-        self._doubtful: set[str] = set()
+        self._long_seconds = min(storm_seconds / 20, LONG_FAULT_SECONDS_MAX)
+        self._latent_damage: set[str] = set()
         """The replicas whose files have damage that may be discovered at any time."""
 
     def run(self) -> None:
         try:
-            while not self.enough.wait(self._random.uniform(0, BETWEEN_SECONDS_MAX)):
-                self._make()
-                self.wait_until_whole()
+            while not self.stop_requested.wait(
+                self._random.uniform(0, BETWEEN_SECONDS_MAX)
+            ):
+                self._run_scenario()
+                self.wait_until_healthy()
         except BaseException as failure:
             self.failure = failure
 
-    def _make(self) -> None:
+    def _run_scenario(self) -> None:
         rest = max(0, 1 - sum(SHARES.values()))
         (kind,) = self._random.choices([*SHARES, "one"], [*SHARES.values(), rest])
-        others = sorted(self._hands.faults.keys() - self._hands.losing)
+        others = sorted(self._injector.faults.keys() - self._injector.losing)
         match kind:
             case "transfer":
                 self._transfer(self._random.choice(self._members))
             case "lose":
-                losing = self._random.choice(sorted(self._hands.losing))
-                self._strike({self._victim(): losing})
-            case "estrange" if self._hands.estranged is not None:
-                self._estrange(self._victim(), self._hands.estranged)
+                losing = self._random.choice(sorted(self._injector.losing))
+                self._inject({self._victim(): losing})
+            case "estrange" if self._injector.partition_from_group is not None:
+                self._partition_from_group(
+                    self._victim(), self._injector.partition_from_group
+                )
             case "several":
                 count = self._random.randint(2, len(self._members))
                 names = self._random.sample(self._members, count)
-                self._strike({name: self._random.choice(others) for name in names})
+                self._inject({name: self._random.choice(others) for name in names})
             case _:
-                self._strike({self._victim(): self._random.choice(others)})
+                self._inject({self._victim(): self._random.choice(others)})
 
     def _victim(self) -> str:
         """Choose the leader half of the time, and otherwise any member."""
@@ -102,13 +106,13 @@ class Trouble(threading.Thread):
             return eventually(self._leader, f"{self.group} has a leader")
         return self._random.choice(self._members)
 
-    def _strike(self, faults: dict[str, str]) -> None:
+    def _inject(self, faults: dict[str, str]) -> None:
         """Inject faults into several replicas at once, then heal them one by one."""
         leader = self._leader()
         changes = []
         for name, fault in faults.items():
             self.counts[fault] += 1
-            begin, _ = self._hands.faults[fault]
+            begin, _ = self._injector.faults[fault]
             changes.append(self._outages.begin(fault, name))
             begin(name)
         if leader is not None and leader not in faults and self._leader() == leader:
@@ -117,32 +121,32 @@ class Trouble(threading.Thread):
             for change in changes:
                 change.electing = False
         for name, fault in faults.items():
-            _, end = self._hands.faults[fault]
+            _, end = self._injector.faults[fault]
             long = self._random.random() < LONG_SHARE
-            seconds_max = self._long_seconds if long else TROUBLE_SECONDS_MAX
+            seconds_max = self._long_seconds if long else FAULT_SECONDS_MAX
             time.sleep(self._random.uniform(0, seconds_max))
             end(name)
             self.healed_at = time.monotonic()
-            if fault in self._hands.latent:
-                self._doubtful.add(name)
-            if fault not in self._hands.losing and name not in self._doubtful:
+            if fault in self._injector.latent:
+                self._latent_damage.add(name)
+            if fault not in self._injector.losing and name not in self._latent_damage:
                 self._outages.heal(name)
             self._wait_until_votes(name)
             self._outages.end(name)
 
-    def _estrange(
-        self, name: str, estranged: Callable[[str, str], AbstractContextManager[None]]
+    def _partition_from_group(
+        self, name: str, partition: Callable[[str, str], AbstractContextManager[None]]
     ) -> None:
         """Partition a replica from another group for a while."""
         other = self._random.choice(self._outages.others(self.group))
         self.counts["estrange"] += 1
-        with self._outages.estranged(name, other), estranged(name, other):
-            self.enough.wait(self._random.uniform(0, ESTRANGED_SECONDS_MAX))
+        with self._outages.partition_from_group(name, other), partition(name, other):
+            self.stop_requested.wait(self._random.uniform(0, PARTITION_SECONDS_MAX))
         self.healed_at = time.monotonic()
 
     def _transfer(self, name: str) -> None:
         self._outages.move(self.group, name)
-        reply = self._hands.ask(f"transfer {self.group} {name}")
+        reply = self._injector.admin_command(f"transfer {self.group} {name}")
         self._outages.move(self.group, name)
         self.counts["transfer" if "ok" in reply else "transfer refused"] += 1
 
@@ -150,9 +154,9 @@ class Trouble(threading.Thread):
 
     def _statuses(self) -> list[dict[str, Any]]:
         """Return the members' statuses, or an empty list if the request fails."""
-        statuses: list[dict[str, Any]] = self._hands.ask(f"status {self.group}").get(
-            "ok", []
-        )
+        statuses: list[dict[str, Any]] = self._injector.admin_command(
+            f"status {self.group}"
+        ).get("ok", [])
         return statuses
 
     def _leader(self) -> str | None:
@@ -168,14 +172,14 @@ class Trouble(threading.Thread):
 
         eventually(votes, f"{name} votes", STATUS_PAUSE_SECONDS)
 
-    def wait_until_whole(self) -> None:
+    def wait_until_healthy(self) -> None:
         """Wait until all members are healthy and have applied all earlier commits.
 
         :raises AssertionError: the wait timed out.
         """
         committed: list[int] = []
 
-        def whole() -> bool:
+        def is_healthy() -> bool:
             statuses = self._statuses()
             roles = sorted(_role(each) for each in statuses)
             if roles != ["follower"] * (len(self._members) - 1) + ["leader"]:
@@ -183,7 +187,7 @@ class Trouble(threading.Thread):
             committed.append(max(each["commit"] for each in statuses))
             return all(each["applied"] >= committed[0] for each in statuses)
 
-        eventually(whole, f"{self.group} is whole", STATUS_PAUSE_SECONDS)
+        eventually(is_healthy, f"{self.group} is whole", STATUS_PAUSE_SECONDS)
 
     def wait_until_equal(self) -> None:
         """Wait until all members report the same digest, covering all earlier commits.

@@ -3,7 +3,7 @@
 Each replica's process has its own namespace and address, so TCP reacts to packet loss
 as it really does, with exponential backoff. Each also has its own file system, which
 can be filled. The test process must be allowed to create namespaces and must run in
-isolated ones (:func:`command_alone`).
+isolated ones (:func:`isolated_command`).
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from tests.system.storm.network import Damage, Direction, Weather
+from tests.system.storm.network import Direction, LinkFault, UndetectedDamage
 
 ALONE: Final = "STORM_ALONE"
 """The environment variable that marks a process running in isolated namespaces."""
@@ -30,7 +30,7 @@ HOSTS: Final = [f"10.77.{100 + n}.2" for n in range(100)]
 """The replicas' addresses. Their numeric and textual orders are the same."""
 
 
-def command_alone(command: Sequence[str]) -> list[str] | None:
+def isolated_command(command: Sequence[str]) -> list[str] | None:
     """Wrap a command to run in new namespaces; return None if not allowed."""
     for unshare in UNSHARES:
         trial = [*unshare, "sh", "-c", f"{PREPARE} && ip netns add trial"]
@@ -50,11 +50,11 @@ PREPARE: Final = (
 )
 
 
-def is_alone() -> bool:
+def is_isolated() -> bool:
     return ALONE in os.environ
 
 
-class Namespaces:
+class NamespaceNetwork:
     """A router and one network namespace per replica.
 
     :param addresses: the replicas' addresses by name, each on a different host from
@@ -104,7 +104,7 @@ class Namespaces:
                     shutil.copy(path, self._db)
             _run("umount", str(disk))
 
-    def way(self, dialer: str) -> list[str]:
+    def wrapper(self, dialer: str) -> list[str]:
         """Return the command prefix that runs a process in ``dialer``'s namespace."""
         if dialer not in self._hosts:
             return []
@@ -126,15 +126,15 @@ class Namespaces:
         path = str(self._folder / f"{name}.admin")
         return f"unix:{path}", path
 
-    def begin(self, directions: Iterable[Direction], weather: Weather) -> None:
-        assert weather.held, weather
+    def begin(self, directions: Iterable[Direction], fault: LinkFault) -> None:
+        assert fault.held, fault
         for direction in directions:
             self._cut[direction] += 1
             if self._cut[direction] == 1:
                 self._rule("add", direction)
 
     def end(
-        self, directions: Iterable[Direction], weather: Weather, *, resets: bool
+        self, directions: Iterable[Direction], fault: LinkFault, *, resets: bool
     ) -> None:
         """Let packets pass again. This network ignores ``resets``."""
         for direction in directions:
@@ -147,7 +147,7 @@ class Namespaces:
             self._rule("del", direction)
         self._cut.clear()
 
-    def suffered(self) -> list[Damage]:
+    def undetected_damage(self) -> list[UndetectedDamage]:
         return []
 
     def _rule(self, verb: str, direction: Direction) -> None:

@@ -18,7 +18,7 @@ Direction: TypeAlias = "tuple[str, str]"
 
 
 @dataclass(frozen=True, eq=False)
-class Weather:
+class LinkFault:
     """One fault that affects the messages in a direction. Compared by identity.
 
     :ivar held: no message passes until the fault ends.
@@ -40,7 +40,7 @@ class Weather:
 
 
 @dataclass(frozen=True)
-class Damage:
+class UndetectedDamage:
     """A damaged message whose receiver did not close the connection promptly.
 
     :ivar since: when the message was delivered, on the monotonic clock.
@@ -53,7 +53,7 @@ class Damage:
     until: float
 
 
-class Network(Protocol):
+class FaultyNetwork(Protocol):
     """A network that can inject faults.
 
     :ivar kinds: the supported faults from :mod:`tests.system.storm.links`.
@@ -71,7 +71,7 @@ class Network(Protocol):
     def stop(self) -> None:
         """Tear down the network after all processes have stopped."""
 
-    def way(self, dialer: str) -> list[str]:
+    def wrapper(self, dialer: str) -> list[str]:
         """Return the command prefix that attaches a process to this network."""
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
@@ -83,11 +83,11 @@ class Network(Protocol):
     def files(self, name: str) -> Path:
         """Return the folder of a replica's files, as seen by the test."""
 
-    def begin(self, directions: Iterable[Direction], weather: Weather) -> None:
+    def begin(self, directions: Iterable[Direction], fault: LinkFault) -> None:
         """Apply a fault to all messages in these directions."""
 
     def end(
-        self, directions: Iterable[Direction], weather: Weather, *, resets: bool
+        self, directions: Iterable[Direction], fault: LinkFault, *, resets: bool
     ) -> None:
         """End a fault. Deliver the held messages, or reset the connections if
         ``resets``.
@@ -96,5 +96,5 @@ class Network(Protocol):
     def clear(self) -> None:
         """End all faults."""
 
-    def suffered(self) -> list[Damage]:
+    def undetected_damage(self) -> list[UndetectedDamage]:
         """Return the damaged messages whose connections stayed open for a while."""

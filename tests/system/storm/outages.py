@@ -51,15 +51,15 @@ class Change:
     electing: bool
     healed_at: float | None = None
 
-    def counts_at(self, given: Callable[[float], float]) -> float:
+    def counts_at(self, cpu_clock: Callable[[float], float]) -> float:
         """Return the time at which the change takes effect, on ``cpu_clock``."""
-        at = given(self.at)
+        at = cpu_clock(self.at)
         if self.healed_at is None:
             return at
-        return min(at, given(self.healed_at) + RETURN_SECONDS_MAX)
+        return min(at, cpu_clock(self.healed_at) + RETURN_SECONDS_MAX)
 
 
-class Outages:
+class OutageLog:
     """Tracks which replicas are faulty, according to the fault injector.
 
     A replica is faulty from just before its fault starts until it is seen to vote
@@ -81,8 +81,10 @@ class Outages:
         self._lock = threading.Lock()
         self._began: dict[str, float] = {}
         self._healed: dict[str, float] = {}
-        self._troubles: dict[str, list[Window]] = {name: [] for name in self._group_of}
-        self._estranged: list[tuple[frozenset[str], Window]] = []
+        self._fault_windows: dict[str, list[Window]] = {
+            name: [] for name in self._group_of
+        }
+        self._partitions: list[tuple[frozenset[str], Window]] = []
 
     # --- Recording ---
 
@@ -101,7 +103,7 @@ class Outages:
         """Record that a replica votes again."""
         with self._lock:
             window = Window(self._began.pop(name), self._clock())
-            self._troubles[name].append(window)
+            self._fault_windows[name].append(window)
             change = self._change(name, f"{name} is back", by=-1, electing=False)
             change.healed_at = self._healed.pop(name, None)
             return change
@@ -113,22 +115,22 @@ class Outages:
             return self._change(name, what, by=0, electing=True)
 
     @contextmanager
-    def estranged(self, name: str, group: str) -> Iterator[None]:
+    def partition_from_group(self, name: str, group: str) -> Iterator[None]:
         """Record a partition between a replica and another group.
 
         Calls that need both groups may have to wait while the context is active.
         """
-        mine = self._group_of[name]
+        own_group = self._group_of[name]
         with self._lock:
             what = f"{name} is kept from {group}"
             self._change(name, what, by=0, electing=False)
             window = Window(self._clock(), float("inf"))
-            self._estranged.append((frozenset({mine, group}), window))
-            at = len(self._estranged) - 1
+            self._partitions.append((frozenset({own_group, group}), window))
+            at = len(self._partitions) - 1
         yield
         with self._lock:
-            self._estranged[at] = (
-                frozenset({mine, group}),
+            self._partitions[at] = (
+                frozenset({own_group, group}),
                 Window(window.begin, self._clock()),
             )
             what = f"{name} finds {group} again"
@@ -145,30 +147,28 @@ class Outages:
 
     # --- Queries ---
 
-    def in_trouble(self, name: str) -> bool:
+    def is_faulty(self, name: str) -> bool:
         return name in self._began
 
-    def was_in_trouble(self, name: str, begin: float, end: float) -> bool:
+    def was_faulty(self, name: str, begin: float, end: float) -> bool:
         """Return whether a replica was faulty at any time in an interval."""
         with self._lock:
             began = self._began.get(name, end)
             return began < end or any(
                 window.begin < end and begin < window.end
-                for window in self._troubles[name]
+                for window in self._fault_windows[name]
             )
 
-    def was_anybody_in_trouble(
-        self, groups: Iterable[str], begin: float, end: float
-    ) -> bool:
+    def was_any_faulty(self, groups: Iterable[str], begin: float, end: float) -> bool:
         """Return whether any replica of these groups was faulty in an interval."""
         return any(
-            self.was_in_trouble(name, begin, end)
+            self.was_faulty(name, begin, end)
             for group in groups
             for name in self._groups[group]
         )
 
     def without_majority(
-        self, group: str, given: Callable[[float], float] = float
+        self, group: str, cpu_clock: Callable[[float], float] = float
     ) -> list[Window]:
         """Return the intervals in which a group had no healthy majority.
 
@@ -177,31 +177,33 @@ class Outages:
         """
         size = len(self._groups[group])
         windows: list[Window] = []
-        troubled = 0
+        faulty_count = 0
         began: float | None = None
-        for at, change in self._changes_of(group, given):
-            troubled += change.by
-            lacking = size - troubled <= size // 2
+        for at, change in self._changes_of(group, cpu_clock):
+            faulty_count += change.by
+            lacking = size - faulty_count <= size // 2
             if lacking and began is None:
                 began = at
             elif not lacking and began is not None:
                 windows.append(Window(began, at))
                 began = None
         if began is not None:
-            windows.append(Window(began, given(self._clock())))
+            windows.append(Window(began, cpu_clock(self._clock())))
         return windows
 
-    def returns(self, given: Callable[[float], float] = float) -> list[float]:
+    def recovery_seconds(
+        self, cpu_clock: Callable[[float], float] = float
+    ) -> list[float]:
         """Return the seconds that each healed, intact replica took to vote."""
         with self._lock:
             return [
-                given(change.at) - given(change.healed_at)
+                cpu_clock(change.at) - cpu_clock(change.healed_at)
                 for change in self.changes
                 if change.healed_at is not None
             ]
 
     def unavailable(
-        self, group: str, given: Callable[[float], float] = float
+        self, group: str, cpu_clock: Callable[[float], float] = float
     ) -> list[Window]:
         """Return the intervals in which a group may have had no leader.
 
@@ -211,17 +213,17 @@ class Outages:
         :param cpu_clock: the clock for the elections' deadlines and the returned
             intervals.
         """
-        windows = self.without_majority(group, given)
+        windows = self.without_majority(group, cpu_clock)
         regained = {window.end for window in windows}
         elected = 0.0
-        for at, change in self._changes_of(group, given):
+        for at, change in self._changes_of(group, cpu_clock):
             if change.electing or at in regained or at < elected:
                 elected = at + ELECTION_SECONDS_MAX
                 windows.append(Window(at, elected))
         return merged(windows)
 
-    def apart(
-        self, groups: Set[str], given: Callable[[float], float] = float
+    def partitioned(
+        self, groups: Set[str], cpu_clock: Callable[[float], float] = float
     ) -> list[Window]:
         """Return the intervals in which two of ``groups`` were partitioned or
         recovering.
@@ -231,8 +233,11 @@ class Outages:
         needed = groups | {"lb"}
         with self._lock:
             return [
-                Window(given(window.begin), given(window.end) + ELECTION_SECONDS_MAX)
-                for both, window in self._estranged
+                Window(
+                    cpu_clock(window.begin),
+                    cpu_clock(window.end) + ELECTION_SECONDS_MAX,
+                )
+                for both, window in self._partitions
                 if both <= needed
             ]
 
@@ -242,12 +247,12 @@ class Outages:
         return [latest[group] for group in sorted(groups) if group in latest]
 
     def _changes_of(
-        self, group: str, given: Callable[[float], float]
+        self, group: str, cpu_clock: Callable[[float], float]
     ) -> list[tuple[float, Change]]:
         """Return the actions on a group, sorted by when they take effect."""
         with self._lock:
             changes = [
-                (change.counts_at(given), change)
+                (change.counts_at(cpu_clock), change)
                 for change in self.changes
                 if change.group == group
             ]

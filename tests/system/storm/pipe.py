@@ -16,8 +16,8 @@ from typing_extensions import override
 from cartnet.base.limits import LINE_BYTES_MAX
 
 if TYPE_CHECKING:
-    from tests.system.storm.network import Direction, Weather
-    from tests.system.storm.proxy import Proxy
+    from tests.system.storm.network import Direction, LinkFault
+    from tests.system.storm.proxy import FaultProxy
 
 HELD_BYTES_MAX: Final = 1024 * 1024
 """Reading pauses when more than this is buffered in one direction."""
@@ -32,7 +32,7 @@ MESSAGE: Final = b'{"type":'
 new connection, so replays never reach a different incarnation.
 """
 
-KEPT: Final = 50
+REPLAYABLE_MESSAGES: Final = 50
 """The number of recent Raft messages per connection that can be replayed."""
 
 OVERTAKEN_SECONDS_MAX: Final = 0.2
@@ -48,11 +48,11 @@ class Pipe:
     :ivar directions: client to server, then server to client.
     """
 
-    def __init__(self, proxy: Proxy, dialer: str, name: str) -> None:
+    def __init__(self, proxy: FaultProxy, dialer: str, name: str) -> None:
         self.proxy = proxy
         self.spared = False
         self.directions = [(dialer, name), (name, dialer)]
-        self.ends = [End(self), End(self)]
+        self.ends = [PipeEnd(self), PipeEnd(self)]
         self.streams = [
             Stream(self, self.directions[0], self.ends[0], self.ends[1]),
             Stream(self, self.directions[1], self.ends[1], self.ends[0]),
@@ -68,16 +68,16 @@ class Pipe:
         """Reset both connections."""
         for end in self.ends:
             end.reset()
-        self.proxy.ended(self)
+        self.proxy.on_closed(self)
 
     def lost(self) -> None:
         """Handle the loss of either connection."""
-        self.proxy.repaired(self)
+        self.proxy.on_closing(self)
         if not any(end.open for end in self.ends):
-            self.proxy.ended(self)
+            self.proxy.on_closed(self)
 
 
-class End(asyncio.Protocol):
+class PipeEnd(asyncio.Protocol):
     """The proxy's end of one connection."""
 
     stream: Stream
@@ -87,8 +87,8 @@ class End(asyncio.Protocol):
         self._writable = False
         self._pipe = pipe
         self._is_over = False
-        self.heard_its_last = False
-        self._said_its_last = False
+        self.eof_seen = False
+        self._eof_sent = False
 
     @override
     def connection_made(self, transport: Any) -> None:
@@ -106,16 +106,16 @@ class End(asyncio.Protocol):
 
     @override
     def eof_received(self) -> bool:
-        self.heard_its_last = True
-        self._pipe.proxy.repaired(self._pipe)
-        self.stream.finish(End.half_close)
+        self.eof_seen = True
+        self._pipe.proxy.on_closing(self._pipe)
+        self.stream.finish(PipeEnd.half_close)
         self._close_if_over()
         return True
 
     @override
     def connection_lost(self, exc: Exception | None) -> None:
         self._writable = False
-        self.stream.finish(End.close if exc is None else End.reset)
+        self.stream.finish(PipeEnd.close if exc is None else PipeEnd.reset)
         self._pipe.lost()
 
     @override
@@ -137,7 +137,7 @@ class End(asyncio.Protocol):
 
     def half_close(self) -> None:
         if self.open:
-            self._said_its_last = True
+            self._eof_sent = True
             try:
                 self.transport.write_eof()
             except OSError:
@@ -147,7 +147,7 @@ class End(asyncio.Protocol):
             self._close_if_over()
 
     def _close_if_over(self) -> None:
-        if self.heard_its_last and self._said_its_last:
+        if self.eof_seen and self._eof_sent:
             self.transport.close()
 
     def close(self) -> None:
@@ -165,7 +165,7 @@ class End(asyncio.Protocol):
             self.transport.abort()
 
 
-class Waiting(NamedTuple):
+class QueuedMessage(NamedTuple):
     """A message waiting to be forwarded.
 
     :ivar due: when to forward it, on the event loop's clock.
@@ -182,17 +182,19 @@ class Waiting(NamedTuple):
 class Stream:
     """One direction of a connection: its messages, followed by its close."""
 
-    def __init__(self, pipe: Pipe, direction: Direction, source: End, to: End) -> None:
+    def __init__(
+        self, pipe: Pipe, direction: Direction, source: PipeEnd, to: PipeEnd
+    ) -> None:
         self._pipe = pipe
         self._direction = direction
         self._source = source
         self._to = to
         self._rest = b""
-        self._waiting: deque[Waiting] = deque()
+        self._waiting: deque[QueuedMessage] = deque()
         self._waiting_bytes = 0
         self._due = 0.0
-        self._said: deque[bytes] = deque(maxlen=KEPT)
-        self._last: Callable[[End], None] | None = None
+        self._sent: deque[bytes] = deque(maxlen=REPLAYABLE_MESSAGES)
+        self._last: Callable[[PipeEnd], None] | None = None
         self._timer: asyncio.TimerHandle | None = None
         self._loop = pipe.proxy.loop
 
@@ -206,36 +208,36 @@ class Stream:
         pipe = self._pipe
         if SUPERVISOR in line and self is pipe.streams[0]:
             pipe.spared = True
-        delay, late, damage, whole = 0.0, 0.0, "", line
-        for weather in self._weather():
-            delay += pipe.proxy.random.uniform(0, weather.delay_seconds_max)
-            if weather.lost and pipe.proxy.random.random() < weather.lost:
+        delay, late, damage, original = 0.0, 0.0, "", line
+        for fault in self._faults():
+            delay += pipe.proxy.random.uniform(0, fault.delay_seconds_max)
+            if fault.lost and pipe.proxy.random.random() < fault.lost:
                 self._lose(line)
                 return
-            if weather.damaged and pipe.proxy.random.random() < weather.damaged:
+            if fault.damaged and pipe.proxy.random.random() < fault.damaged:
                 line, damage = self._damage(line)
-            if whole.startswith(MESSAGE):
-                late += self._mix_up(whole, weather)
+            if original.startswith(MESSAGE):
+                late += self._mix_up(original, fault)
         # Preserve the order of messages, except those that are reordered on purpose.
         self._due = max(self._due, self._loop.time() + delay)
-        self._wait(Waiting(self._due + late, line, damage))
-        if whole.startswith(MESSAGE):
-            self._said.append(whole)
+        self._wait(QueuedMessage(self._due + late, line, damage))
+        if original.startswith(MESSAGE):
+            self._sent.append(original)
 
-    def _wait(self, waiting: Waiting) -> None:
+    def _wait(self, waiting: QueuedMessage) -> None:
         insort(self._waiting, waiting, key=attrgetter("due"))
         self._waiting_bytes += len(waiting.line)
 
-    def _mix_up(self, line: bytes, weather: Weather) -> float:
+    def _mix_up(self, line: bytes, fault: LinkFault) -> float:
         """Randomly replay, duplicate or reorder; return this message's extra delay."""
         counts, random = self._pipe.proxy.counts, self._pipe.proxy.random
-        if random.random() < weather.replayed and self._said:
+        if random.random() < fault.replayed and self._sent:
             counts["messages replayed"] += 1
-            self._repeat(random.choice(self._said), REPLAYED_SECONDS_MAX)
-        if random.random() < weather.doubled:
+            self._repeat(random.choice(self._sent), REPLAYED_SECONDS_MAX)
+        if random.random() < fault.doubled:
             counts["messages doubled"] += 1
             self._repeat(line, OVERTAKEN_SECONDS_MAX)
-        if random.random() < weather.overtaken:
+        if random.random() < fault.overtaken:
             counts["messages overtaken"] += 1
             return random.uniform(0, OVERTAKEN_SECONDS_MAX)
         return 0.0
@@ -243,10 +245,12 @@ class Stream:
     def _repeat(self, line: bytes, seconds_max: float) -> None:
         seconds = self._pipe.proxy.random.uniform(0, seconds_max)
         due = max(self._due, self._loop.time()) + seconds
-        self._wait(Waiting(due, line, again=True))
+        self._wait(QueuedMessage(due, line, again=True))
 
-    def _weather(self) -> Sequence[Weather]:
-        return () if self._pipe.spared else self._pipe.proxy.weather(self._direction)
+    def _faults(self) -> Sequence[LinkFault]:
+        return (
+            () if self._pipe.spared else self._pipe.proxy.active_faults(self._direction)
+        )
 
     def _lose(self, line: bytes) -> None:
         """Drop a message and the connection. Half of the message may arrive."""
@@ -273,12 +277,12 @@ class Stream:
             case _:
                 return line[:at] + b"x" * LINE_BYTES_MAX + line[at:], what
 
-    def finish(self, last: Callable[[End], None]) -> None:
+    def finish(self, last: Callable[[PipeEnd], None]) -> None:
         """Drop pending duplicates, and close after the remaining messages."""
         self._waiting = deque(each for each in self._waiting if not each.again)
         if self._rest:
             due = self._waiting[-1].due if self._waiting else 0.0
-            self._waiting.append(Waiting(due, self._rest))
+            self._waiting.append(QueuedMessage(due, self._rest))
             self._rest = b""
         self._waiting_bytes = sum(len(each.line) for each in self._waiting)
         self._last = last
@@ -286,23 +290,23 @@ class Stream:
 
     def pump(self) -> None:
         """Forward the messages that are due."""
-        if not any(weather.held for weather in self._weather()):
-            self._pass_on()
+        if not any(fault.held for fault in self._faults()):
+            self._forward()
         if self._source.transport is not None and self._last is None:
             if self._waiting_bytes > HELD_BYTES_MAX:
                 self._source.transport.pause_reading()
             else:
                 self._source.transport.resume_reading()
 
-    def _pass_on(self) -> None:
+    def _forward(self) -> None:
         now = self._loop.time()
         while self._waiting and self._waiting[0].due <= now and self._to.takes_more:
             passed = self._waiting.popleft()
             self._waiting_bytes -= len(passed.line)
             self._to.transport.write(passed.line)
-            if passed.damage and not self._to.heard_its_last:
+            if passed.damage and not self._to.eof_seen:
                 receiver = self._direction[1]
-                self._pipe.proxy.damaged(self._pipe, receiver, passed.damage)
+                self._pipe.proxy.on_damage(self._pipe, receiver, passed.damage)
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None

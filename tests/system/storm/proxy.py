@@ -21,9 +21,15 @@ from random import Random
 from typing import Any, Final
 
 from tests.system.clusters import free_ports
-from tests.system.storm import detour
-from tests.system.storm.network import CLIENTS, OUTSIDE, Damage, Direction, Weather
-from tests.system.storm.pipe import End, Pipe
+from tests.system.storm import proxy_launcher
+from tests.system.storm.network import (
+    CLIENTS,
+    OUTSIDE,
+    Direction,
+    LinkFault,
+    UndetectedDamage,
+)
+from tests.system.storm.pipe import Pipe, PipeEnd
 
 LAST_SECONDS: Final = 0.05
 
@@ -31,7 +37,7 @@ SOON_SECONDS: Final = 1.0
 """A connection that closes within this time after a damaged message is not reported."""
 
 
-class Proxy:
+class FaultProxy:
     """The proxy, which runs in its own thread.
 
     :ivar counts: the number of forwarded connections, and of messages with each fault.
@@ -54,7 +60,7 @@ class Proxy:
         """The connections still open after a damaged message, with its time, receiver
         and description.
         """
-        self._suffered: list[Damage] = []
+        self._undetected: list[UndetectedDamage] = []
         self.random = random
         dialers = [*addresses, *OUTSIDE]
         self._hosts = {name: f"127.77.0.{n}" for n, name in enumerate(dialers, 1)}
@@ -64,7 +70,7 @@ class Proxy:
         self._admin_ports = dict(
             zip(addresses, free_ports(len(addresses)), strict=True)
         )
-        self._faults: defaultdict[Direction, list[Weather]] = defaultdict(list)
+        self._faults: defaultdict[Direction, list[LinkFault]] = defaultdict(list)
         self._pipes: set[Pipe] = set()
         self._servers: list[asyncio.Server] = []
         self._is_over = False
@@ -74,7 +80,7 @@ class Proxy:
 
     def start(self) -> None:
         self._thread.start()
-        self._do(self._listen())
+        self._run_in_loop(self._listen())
 
     def stop(self) -> None:
         async def end() -> None:
@@ -89,16 +95,16 @@ class Proxy:
             # Let the event loop deliver the close callbacks.
             await asyncio.sleep(LAST_SECONDS)
 
-        self._do(end())
+        self._run_in_loop(end())
         self.loop.call_soon_threadsafe(self.loop.stop)
         self._thread.join()
         self.loop.close()
 
-    def way(self, dialer: str) -> list[str]:
+    def wrapper(self, dialer: str) -> list[str]:
         """Return the command prefix that routes a process's connections through the
         proxy.
         """
-        return [sys.executable, detour.__file__, self._hosts[dialer]]
+        return [sys.executable, proxy_launcher.__file__, self._hosts[dialer]]
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
         """Return the replicas' names, by the address that clients connect to."""
@@ -115,15 +121,15 @@ class Proxy:
 
     # --- Faults ---
 
-    def begin(self, directions: Iterable[Direction], weather: Weather) -> None:
+    def begin(self, directions: Iterable[Direction], fault: LinkFault) -> None:
         async def begin() -> None:
             for direction in directions:
-                self._faults[direction].append(weather)
+                self._faults[direction].append(fault)
 
-        self._do(begin())
+        self._run_in_loop(begin())
 
     def end(
-        self, directions: Iterable[Direction], weather: Weather, *, resets: bool
+        self, directions: Iterable[Direction], fault: LinkFault, *, resets: bool
     ) -> None:
         """End a fault. Deliver the held messages, or reset the connections if
         ``resets``.
@@ -132,7 +138,7 @@ class Proxy:
         async def end() -> None:
             ended = set(directions)
             for direction in ended:
-                self._faults[direction].remove(weather)
+                self._faults[direction].remove(fault)
             for pipe in list(self._pipes):
                 if ended & set(pipe.directions) and not pipe.spared:
                     if resets:
@@ -140,7 +146,7 @@ class Proxy:
                     else:
                         pipe.pump()
 
-        self._do(end())
+        self._run_in_loop(end())
 
     def clear(self) -> None:
         """End all faults."""
@@ -150,30 +156,30 @@ class Proxy:
             for pipe in list(self._pipes):
                 pipe.pump()
 
-        self._do(clear())
+        self._run_in_loop(clear())
 
-    def weather(self, direction: Direction) -> Sequence[Weather]:
+    def active_faults(self, direction: Direction) -> Sequence[LinkFault]:
         """Return the active faults of a direction."""
         return self._faults[direction]
 
-    def suffered(self) -> list[Damage]:
+    def undetected_damage(self) -> list[UndetectedDamage]:
         """Return the damaged messages whose connections stayed open."""
 
-        async def suffered() -> list[Damage]:
+        async def suffered() -> list[UndetectedDamage]:
             now = self.loop.time()
-            going_on = [
-                Damage(what, receiver, since, now)
+            still_open = [
+                UndetectedDamage(what, receiver, since, now)
                 for since, receiver, what in self._damaged.values()
                 if now - since > SOON_SECONDS
             ]
-            return [*self._suffered, *going_on]
+            return [*self._undetected, *still_open]
 
-        found: list[Damage] = self._do(suffered())
+        found: list[UndetectedDamage] = self._run_in_loop(suffered())
         return found
 
     # --- Connections ---
 
-    def _do(self, what: Any) -> Any:
+    def _run_in_loop(self, what: Any) -> Any:
         return asyncio.run_coroutine_threadsafe(what, self.loop).result()
 
     async def _listen(self) -> None:
@@ -184,21 +190,21 @@ class Proxy:
                 server = await self.loop.create_server(accept, host, port)
                 self._servers.append(server)
 
-    def _accepting(self, dialer: str, name: str) -> Callable[[], End]:
-        def accept() -> End:
+    def _accepting(self, dialer: str, name: str) -> Callable[[], PipeEnd]:
+        def accept() -> PipeEnd:
             pipe = Pipe(self, dialer, name)
             if self._is_over:
                 pipe.reset()
                 return pipe.ends[0]
             self._pipes.add(pipe)
-            dialling = self.loop.create_task(self._pass_on(pipe, name))
+            dialling = self.loop.create_task(self._connect_upstream(pipe, name))
             self._dialling.add(dialling)
             dialling.add_done_callback(self._dialling.discard)
             return pipe.ends[0]
 
         return accept
 
-    async def _pass_on(self, pipe: Pipe, name: str) -> None:
+    async def _connect_upstream(self, pipe: Pipe, name: str) -> None:
         host, _, port = self._addresses[name].rpartition(":")
         try:
             await self.loop.create_connection(lambda: pipe.ends[1], host, int(port))
@@ -208,18 +214,18 @@ class Proxy:
             self.counts["connections"] += 1
             pipe.pump()
 
-    def ended(self, pipe: Pipe) -> None:
+    def on_closed(self, pipe: Pipe) -> None:
         self._pipes.discard(pipe)
-        self.repaired(pipe)
+        self.on_closing(pipe)
 
-    def damaged(self, pipe: Pipe, receiver: str, what: str) -> None:
+    def on_damage(self, pipe: Pipe, receiver: str, what: str) -> None:
         """Record that a damaged message was delivered on a connection."""
         self._damaged.setdefault(pipe, (self.loop.time(), receiver, what))
 
-    def repaired(self, pipe: Pipe) -> None:
+    def on_closing(self, pipe: Pipe) -> None:
         """Record that one side has closed a connection."""
         if pipe in self._damaged:
             since, receiver, what = self._damaged.pop(pipe)
             now = self.loop.time()
             if now - since > SOON_SECONDS:
-                self._suffered.append(Damage(what, receiver, since, now))
+                self._undetected.append(UndetectedDamage(what, receiver, since, now))

@@ -10,10 +10,16 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Final
 
-from tests.system.storm.attempts import ANSWERED, LOST, NOTED_SECONDS, Attempt, Record
-from tests.system.storm.outages import Outages, Window
-from tests.system.storm.verdict import AWAY, Verdict
-from tests.system.storm.yardstick import Machine
+from tests.system.storm.attempts import (
+    ANSWERED,
+    LOST,
+    SLOW_SECONDS,
+    Attempt,
+    AttemptLog,
+)
+from tests.system.storm.cpu_meter import MachineCapacity
+from tests.system.storm.outages import OutageLog, Window
+from tests.system.storm.verdict import OUTAGE_CODES, AvailabilityChecker
 
 AVAILABILITY: Final = "availability is lost only without a majority, or electing"
 """The only guarantee that can fail merely because the machine is overloaded."""
@@ -34,17 +40,17 @@ class Findings:
 
     kept: list[str] = field(default_factory=list)
     broken: list[str] = field(default_factory=list)
-    machine: Machine | None = None
+    machine: MachineCapacity | None = None
 
     @contextmanager
-    def holding(self, promise: str) -> Iterator[None]:
+    def checking(self, guarantee: str) -> Iterator[None]:
         """Record whether the block's assertions pass, and continue in either case."""
         try:
             yield
         except Exception as failure:
-            self.broken.append(f"{promise}: {type(failure).__name__}: {failure}")
+            self.broken.append(f"{guarantee}: {type(failure).__name__}: {failure}")
         else:
-            self.kept.append(promise)
+            self.kept.append(guarantee)
 
     def lines(self) -> Iterator[str]:
         yield from (f"kept    {each}" for each in self.kept)
@@ -52,7 +58,7 @@ class Findings:
 
 
 def faults_table(
-    counts: Mapping[str, Counter[str]], outages: Outages, since: float
+    counts: Mapping[str, Counter[str]], outages: OutageLog, since: float
 ) -> Iterator[str]:
     """Tabulate each group's faults and its time without a majority."""
     groups = list(counts)
@@ -77,30 +83,32 @@ def _seconds(
     )
 
 
-def calls_table(record: Record) -> Iterator[str]:
+def calls_table(record: AttemptLog) -> Iterator[str]:
     """Tabulate the outcomes that clients saw, by call."""
-    yield _row("asked for", [ANSWERED, *sorted(AWAY), LOST, "other", "slowest"])
+    yield _row("asked for", [ANSWERED, *sorted(OUTAGE_CODES), LOST, "other", "slowest"])
     for call, outcomes in sorted(record.outcomes.items()):
-        named = [outcomes[each] for each in (ANSWERED, *sorted(AWAY), LOST)]
+        named = [outcomes[each] for each in (ANSWERED, *sorted(OUTAGE_CODES), LOST)]
         other = sum(outcomes.values()) - sum(named)
         slowest = f"{record.slowest[call]:.1f} s"
         yield _row(call, [*map(str, named), str(other), slowest])
 
 
-def judged(verdict: Verdict, record: Record) -> str:
+def call_summary(verdict: AvailabilityChecker, record: AttemptLog) -> str:
     """Summarise how many calls were made and how they were classified."""
     total = sum(outcomes.total() for outcomes in record.outcomes.values())
-    asked = [each for each in record.noted if not verdict.says_nothing(each)]
-    excused = sum(verdict.excused_seconds(each) > 0 for each in asked)
+    checked = [each for each in record.noted if not verdict.is_inconclusive(each)]
+    excused = sum(verdict.excused_seconds(each) > 0 for each in checked)
     return (
-        f"{total} calls: {total - len(record.noted)} answered in {NOTED_SECONDS:g} s;"
-        f" of the others {len(asked) - excused} judged without an excuse,"
+        f"{total} calls: {total - len(record.noted)} answered in {SLOW_SECONDS:g} s;"
+        f" of the others {len(checked) - excused} judged without an excuse,"
         f" {excused} with an outage,"
-        f" {len(record.noted) - len(asked)} not, of a balancer in trouble"
+        f" {len(record.noted) - len(checked)} not, of a balancer in trouble"
     )
 
 
-def availability(verdict: Verdict, record: Record, outages: Outages) -> Iterator[str]:
+def availability(
+    verdict: AvailabilityChecker, record: AttemptLog, outages: OutageLog
+) -> Iterator[str]:
     """Describe each availability violation, with the faults that preceded it."""
     found = list(verdict.violations(record.noted))
     for attempt, reason in found[:SHOWN_MAX]:
@@ -109,17 +117,17 @@ def availability(verdict: Verdict, record: Record, outages: Outages) -> Iterator
         yield f"and {len(found) - SHOWN_MAX} more"
 
 
-def _violation(attempt: Attempt, reason: str, outages: Outages) -> str:
+def _violation(attempt: Attempt, reason: str, outages: OutageLog) -> str:
     done = "; ".join(
         f"{attempt.sent - change.at:.1f} s after {change.what}"
         if change.at < attempt.sent
         else f"{change.at - attempt.sent:.1f} s before {change.what}"
         for change in outages.last_changes(attempt.groups, attempt.ended)
     )
-    said = f" ({attempt.said})" if attempt.said else ""
+    message = f" ({attempt.message})" if attempt.message else ""
     return (
         f"{_clock_time(attempt.sent)} {attempt.user} asked {attempt.balancer}:"
-        f" {attempt.call} was {attempt.outcome}{said} after {attempt.seconds:.2f} s:"
+        f" {attempt.call} was {attempt.outcome}{message} after {attempt.seconds:.2f} s:"
         f" {reason}; {done}"
     )
 

@@ -9,17 +9,17 @@ from typing import Any, Final
 
 from typing_extensions import override
 
-from tests.system.customers import Customer
-from tests.system.lines import Refused
-from tests.system.shoppers import Client
-from tests.system.storm.clients import Market
+from tests.system.customers import RetryingClient
+from tests.system.line_clients import ErrorResponse
+from tests.system.shoppers import ClientThread
+from tests.system.storm.clients import StormWorkload
 
 RETURNED: Final = "returned"
 STOCK: Final = 100_000
 PAUSE_SECONDS: Final = 0.2
 
 
-class Returns(Client):
+class ReturnsClient(ClientThread):
     """Places orders, on each of which two staff clients act concurrently.
 
     In the end, the units of every cancelled order must be back in stock, unless they
@@ -30,7 +30,10 @@ class Returns(Client):
     """
 
     def __init__(
-        self, customer: Customer, staff: tuple[Customer, Customer], random: Random
+        self,
+        customer: RetryingClient,
+        staff: tuple[RetryingClient, RetryingClient],
+        random: Random,
     ) -> None:
         super().__init__(customer)
         self.orders: dict[str, dict[str, Any]] = {}
@@ -44,7 +47,7 @@ class Returns(Client):
 
     @override
     def begin(self) -> None:
-        self.customer.enter()
+        self.customer.sign_up()
         for each in self._staff:
             each.log_in()
 
@@ -63,12 +66,12 @@ class Returns(Client):
         chosen = [self._random.choice([*acts]) for _ in self._staff]
         with ThreadPoolExecutor(len(self._staff)) as both:
             for done in [
-                both.submit(_unless_refused, each.call, call, acts[call])
+                both.submit(_ignore_conflict, each.call, call, acts[call])
                 for each, call in zip(self._staff, chosen, strict=True)
             ]:
                 done.result()
         self.orders[order["id"]] = self.customer.call("get_order", name)
-        self.enough.wait(PAUSE_SECONDS)
+        self.stop_requested.wait(PAUSE_SECONDS)
 
     @override
     def progress(self) -> tuple[int, ...]:
@@ -80,7 +83,7 @@ class Returns(Client):
         with self.customer as customer:
             found = {order["id"]: order for order in customer.orders()}
         assert found == self.orders, (found, self.orders)
-        sold = [order for order in found.values() if not _is_back(order)]
+        sold = [order for order in found.values() if not _was_restocked(order)]
         assert stock == STOCK - len(sold), (stock, len(sold))
         for order in found.values():
             changes = [change["what"] for change in order["changes"]]
@@ -91,34 +94,34 @@ class Returns(Client):
             assert ("refund" in order.get("payment", {})) == due, order
 
 
-def _is_back(order: dict[str, Any]) -> bool:
+def _was_restocked(order: dict[str, Any]) -> bool:
     """Return whether the order was cancelled with restocking."""
     notes = [each["note"] for each in order["changes"] if each["what"] == "cancelled"]
     return notes == ["back"]
 
 
-def _unless_refused(call: Callable[..., Any], *args: Any) -> None:
+def _ignore_conflict(call: Callable[..., Any], *args: Any) -> None:
     """Make a call, ignoring a conflict with the other staff client's action."""
     try:
         call(*args)
-    except Refused as refused:
-        if refused.code != "conflict":
+    except ErrorResponse as error:
+        if error.code != "conflict":
             raise
 
 
-class ReturningMarket(Market):
+class WorkloadWithReturns(StormWorkload):
     """A workload in which staff also process one customer's orders."""
 
     def __init__(self, *args: Any) -> None:
         super().__init__(*args)
         staff = [self.customer("operator", self._operator_password) for _ in "ab"]
-        self._returns = Returns(
+        self._returns = ReturnsClient(
             self.customer("returner"), (staff[0], staff[1]), Random(RETURNED)
         )
 
     @property
     @override
-    def clients(self) -> Sequence[Client]:
+    def clients(self) -> Sequence[ClientThread]:
         return [*super().clients, self._returns]
 
     @override

@@ -10,27 +10,31 @@ from pathlib import Path
 from random import Random
 from typing import Any, Final
 
-from tests.system.clusters import Cluster, running
-from tests.system.storm.attempts import Record
-from tests.system.storm.clients import Market
-from tests.system.storm.faults import Trouble
-from tests.system.storm.hands import Hands, OneProcess, ProcessEach
-from tests.system.storm.judge import Judge
-from tests.system.storm.namespaces import HOSTS, PASSWORD, SECRET, Namespaces
-from tests.system.storm.network import Network
-from tests.system.storm.outages import Outages
-from tests.system.storm.proxy import Proxy
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.storm.attempts import AttemptLog
+from tests.system.storm.clients import StormWorkload
+from tests.system.storm.cpu_meter import CpuClock, CpuMeter
+from tests.system.storm.faults import FaultScheduler
+from tests.system.storm.injectors import (
+    FaultInjector,
+    MultiProcessInjector,
+    SingleProcessInjector,
+)
+from tests.system.storm.live_check import LiveCheckProcess
+from tests.system.storm.namespaces import HOSTS, PASSWORD, SECRET, NamespaceNetwork
+from tests.system.storm.network import FaultyNetwork
+from tests.system.storm.outages import OutageLog
+from tests.system.storm.proxy import FaultProxy
 from tests.system.storm.report import (
     AVAILABILITY,
     Findings,
     availability,
+    call_summary,
     calls_table,
     faults_table,
-    judged,
 )
-from tests.system.storm.returns import ReturningMarket
-from tests.system.storm.verdict import Verdict
-from tests.system.storm.yardstick import GivenTime, Yardstick
+from tests.system.storm.returns import WorkloadWithReturns
+from tests.system.storm.verdict import AvailabilityChecker
 
 REPLICAS: Final = 3
 
@@ -69,26 +73,32 @@ class Storm:
     :param findings: receives the result of each check.
     """
 
-    def __init__(self, cluster: Cluster, options: Options, findings: Findings) -> None:
+    def __init__(
+        self, cluster: ProcessCluster, options: Options, findings: Findings
+    ) -> None:
         self._findings = findings
         self._cluster = cluster
         self._options = options
-        self._record = Record()
-        self._outages = Outages({g: cluster.members(g) for g in cluster.groups})
-        self._yardstick = Yardstick(cluster.folder / "yardstick")
+        self._record = AttemptLog()
+        self._outages = OutageLog({g: cluster.members(g) for g in cluster.groups})
+        self._cpu_meter = CpuMeter(cluster.folder / "yardstick")
         random = Random(f"{options.seed} hands")
-        self._hands: Hands = (
-            ProcessEach(cluster, self._outages, _network(cluster, options), random)
+        self._injector: FaultInjector = (
+            MultiProcessInjector(
+                cluster, self._outages, _network(cluster, options), random
+            )
             if options.each
-            else OneProcess(cluster, random)
+            else SingleProcessInjector(cluster, random)
         )
-        way = self._hands.judges_way()
-        self._judge = Judge(cluster.folder, way, options.seconds, options.seed)
-        self._troubles = [
-            Trouble(
+        wrapper = self._injector.live_check_wrapper()
+        self._live_check = LiveCheckProcess(
+            cluster.folder, wrapper, options.seconds, options.seed
+        )
+        self._schedulers = [
+            FaultScheduler(
                 group,
                 cluster.members(group),
-                self._hands,
+                self._injector,
                 self._outages,
                 Random(f"{options.seed} {group}"),
                 options.seconds,
@@ -98,125 +108,131 @@ class Storm:
 
     def run(self) -> Iterator[str]:
         """Run the storm and yield the lines of its report."""
-        holding = self._findings.holding
-        with holding("every group gets a leader at the start"):
-            self._hands.start()
+        checking = self._findings.checking
+        with checking("every group gets a leader at the start"):
+            self._injector.start()
         if self._findings.broken:
             return
         began = time.monotonic()
-        market = ReturningMarket(
+        workload = WorkloadWithReturns(
             self._cluster,
-            self._hands.entrances,
+            self._injector.entrances,
             self._record,
             Random(self._options.seed),
         )
-        with self._yardstick:
-            equal_at = self._shop(market)
+        with self._cpu_meter:
+            equal_at = self._shop(workload)
             ended = time.monotonic()
-        given = self._yardstick.given()
-        healed_at = max(trouble.healed_at for trouble in self._troubles)
-        with holding(f"digests are equal {HEALING_SECONDS_MAX:g} s after healing"):
-            seconds = given(equal_at) - given(healed_at)
+        cpu_clock = self._cpu_meter.cpu_clock()
+        healed_at = max(scheduler.healed_at for scheduler in self._schedulers)
+        with checking(f"digests are equal {HEALING_SECONDS_MAX:g} s after healing"):
+            seconds = cpu_clock(equal_at) - cpu_clock(healed_at)
             assert seconds <= HEALING_SECONDS_MAX, f"that took {seconds:.1f} s"
-        verdict = Verdict(self._outages, given)
-        with holding(AVAILABILITY):
+        verdict = AvailabilityChecker(self._outages, cpu_clock)
+        with checking(AVAILABILITY):
             found = list(availability(verdict, self._record, self._outages))
             assert not found, "\n".join(["", *found])
-        yield from self._tables(market, verdict, given, began)
-        machine = self._yardstick.machine(began, ended)
+        yield from self._tables(workload, verdict, cpu_clock, began)
+        machine = self._cpu_meter.machine(began, ended)
         self._findings.machine = machine
         yield str(machine)
-        if "garbled" in self._hands.faults:
-            with holding("a damaged message ends its connection"):
-                suffered = self._hands.suffered(given)
-                assert not suffered, "\n".join(["", *suffered])
-        with holding("every process stops cleanly"):
-            self._hands.stop()
-        with holding(
+        if "garbled" in self._injector.faults:
+            with checking("a damaged message ends its connection"):
+                undetected = self._injector.undetected_damage(cpu_clock)
+                assert not undetected, "\n".join(["", *undetected])
+        with checking("every process stops cleanly"):
+            self._injector.stop()
+        with checking(
             "cartnet check: digests of the files are equal, and all else is sound"
         ):
             checked = self._cluster.tool("check")
             assert checked.returncode == 0, checked.stdout + checked.stderr
 
-    def _shop(self, market: Market) -> float:
+    def _shop(self, workload: StormWorkload) -> float:
         """Run the clients during and after the faults, then verify their results.
 
         Return the time at which all digests were equal.
         """
-        holding = self._findings.holding
-        with self._judge, self._people(market):
-            with holding("every group gets well after every trouble"):
-                self._blow()
-            with holding("all replicas catch up, and show equal digests"):
-                for trouble in self._troubles:
-                    trouble.wait_until_whole()
-                for trouble in self._troubles:
-                    trouble.wait_until_equal()
+        checking = self._findings.checking
+        with self._live_check, self._run_clients(workload):
+            with checking("every group gets well after every trouble"):
+                self._inject_faults()
+            with checking("all replicas catch up, and show equal digests"):
+                for scheduler in self._schedulers:
+                    scheduler.wait_until_healthy()
+                for scheduler in self._schedulers:
+                    scheduler.wait_until_equal()
             equal_at = time.monotonic()
-            with holding("everybody gets on afterwards"):
-                market.shop_on()
-            with holding("cartnet check --live: customers were told what can be"):
-                self._judge.check()
-        with holding("every acknowledged write is there once, no order is pending"):
-            market.verify()
+            with checking("everybody gets on afterwards"):
+                workload.wait_for_progress()
+            with checking("cartnet check --live: customers were told what can be"):
+                self._live_check.check()
+        with checking("every acknowledged write is there once, no order is pending"):
+            workload.verify()
         return equal_at
 
     @contextmanager
-    def _people(self, market: Market) -> Iterator[None]:
-        market.open(self._options.shoppers)
+    def _run_clients(self, workload: StormWorkload) -> Iterator[None]:
+        workload.open(self._options.shoppers)
         try:
             yield
         finally:
-            market.close()
+            workload.close()
 
-    def _blow(self) -> None:
-        for trouble in self._troubles:
-            trouble.start()
+    def _inject_faults(self) -> None:
+        for scheduler in self._schedulers:
+            scheduler.start()
         until = time.monotonic() + self._options.seconds
-        while time.monotonic() < until and all(map(Trouble.is_alive, self._troubles)):
+        while time.monotonic() < until and all(
+            map(FaultScheduler.is_alive, self._schedulers)
+        ):
             time.sleep(min(1.0, max(0.0, until - time.monotonic())))
-        for trouble in self._troubles:
-            trouble.enough.set()
-        for trouble in self._troubles:
-            trouble.join()
-        self._hands.clear()
-        for trouble in self._troubles:
-            if trouble.failure is not None:
-                raise trouble.failure
+        for scheduler in self._schedulers:
+            scheduler.stop_requested.set()
+        for scheduler in self._schedulers:
+            scheduler.join()
+        self._injector.clear()
+        for scheduler in self._schedulers:
+            if scheduler.failure is not None:
+                raise scheduler.failure
 
     def _tables(
-        self, market: Market, verdict: Verdict, given: GivenTime, began: float
+        self,
+        workload: StormWorkload,
+        verdict: AvailabilityChecker,
+        cpu_clock: CpuClock,
+        began: float,
     ) -> Iterator[str]:
-        counts = {trouble.group: trouble.counts for trouble in self._troubles}
+        counts = {scheduler.group: scheduler.counts for scheduler in self._schedulers}
         yield from faults_table(counts, self._outages, began)
         yield ""
-        for what, times in sorted(self._hands.report().items()):
+        for what, times in sorted(self._injector.report().items()):
             yield f"{times} {what}"
         yield ""
         yield from calls_table(self._record)
         yield ""
-        yield judged(verdict, self._record)
+        yield call_summary(verdict, self._record)
         longest = verdict.longest(self._record.noted)
         yield f"longest wait beside all outages: {longest:.2f} s"
-        returns = max(self._outages.returns(given), default=0.0)
+        returns = max(self._outages.recovery_seconds(cpu_clock), default=0.0)
         yield f"longest return of a replica with its file: {returns:.2f} s"
-        yield from self._judge.verdict().splitlines()
+        yield from self._live_check.verdict().splitlines()
         yield ""
         yield (
-            f"{sum(shopper.units for shopper in market.shoppers)} units,"
-            f" {sum(len(shopper.orders) for shopper in market.shoppers)} orders,"
-            f" {market.guests} guests, {market.operations} changes by the operator"
+            f"{sum(shopper.units for shopper in workload.shoppers)} units,"
+            f" {sum(len(shopper.orders) for shopper in workload.shoppers)} orders,"
+            f" {workload.guests} guests, {workload.operations} changes by the operator"
         )
 
 
-def _network(cluster: Cluster, options: Options) -> Network:
+def _network(cluster: ProcessCluster, options: Options) -> FaultyNetwork:
     if options.namespaces:
-        return Namespaces(cluster.addresses, cluster.folder)
+        return NamespaceNetwork(cluster.addresses, cluster.folder)
     random = Random(f"{options.seed} network")
-    return Proxy(cluster.addresses, cluster.folder, random)
+    return FaultProxy(cluster.addresses, cluster.folder, random)
 
 
-def blow(folder: Path, options: Options) -> tuple[list[str], Findings]:
+def run_storm(folder: Path, options: Options) -> tuple[list[str], Findings]:
     """Run a storm on a new cluster in ``folder``; return the report and findings."""
     findings = Findings()
     lines: list[str] = []
@@ -225,8 +241,8 @@ def blow(folder: Path, options: Options) -> tuple[list[str], Findings]:
         password = f"[operator]\npassword = {PASSWORD}\n"
         kind = {"extra": EXTRA + password, "hosts": HOSTS, "secret": SECRET}
     with (
-        findings.holding("logs and files hold no traceback and no secret"),
-        running(folder, options.groups, **kind) as cluster,
+        findings.checking("logs and files hold no traceback and no secret"),
+        temporary_cluster(folder, options.groups, **kind) as cluster,
     ):
         lines += Storm(cluster, options, findings).run()
     return [*lines, "", *findings.lines()], findings

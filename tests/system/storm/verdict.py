@@ -8,19 +8,19 @@ from typing import Final
 
 from tests.system.customers import TRANSIENT
 from tests.system.storm.attempts import LOST, Attempt
-from tests.system.storm.outages import ELECTION_SECONDS_MAX, Outages, Window, merged
+from tests.system.storm.outages import ELECTION_SECONDS_MAX, OutageLog, Window, merged
 
 INVENTORY: Final = "it"
 
-ASKING_FOR_ITEMS: Final = frozenset({"add_to_cart"})
+CATALOGUE_CALLS: Final = frozenset({"add_to_cart"})
 """The calls for which a balancer needs its cached catalogue."""
 
-AWAY: Final = frozenset({"unavailable", "timeout"})
+OUTAGE_CODES: Final = frozenset({"unavailable", "timeout"})
 """The error codes for a group that does not respond. Outages excuse no other transient
 error.
 """
 
-UNREMEMBERED: Final = frozenset({"logout"})
+KEYLESS_CALLS: Final = frozenset({"logout"})
 """The calls whose idempotency keys are not stored. If the response to a logout is lost,
 the session is gone and a retry cannot be attributed to a user. It fails at once with
 ``timeout``, although the group is healthy.
@@ -46,7 +46,7 @@ leader misses heartbeat replies and steps down.
 """
 
 
-class Verdict:
+class AvailabilityChecker:
     """Compares attempts with the faults that were active at the time.
 
     :param cpu_clock: the clock on which the deadlines for elections and calls are
@@ -54,10 +54,10 @@ class Verdict:
     """
 
     def __init__(
-        self, outages: Outages, given: Callable[[float], float] = float
+        self, outages: OutageLog, cpu_clock: Callable[[float], float] = float
     ) -> None:
         self._outages = outages
-        self._given = given
+        self._cpu_clock = cpu_clock
         self._unavailable = cache(self._merged)
 
     def violations(self, attempts: Iterable[Attempt]) -> Iterator[tuple[Attempt, str]]:
@@ -69,26 +69,26 @@ class Verdict:
 
     def judge(self, attempt: Attempt) -> str:
         """Return why an attempt is a violation, or the empty string if it is not."""
-        if self.says_nothing(attempt):
+        if self.is_inconclusive(attempt):
             return ""
         if attempt.outcome == LOST:
             return f"{attempt.balancer} was well"
-        if attempt.outcome in TRANSIENT - AWAY:
+        if attempt.outcome in TRANSIENT - OUTAGE_CODES:
             return "nothing excuses that"
         if attempt.outcome == "timeout" and self._was_cut_off(attempt):
             return ""
         excused = self.excused_seconds(attempt)
         seconds = self._seconds(attempt)
-        away = attempt.outcome in AWAY
-        if away and not excused and seconds >= FAIR_SHARE * attempt.seconds:
+        is_outage_error = attempt.outcome in OUTAGE_CODES
+        if is_outage_error and not excused and seconds >= FAIR_SHARE * attempt.seconds:
             return "every group that it needs had a leader"
         waited = seconds - excused
-        if waited > (REFUSED_SECONDS_MAX if away else ANSWERED_SECONDS_MAX):
+        if waited > (REFUSED_SECONDS_MAX if is_outage_error else ANSWERED_SECONDS_MAX):
             return f"{waited:.2f} s of that without an outage"
         return ""
 
     def _was_cut_off(self, attempt: Attempt) -> bool:
-        return attempt.call in UNREMEMBERED and self._outages.was_anybody_in_trouble(
+        return attempt.call in KEYLESS_CALLS and self._outages.was_any_faulty(
             attempt.groups, attempt.sent, attempt.ended
         )
 
@@ -97,7 +97,7 @@ class Verdict:
         waits = [
             self._seconds(attempt) - self.excused_seconds(attempt)
             for attempt in attempts
-            if not self.says_nothing(attempt)
+            if not self.is_inconclusive(attempt)
         ]
         return max(waits, default=0.0)
 
@@ -105,7 +105,7 @@ class Verdict:
         """Return the part of an attempt during which a needed group may have had no
         leader.
         """
-        sent, ended = self._given(attempt.sent), self._given(attempt.ended)
+        sent, ended = self._cpu_clock(attempt.sent), self._cpu_clock(attempt.ended)
         return sum(
             min(window.end, ended) - max(window.begin, sent)
             for window in self._unavailable(self._needed(attempt))
@@ -118,40 +118,40 @@ class Verdict:
         These include the inventory if the call uses the catalogue and the balancer has
         had no chance to load it since its last fault.
         """
-        if attempt.call in ASKING_FOR_ITEMS:
+        if attempt.call in CATALOGUE_CALLS:
             for window in self._outages.unavailable(INVENTORY):
                 if window.begin < attempt.ended and attempt.sent < window.end:
                     since = window.begin - COPY_SECONDS_MAX
-                    if self._was_in_trouble(attempt, since):
+                    if self._was_balancer_faulty(attempt, since):
                         return attempt.groups | {INVENTORY}
         return attempt.groups
 
     def _seconds(self, attempt: Attempt) -> float:
-        return self._given(attempt.ended) - self._given(attempt.sent)
+        return self._cpu_clock(attempt.ended) - self._cpu_clock(attempt.sent)
 
-    def says_nothing(self, attempt: Attempt) -> bool:
+    def is_inconclusive(self, attempt: Attempt) -> bool:
         """Return whether the balancer itself was faulty during the attempt.
 
         For a lost connection, any fault since it was opened counts. Such an attempt
         proves nothing about the groups.
         """
         lost = attempt.outcome == LOST
-        return self._was_in_trouble(
+        return self._was_balancer_faulty(
             attempt, attempt.connected if lost else attempt.sent
         )
 
-    def _was_in_trouble(self, attempt: Attempt, since: float) -> bool:
-        return self._outages.was_in_trouble(attempt.balancer, since, attempt.ended)
+    def _was_balancer_faulty(self, attempt: Attempt, since: float) -> bool:
+        return self._outages.was_faulty(attempt.balancer, since, attempt.ended)
 
     def _merged(self, groups: frozenset[str]) -> list[Window]:
-        apart = self._outages.apart(groups, self._given)
+        apart = self._outages.partitioned(groups, self._cpu_clock)
         return merged(
             [
                 *apart,
                 *(
                     window
                     for group in groups
-                    for window in self._outages.unavailable(group, self._given)
+                    for window in self._outages.unavailable(group, self._cpu_clock)
                 ),
             ]
         )

@@ -10,7 +10,7 @@ import time
 from pathlib import Path
 
 from tests.released import LATEST, RELEASES
-from tests.system.upgrade.rolling import WAITED_SECONDS_MAX, upgrade
+from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX, upgrade
 
 
 def main() -> int:

@@ -11,56 +11,65 @@ from contextlib import closing
 from pathlib import Path
 
 from tests.released import source
-from tests.system.clusters import Cluster, running
-from tests.system.storm.yardstick import Yardstick
-from tests.system.upgrade.rolling import WAITED_SECONDS_MAX
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.storm.cpu_meter import CpuMeter
+from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX
+from tests.system.years.clients import TimedShoppers
 from tests.system.years.hosts import GROUPS, Hosts
-from tests.system.years.people import People
-from tests.system.years.story import Story, cluster_lines
+from tests.system.years.scenario import MaintenanceScenario, cluster_lines
 
 STEPS = {
-    "upgrade from 0.1.0": Story.upgrade,
-    "TLS switched on": Story.switch_tls_on,
-    "backup and restore": Story.back_up_and_restore,
-    "three members to five": Story.grow_to_five,
-    "and back to three": Story.shrink_to_three,
-    "every host replaced": Story.replace_every_host,
-    "new certificates": Story.renew_certificates,
-    "a new secret": Story.change_secret,
-    "majority lost, recover": Story.recover,
+    "upgrade from 0.1.0": MaintenanceScenario.upgrade,
+    "TLS switched on": MaintenanceScenario.switch_tls_on,
+    "backup and restore": MaintenanceScenario.back_up_and_restore,
+    "three members to five": MaintenanceScenario.grow_to_five,
+    "and back to three": MaintenanceScenario.shrink_to_three,
+    "every host replaced": MaintenanceScenario.replace_every_host,
+    "new certificates": MaintenanceScenario.renew_certificates,
+    "a new secret": MaintenanceScenario.change_secret,
+    "majority lost, recover": MaintenanceScenario.recover,
 }
 
 
-def live(cluster: Cluster, yardstick: Yardstick, shoppers: int) -> list[str]:
+def run_steps(cluster: ProcessCluster, cpu_meter: CpuMeter, shoppers: int) -> list[str]:
     """Run and report all steps; return the titles of those with a slow call."""
     hosts = Hosts(cluster)
     hosts.configure(cluster_lines())
     cluster.environment = {"PYTHONPATH": str(source())}
     hosts.open()
     late = []
-    with closing(People(hosts.balancers, cluster.operator_password())) as people:
-        people.open(shoppers)
-        people.shop_on()
-        story = Story(hosts, people)
+    with closing(
+        TimedShoppers(hosts.balancers, cluster.operator_password())
+    ) as shopper_group:
+        shopper_group.open(shoppers)
+        shopper_group.wait_for_progress()
+        scenario = MaintenanceScenario(hosts, shopper_group)
         print(f"{'step':24}   took  leaders killed   calls  longest wait  as given")
         for title, step in STEPS.items():
-            began, kills, first = time.monotonic(), hosts.kills, len(people.waits)
-            step(story)
-            people.shop_on()
-            waits, given = people.waits[first:], yardstick.given()
+            began, kills, first = (
+                time.monotonic(),
+                hosts.kills,
+                len(shopper_group.waits),
+            )
+            step(scenario)
+            shopper_group.wait_for_progress()
+            waits, cpu_clock = shopper_group.waits[first:], cpu_meter.cpu_clock()
             longest = max(wait.ended - wait.began for wait in waits)
-            as_given = max(wait.seconds(given) for wait in waits)
+            longest_scaled = max(wait.seconds(cpu_clock) for wait in waits)
             print(
                 f"{title:24}{time.monotonic() - began:5.0f} s{hosts.kills - kills:16}"
-                f"{len(waits):8}{longest:12.2f} s{as_given:8.2f} s",
+                f"{len(waits):8}{longest:12.2f} s{longest_scaled:8.2f} s",
                 flush=True,
             )
             # Without a majority calls wait for the operator.
-            if as_given > WAITED_SECONDS_MAX and step is not Story.recover:
+            if (
+                longest_scaled > WAITED_SECONDS_MAX
+                and step is not MaintenanceScenario.recover
+            ):
                 late.append(title)
-        checked = story.end()
-    units = sum(each.units for each in people.shoppers)
-    orders = sum(len(each.orders) for each in people.shoppers)
+        checked = scenario.end()
+    units = sum(each.units for each in shopper_group.shoppers)
+    orders = sum(len(each.orders) for each in shopper_group.shoppers)
     print(f"nothing is lost: {units} units and {orders} orders are there, each once")
     print(f"cartnet check: {checked}", end="")
     return late
@@ -81,11 +90,11 @@ def main() -> int:
     print(f"in {folder}", flush=True)
     began = time.monotonic()
     with (
-        Yardstick(folder / "yardstick") as yardstick,
-        running(folder / "cluster", GROUPS) as cluster,
+        CpuMeter(folder / "yardstick") as cpu_meter,
+        temporary_cluster(folder / "cluster", GROUPS) as cluster,
     ):
-        late = live(cluster, yardstick, options.shoppers)
-    print(yardstick.machine(began, time.monotonic()))
+        late = run_steps(cluster, cpu_meter, options.shoppers)
+    print(cpu_meter.machine(began, time.monotonic()))
     if late:
         print(f"BROKEN  waits of more than {WAITED_SECONDS_MAX:g} s: {'; '.join(late)}")
         return 1

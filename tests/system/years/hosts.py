@@ -7,8 +7,8 @@ from functools import partial
 from itertools import cycle
 from typing import Any, Final
 
-from tests.system.clusters import Cluster, free_ports
-from tests.system.waiting import eventually
+from tests.system.clusters import ProcessCluster, free_ports
+from tests.system.conditions import eventually
 
 GROUPS: Final = {"lb": 3, "s1": 3, "it": 3}
 STEMS: Final = {"lb": "lb", "s1": "s1r", "it": "it"}
@@ -16,7 +16,7 @@ STEMS: Final = {"lb": "lb", "s1": "s1r", "it": "it"}
 EXTRA: Final = "[timing]\nlog_kept = 100\n"
 """A short log, so that new members need a snapshot."""
 
-LOOK_SECONDS: Final = 0.1
+STATUS_PAUSE_SECONDS: Final = 0.1
 
 
 class Hosts:
@@ -28,7 +28,7 @@ class Hosts:
     :ivar kills: the number of leaders killed.
     """
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: ProcessCluster) -> None:
         self.cluster = cluster
         self.numbers = [0, 1, 2]
         self.balancers = cluster.balancers
@@ -55,7 +55,7 @@ class Hosts:
         for number in self.numbers:
             self.start(number)
         self._start_console()
-        self.wait_until_whole()
+        self.wait_until_healthy()
 
     def start(self, number: int) -> None:
         replicas = [f"--replica={stem}{number}" for stem in STEMS.values()]
@@ -74,10 +74,10 @@ class Hosts:
         for number in self.numbers:
             self.cluster.stop(f"host{number}")
             self.start(number)
-            self.wait_until_whole()
+            self.wait_until_healthy()
         self.cluster.stop("console")
         self._start_console()
-        self.wait_until_whole()
+        self.wait_until_healthy()
 
     def kill_leader(self) -> None:
         """Kill and restart a leader's host, choosing the groups in turn."""
@@ -86,7 +86,7 @@ class Hosts:
         self.kills += 1
         self.start(number)
 
-    def wait_until_whole(self) -> None:
+    def wait_until_healthy(self) -> None:
         """Wait until each running replica is a voter and knows its leader."""
         running = [n for n in self.numbers if f"host{n}" in self.cluster.processes]
 
@@ -96,25 +96,25 @@ class Hosts:
             return bool(beat and beat["leader"] and beat["role"] != "learner")
 
         for name in (f"{stem}{n}" for stem in STEMS.values() for n in running):
-            eventually(partial(votes, name), f"{name} votes", LOOK_SECONDS)
+            eventually(partial(votes, name), f"{name} votes", STATUS_PAUSE_SECONDS)
 
     # --- Members ---
 
-    def ask(self, command: str) -> Any:
+    def admin_command(self, command: str) -> Any:
         """Run an admin command, retrying transient errors, and return its result."""
 
-        def answered() -> Any:
+        def attempt() -> Any:
             try:
-                answer = json.loads(self.cluster.do(f"json {command}"))
+                reply = json.loads(self.cluster.admin_command(f"json {command}"))
             except ConnectionRefusedError:
                 return None  # The console is starting.
-            if error := answer.get("error"):
+            if error := reply.get("error"):
                 # A new leader may not have heard from all members yet.
                 early = "majority" in error["message"]
                 assert early or error["code"] in ("unavailable", "timeout"), error
-            return answer.get("ok")
+            return reply.get("ok")
 
-        return eventually(answered, command, LOOK_SECONDS)
+        return eventually(attempt, command, STATUS_PAUSE_SECONDS)
 
     def add(self) -> None:
         """Add and start a host, without waiting for it to catch up."""
@@ -143,8 +143,10 @@ class Hosts:
             (self.cluster.folder / "db" / f"{name}.db").unlink()
 
     def _change(self, command: str, name: str) -> None:
-        changed = self.ask(command)
+        changed = self.admin_command(command)
         self.configure()
-        told = f"[{changed['section']}]\nreplicas = {changed['replicas']}\n"
+        expected_section = f"[{changed['section']}]\nreplicas = {changed['replicas']}\n"
         assert changed["name"] == name, changed
-        assert told in (self.cluster.folder / "cartnet.ini").read_text(), changed
+        assert expected_section in (self.cluster.folder / "cartnet.ini").read_text(), (
+            changed
+        )

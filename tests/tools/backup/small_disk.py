@@ -18,13 +18,13 @@ from typing import Final
 import pytest
 
 from cartnet.ops.errors import ToolError
-from tests.system.test_full_disk import may_mount
+from tests.system.test_full_disk import mount_namespace_command
 
 STEP_BYTES: Final = 64 * 1024
 TOP: Final = Path(__file__).resolve().parents[3]
 
 
-def refusals(folder: Path, tool: Callable[[], object]) -> list[str]:
+def errors_until_space(folder: Path, tool: Callable[[], object]) -> list[str]:
     """Run a command with more and more free space in a folder, until it succeeds.
 
     Each failure must be a :class:`ToolError`, and must leave the folder unchanged.
@@ -32,7 +32,7 @@ def refusals(folder: Path, tool: Callable[[], object]) -> list[str]:
     :param tool: the function to run. It is pickled for the child process.
     :return: the messages of the failures.
     """
-    unshare = may_mount()
+    unshare = mount_namespace_command()
     if unshare is None:
         pytest.skip("this user may not mount a tmpfs")
     done = subprocess.run(

@@ -17,7 +17,7 @@ from cartnet.tools.backup import backup as backing_up
 from cartnet.tools.backup import recover
 from cartnet.tools.backup.restore import restore
 from cartnet.web.files.pictures import stem_of
-from tests.tools.backup.small_disk import quiet, refusals
+from tests.tools.backup.small_disk import errors_until_space, quiet
 from tests.tools.backup.test_restore import NOW, elsewhere
 from tests.verification.offline.cluster_files import ClusterFiles, GroupFiles, topology
 
@@ -28,13 +28,13 @@ NO_SPACE = re.compile("No space left on device|disk is full|disk I/O error")
 
 
 def back_up(tmp_path: Path, *pictures: bytes) -> Path:
-    here = Configuration(topology(), data=tmp_path / "here")
-    here.picture_folder.mkdir(parents=True)
+    source_shop = Configuration(topology(), data=tmp_path / "here")
+    source_shop.picture_folder.mkdir(parents=True)
     for picture in pictures:
-        (here.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
-    ClusterFiles(here.data).close()
+        (source_shop.picture_folder / f"{stem_of(picture)}.png").write_bytes(picture)
+    ClusterFiles(source_shop.data).close()
     backup = tmp_path / "shop.backup"
-    backing_up.run(here, backup, quiet, quiet, credentials=True, files=True)
+    backing_up.run(source_shop, backup, quiet, quiet, credentials=True, files=True)
     return backup
 
 
@@ -45,16 +45,18 @@ def back_up(tmp_path: Path, *pictures: bytes) -> Path:
 )
 def test_restore(tmp_path: Path, pictures: tuple[bytes, ...], message: str) -> None:
     backup = back_up(tmp_path, *pictures)
-    there = Configuration(elsewhere(), data=tmp_path / "there")
-    there.data.mkdir()
+    target = Configuration(elsewhere(), data=tmp_path / "there")
+    target.data.mkdir()
 
-    said = refusals(there.data, partial(restore, there, backup, quiet, os.urandom, NOW))
+    errors = errors_until_space(
+        target.data, partial(restore, target, backup, quiet, os.urandom, NOW)
+    )
 
-    assert any(message in line for line in said)
-    assert any("disk is full; nothing was changed" in line for line in said)
-    for line in said:
+    assert any(message in line for line in errors)
+    assert any("disk is full; nothing was changed" in line for line in errors)
+    for line in errors:
         assert NO_SPACE.search(line)
-        assert str(there.data) in line
+        assert str(target.data) in line
 
 
 def run_recover(configuration: Configuration, source: str) -> None:
@@ -72,8 +74,8 @@ def test_recover(tmp_path: Path, source: str) -> None:
     files.close()
     (data / "s1r0.db.set-aside-1").write_bytes((data / "s1r0.db").read_bytes())
 
-    said = refusals(data, partial(run_recover, configuration, source))
+    errors = errors_until_space(data, partial(run_recover, configuration, source))
 
-    assert said
-    for line in said:
+    assert errors
+    for line in errors:
         assert NO_SPACE.search(line)

@@ -12,7 +12,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.configuration import Configuration
 from cartnet.shop.machines import commands
-from cartnet.shop.machines.inventory_commands import PlaceEvents, PutItem, SetStock
+from cartnet.shop.machines.inventory_commands import AssignOffsets, PutItem, SetStock
 from cartnet.tools.backup import backup, recover
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check
@@ -43,8 +43,10 @@ class LossTests(SynchronousTestCase):
         group = topology().group_of(name)
         for other in {*group.names} - {name}:
             (self.shop.data / f"{other}.db").unlink()
-        said = recover.run(self.shop, group, None, lambda: True, quiet, 1000 * NOW)
-        self.assertIn("run cartnet check", list(said)[-1])
+        report_lines = recover.run(
+            self.shop, group, None, lambda: True, quiet, 1000 * NOW
+        )
+        self.assertIn("run cartnet check", list(report_lines)[-1])
 
     def settle(self, finding: str) -> str:
         self.assertRegex(
@@ -53,10 +55,10 @@ class LossTests(SynchronousTestCase):
         file = self.shop.data / "shop.backup"
         backup.run(self.shop, file, quiet, quiet, credentials=True, files=True)
         self.shop = replace(self.shop, data=self.shop.data / "settled")
-        said = restore(self.shop, file, quiet, os.urandom, NOW)
+        report_lines = restore(self.shop, file, quiet, os.urandom, NOW)
         report = check.run(self.shop, quiet)
         self.assertTrue(report.clean, "\n".join(report.lines()))
-        return said
+        return report_lines
 
     def value(self, name: str, query: str) -> Any:
         with closing(sqlite.connect(self.shop.data / f"{name}.db")) as file:
@@ -67,7 +69,7 @@ class LossTests(SynchronousTestCase):
         self.files.add("ann", "s1", "C", None, behind=("s1r0",))
         self.fall_behind("s1r0")
         lost = self.files.checkout("ann", "s1", None)
-        self.groups["it"].propose(PlaceEvents("id-of-s1", 1))
+        self.groups["it"].propose(AssignOffsets("id-of-s1", 1))
         self.recover("s1r0")
 
         index = self.value("s1r0", "SELECT commit_index FROM hard_state")
@@ -100,9 +102,11 @@ class LossTests(SynchronousTestCase):
         self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
         # The group keeps its id, or it could not fence its former members.
         self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")
-        said = self.settle("was not taken")
-        self.assertRegex(said, f"{cancelled} .* is cancelled")
-        self.assertRegex(said, f"{stands} .* stands.*2 x D too few; 1 x A too few")
+        report_lines = self.settle("was not taken")
+        self.assertRegex(report_lines, f"{cancelled} .* is cancelled")
+        self.assertRegex(
+            report_lines, f"{stands} .* stands.*2 x D too few; 1 x A too few"
+        )
         stock = self.value("it0", "SELECT stock FROM items WHERE item = 'B'")
         self.assertEqual(stock, 70 - 7 * 2)
 

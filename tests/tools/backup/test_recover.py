@@ -16,11 +16,11 @@ from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects.machine import machine_for
-from cartnet.replication.raft.messages import Roster, Upgrade
+from cartnet.replication.raft.messages import ClusterConfiguration, Upgrade
 from cartnet.replication.storage import join_marker, owner
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.lock import FileLock
-from cartnet.replication.storage.recovery import latest_roster
+from cartnet.replication.storage.recovery import latest_configuration
 from cartnet.replication.storage.storage import Storage
 from cartnet.tools.backup import recover
 from cartnet.verification.offline import check
@@ -49,27 +49,29 @@ class FilesCase(SynchronousTestCase):
             done(self.files.storages.pop(name).close())
             self.files.append(NULL_COMMAND)
 
-    def seat(self, *places: int) -> None:
+    def set_members(self, *places: int) -> None:
         members = {f"s1r{at}": f"127.0.0.1:{5005 + at}" for at in places}
-        roster = Roster(members, (), max(*places, 2) + 1, self.files.index + 1)
+        roster = ClusterConfiguration(
+            members, (), max(*places, 2) + 1, self.files.index + 1
+        )
         self.files.append(msgspec.json.encode(roster))
 
-    def recover(self, wanted: str | None = None, agrees: bool = True) -> str:
+    def recover(self, source: str | None = None, confirmed: bool = True) -> str:
         lines = recover.run(
             self.configuration,
             GROUP,
-            wanted,
-            lambda: agrees,
+            source,
+            lambda: confirmed,
             lambda _: None,
             NOW_MS,
         )
         return "\n".join(lines)
 
-    def roster(self, name: str) -> Roster:
+    def roster(self, name: str) -> ClusterConfiguration:
         with closing(sqlite.connect(self.data / f"{name}.db")) as connection:
-            return latest_roster(connection.cursor())
+            return latest_configuration(connection.cursor())
 
-    def checked(self) -> str:
+    def check_report(self) -> str:
         report = check.run(self.configuration, lambda _: None)
         text = "\n".join(report.lines())
         self.assertTrue(report.clean, text)
@@ -93,7 +95,7 @@ class ChoiceTests(FilesCase):
         self.assertEqual(self.roster("s1r2").learners, ("s1r0", "s1r1"))
         kept = self.data / "s1r2.db.before-recovery-1"
         self.assertEqual((kept.read_bytes(), kept.stat().st_mode & 0o77), (before, 0))
-        self.assertIn("s1r0: the file is from before a recovery", self.checked())
+        self.assertIn("s1r0: the file is from before a recovery", self.check_report())
 
     def test_damaged(self) -> None:
         (self.data / "s1r0.db").write_text("no database")
@@ -101,16 +103,16 @@ class ChoiceTests(FilesCase):
             connection.execute("UPDATE log SET checksum = 1 WHERE idx = 2")
         with self.assertRaisesRegex(ToolError, "cannot go on from s1r2"):
             self.recover("s1r2")
-        said = self.recover()
-        self.assertIn("s1r2.db is newer, up to entry 5", said)
-        self.assertIn("What only s1r0, s1r2 held is lost", said)
+        output = self.recover()
+        self.assertIn("s1r2.db is newer, up to entry 5", output)
+        self.assertIn("What only s1r0, s1r2 held is lost", output)
         self.assertEqual(self.roster("s1r1").voters, ("s1r1",))
 
     def test_new_file(self) -> None:
         path = self.data / "s1r0.db"
         path.unlink()
-        mine = owner.Owner.of("demo", GROUP, "s1r0")
-        new = Storage(path, InlineDisk(), machine_for("shard"), mine, bytes)
+        file_owner = owner.Owner.of("demo", GROUP, "s1r0")
+        new = Storage(path, InlineDisk(), machine_for("shard"), file_owner, bytes)
         done(new.open())
         done(new.close())
         with self.assertRaisesRegex(ToolError, "s1r0: name a sound file"):
@@ -131,10 +133,10 @@ class ChoiceTests(FilesCase):
             founders = {name: f"former {name}" for name in GROUP.names}
             owner.save(connection.cursor(), "file_id", founders["s1r2"])
             owner.save_founders(connection.cursor(), founders)
-        said = self.recover()
-        self.assertIn("go on from s1r1.db,", said)
-        self.assertIn(f"{aside.name} is left out", said)
-        self.assertNotIn("is newer", said)
+        output = self.recover()
+        self.assertIn("go on from s1r1.db,", output)
+        self.assertIn(f"{aside.name} is left out", output)
+        self.assertNotIn("is newer", output)
         self.assertIn(f"go on from {aside.name}", self.recover(aside.name))
 
     def test_second_recovery_wins(self) -> None:
@@ -146,7 +148,7 @@ class ChoiceTests(FilesCase):
     def test_refusals_change_nothing(self) -> None:
         before = {path: path.read_bytes() for path in self.data.glob("*.db")}
         with self.assertRaisesRegex(ToolError, "nothing was changed"):
-            self.recover(agrees=False)
+            self.recover(confirmed=False)
         with self.assertRaisesRegex(ToolError, "--from it0"):
             self.recover("it0")
         lock = FileLock(self.data / "s1r1.db.lock")
@@ -175,9 +177,9 @@ class MembersTests(FilesCase):
     def test_missed_an_addition(self) -> None:
         """A missed member's name is not reused, and a removed member does not return."""
         self.upgrade()
-        self.seat(1, 2)
+        self.set_members(1, 2)
         self.stop("s1r0", "s1r1")
-        self.seat(1, 2, 3)
+        self.set_members(1, 2, 3)
         self.stop("s1r2")
         self.recover("s1r1")
         roster = self.roster("s1r1")
@@ -186,7 +188,7 @@ class MembersTests(FilesCase):
     def test_check_counts_voters(self) -> None:
         """``check`` allows the files of removed replicas to lack committed entries."""
         self.upgrade()
-        self.seat(1, 2)
-        self.seat(2)
+        self.set_members(1, 2)
+        self.set_members(2)
         self.stop(*GROUP.names)
-        self.assertIn("3 files of 12", self.checked())
+        self.assertIn("3 files of 12", self.check_report())

@@ -13,16 +13,16 @@ import msgspec
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
-from cartnet.replication.replica.backup_source import Copies
+from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.replication.storage import join_marker
-from cartnet.shop.machines.inventory_commands import PlaceEvents, TakeBack
-from cartnet.tools.backup.archive import Writer, written
-from cartnet.tools.backup.backup import in_order
+from cartnet.shop.machines.inventory_commands import AssignOffsets, Restock
+from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.tools.backup.backup import groups_in_copy_order
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check
 from cartnet.web.files.pictures import stem_of
@@ -41,7 +41,7 @@ def elsewhere() -> Topology:
     return Topology("demo", tuple(groups))
 
 
-class RestoringTests(SynchronousTestCase):
+class RestoreTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
         data = self.folder / "here"
@@ -49,26 +49,26 @@ class RestoringTests(SynchronousTestCase):
         self.files = ClusterFiles(data)
         self.addCleanup(self.files.close)
         self.backup = self.folder / "shop.backup"
-        self.there = Configuration(elsewhere(), data=self.folder / "there")
-        self.there.data.mkdir()
+        self.target = Configuration(elsewhere(), data=self.folder / "there")
+        self.target.data.mkdir()
 
     def back_up(
         self, *, credentials: bool = True, shops: bool = False, epoch: int = 0
     ) -> None:
         """Write a backup. With ``shops``, Ann orders after her shard has been copied."""
-        with written(self.backup) as archive:
-            writer = Writer(archive, credentials=credentials)
+        with create_archive(self.backup) as archive:
+            writer = BackupWriter(archive, credentials=credentials)
             writer.epoch = epoch
-            for group in in_order(topology()):
+            for group in groups_in_copy_order(topology()):
                 if shops and group.kind == "inventory":
                     self.files.checkout("ann", "s1", "later")
                 self.copy(group, writer)
             writer.finish("demo", NOW)
 
-    def copy(self, group: Group, writer: Writer) -> None:
+    def copy(self, group: Group, writer: BackupWriter) -> None:
         """Copy a group's tables in the same way as its leader serves them."""
         storage = self.files.groups[group.name].storages[group.names[0]]
-        copies = Copies(storage, Clock())
+        copies = BackupSource(storage, Clock())
         taken = copies.take("mine").taken
         assert taken is not None
         for part in range(taken.parts):
@@ -79,43 +79,43 @@ class RestoringTests(SynchronousTestCase):
 
     def restore(self, later: int = 60) -> str:
         return restore(
-            self.there, self.backup, lambda step: None, os.urandom, NOW + later
+            self.target, self.backup, lambda step: None, os.urandom, NOW + later
         )
 
     def rows(self, replica: str, query: str) -> list[Any]:
-        with closing(sqlite.connect(self.there.data / f"{replica}.db")) as file:
+        with closing(sqlite.connect(self.target.data / f"{replica}.db")) as file:
             return file.execute(query).fetchall()
 
-    def refused(self) -> str:
+    def restore_error(self) -> str:
         with self.assertRaises(ToolError) as caught:
             self.restore()
-        self.assertEqual(list(self.there.data.glob("*.db")), [])
+        self.assertEqual(list(self.target.data.glob("*.db")), [])
         return str(caught.exception)
 
     def test_whole(self) -> None:
         """A restore has all the data, decides pending orders and passes ``check``."""
         self.back_up()
 
-        said = self.restore()
+        output = self.restore()
 
         self.assertRegex(
-            said, "^3 users, 3 items, 7 orders\nEverybody .* Guests cannot"
+            output, "^3 users, 3 items, 7 orders\nEverybody .* Guests cannot"
         )
-        self.assertIn("reset-operator-password", said)
-        report = check.run(self.there, lambda step: None)
+        self.assertIn("reset-operator-password", output)
+        report = check.run(self.target, lambda step: None)
         self.assertTrue(report.clean, "\n".join(report.lines()))
         self.assertIn("7 orders placed and 0 pending", "\n".join(report.lines()))
         hashes = self.rows("s1r0", "SELECT DISTINCT password_hash FROM accounts")
         self.assertEqual(hashes, [("$argon2id$hash",)])
         self.assertEqual(self.rows("s1r0", "SELECT * FROM sessions"), [])
 
-    def test_what_came_between(self) -> None:
+    def test_order_during_backup_is_undone(self) -> None:
         """An order that only the inventory's copy knows of is undone."""
         self.back_up(shops=True)
 
         self.assertIn("7 orders", self.restore())
 
-        report = check.run(self.there, lambda step: None)
+        report = check.run(self.target, lambda step: None)
         self.assertTrue(report.clean, "\n".join(report.lines()))
         ((stock,),) = self.rows("it0", "SELECT stock FROM items WHERE item = 'A'")
         self.assertEqual(stock, 100 - 7 * 2)
@@ -126,7 +126,7 @@ class RestoringTests(SynchronousTestCase):
             group.append(b'{"upgrade":5}')
         for _ in range(3):
             self.files.checkout("ann", "s1", None)
-        self.files.groups["it"].propose(PlaceEvents("id-of-s1", 1))
+        self.files.groups["it"].propose(AssignOffsets("id-of-s1", 1))
         self.back_up()
         self.restore()
 
@@ -134,10 +134,10 @@ class RestoringTests(SynchronousTestCase):
         self.assertEqual(sum(count for _, count in places), places[-1][0])
         ((events,),) = self.rows("s1r0", "SELECT MAX(number) FROM order_events")
         self.assertEqual(places[-1][0], events)
-        report = check.run(self.there, lambda step: None)
+        report = check.run(self.target, lambda step: None)
         self.assertTrue(report.clean, "\n".join(report.lines()))
 
-    def test_new_names(self) -> None:
+    def test_identifiers_are_not_reused(self) -> None:
         """The feed gets a new name and order numbers skip ahead, so none is reused."""
         self.back_up()
         self.restore()
@@ -154,7 +154,7 @@ class RestoringTests(SynchronousTestCase):
         self.back_up()
         names = []
         for later in (60, 120):
-            self.there = replace(self.there, data=self.folder / str(later))
+            self.target = replace(self.target, data=self.folder / str(later))
             self.restore(later)
             ((index,),) = self.rows("s1r0", "SELECT applied_index FROM hard_state")
             ((number,),) = self.rows("it0", "SELECT numbers FROM order_counts")
@@ -166,7 +166,7 @@ class RestoringTests(SynchronousTestCase):
     def epoch(self) -> int:
         """Return the epoch that all restored files have."""
         query = "SELECT value FROM meta WHERE key = 'epoch'"
-        names = self.there.topology.names
+        names = self.target.topology.names
         ((epoch,),) = {row for name in names for row in self.rows(name, query)}
         return int(epoch)
 
@@ -185,7 +185,7 @@ class RestoringTests(SynchronousTestCase):
     def test_epoch_exceeds_former_marks(self) -> None:
         """The epoch exceeds that of any join marker left in the data folder."""
         self.back_up()
-        join_marker.write(self.there.data / "s1r3.db", 2_000 * NOW)
+        join_marker.write(self.target.data / "s1r3.db", 2_000 * NOW)
         self.restore()
         self.assertGreater(self.epoch(), 2_000 * NOW)
 
@@ -207,7 +207,7 @@ class RestoringTests(SynchronousTestCase):
         inventory.append(b'{"upgrade":5}')
         with closing(sqlite.connect(self.folder / "here" / "it0.db")) as file:
             order = file.execute("SELECT group_id, order_index FROM takings").fetchone()
-        inventory.propose(TakeBack(*order))
+        inventory.propose(Restock(*order))
         self.back_up()
 
         self.assertIn(f"order {order[0]}-{order[1]} is cancelled again", self.restore())
@@ -226,16 +226,16 @@ class RestoringTests(SynchronousTestCase):
         data = b"\x89PNG\r\n\x1a\n and so on"
         name = f"{stem_of(data)}.png"
         (self.folder / name).write_bytes(data)
-        with written(self.backup) as archive:
-            writer = Writer(archive, credentials=True)
-            for group in in_order(topology()):
+        with create_archive(self.backup) as archive:
+            writer = BackupWriter(archive, credentials=True)
+            for group in groups_in_copy_order(topology()):
                 self.copy(group, writer)
             writer.write_picture(self.folder / name)
             writer.finish("demo", NOW)
 
         self.restore()
 
-        self.assertEqual((self.there.picture_folder / name).read_bytes(), data)
+        self.assertEqual((self.target.picture_folder / name).read_bytes(), data)
 
     def test_damaged(self) -> None:
         """A flipped bit in any archive member is detected, and so is truncation."""
@@ -248,17 +248,17 @@ class RestoringTests(SynchronousTestCase):
             at = begins + part.compress_size // 2
             damaged = whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1 :]
             self.backup.write_bytes(damaged)
-            self.assertIn("damaged", self.refused(), part)
+            self.assertIn("damaged", self.restore_error(), part)
         self.backup.write_bytes(whole[: len(whole) // 2])
-        self.assertIn("no backup", self.refused())
+        self.assertIn("no backup", self.restore_error())
 
     def test_other_groups(self) -> None:
         """A restore fails if the configuration lacks one of the backup's groups."""
         self.back_up()
-        self.there = replace(
-            self.there, topology=Topology("demo", elsewhere().groups[1:])
+        self.target = replace(
+            self.target, topology=Topology("demo", elsewhere().groups[1:])
         )
-        self.assertIn("have to be the same", self.refused())
+        self.assertIn("have to be the same", self.restore_error())
 
     def test_nothing_is_overwritten(self) -> None:
         """Neither an existing shop nor an existing backup is overwritten."""
@@ -279,12 +279,12 @@ class CopiesTests(SynchronousTestCase):
         files = ClusterFiles(data)
         self.addCleanup(files.close)
         self.clock = Clock()
-        self.copies = Copies(files.groups["s1"].storages["s1r0"], self.clock)
+        self.copies = BackupSource(files.groups["s1"].storages["s1r0"], self.clock)
         self.copies.take("one")
 
     def test_one_after_the_other(self) -> None:
         """A second copy is rejected until the first has been read."""
-        self.assertRaises(Refused, self.copies.take, "two")
+        self.assertRaises(ApiError, self.copies.take, "two")
         self.copies.read("one", 0)
         self.clock.advance(COPY_DONE_SECONDS)
 
@@ -298,5 +298,5 @@ class CopiesTests(SynchronousTestCase):
         self.copies.take("one")
         self.clock.advance(COPY_IDLE_SECONDS_MAX)
 
-        self.assertRaises(Refused, self.copies.read, "one", 0)
+        self.assertRaises(ApiError, self.copies.read, "one", 0)
         self.assertEqual(self.clock.getDelayedCalls(), [])

@@ -10,9 +10,9 @@ import msgspec
 import pytest
 from twisted.internet.task import Clock
 
-from cartnet.replication.replica.backup_source import Copies
-from cartnet.tools.backup.archive import Writer, written
-from cartnet.tools.backup.backup import in_order
+from cartnet.replication.replica.backup_source import BackupSource
+from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.tools.backup.backup import groups_in_copy_order
 from cartnet.tools.main import main
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 
@@ -33,12 +33,14 @@ def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ClusterFi
 
 def back_up(files: ClusterFiles, without: str = "") -> None:
     """Write a backup as release 0.5.0 did, even if it lacks a group."""
-    with written(BACKUP) as archive:
-        writer = Writer(archive, credentials=True)
-        for group in in_order(topology()):
+    with create_archive(BACKUP) as archive:
+        writer = BackupWriter(archive, credentials=True)
+        for group in groups_in_copy_order(topology()):
             if group.name == without:
                 continue
-            copies = Copies(files.groups[group.name].storages[group.names[0]], Clock())
+            copies = BackupSource(
+                files.groups[group.name].storages[group.names[0]], Clock()
+            )
             taken = copies.take("mine").taken
             assert taken is not None
             for part in range(taken.parts):

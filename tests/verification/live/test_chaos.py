@@ -17,19 +17,19 @@ from typing_extensions import override
 
 from cartnet.config.configuration import Configuration
 from cartnet.ops.admin.protocol import AdminFactory
-from cartnet.server.system_environment import outside
+from cartnet.server.system_environment import system_environment
 from cartnet.verification.live import chaos
-from cartnet.verification.live.chaos import KINDS, Chaos, Kind
+from cartnet.verification.live.chaos import KINDS, Chaos, FaultKind
 from cartnet.verification.offline.files import CannotCheck
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
-from tests.system.waiting import CONDITION_SECONDS_MAX
-from tests.verification.live.runs import HandmadeRun
+from tests.system.conditions import CONDITION_SECONDS_MAX
+from tests.verification.live.runs import ScriptedRun
 
 SHARD = ("s1r0", "s1r1", "s1r2")
 """The only group that is large enough for faults."""
 
 
-class Quick(Random):
+class NoDelayRandom(Random):
     """A random source that makes every pause zero seconds long."""
 
     @override
@@ -37,7 +37,7 @@ class Quick(Random):
         return 0.0
 
 
-class Forgetful(ProtocolWrapper):
+class LostPauseResponse(ProtocolWrapper):
     """Executes a pause command, then drops the connection without responding."""
 
     @override
@@ -55,7 +55,7 @@ class ChaosTests(TestCase):
     @override
     def setUp(self) -> None:
         self.world = World()
-        self.seen = HandmadeRun(chaos=True).seen
+        self.observations = ScriptedRun(chaos=True).observations
         self.serve(*self.world.topology.names)
 
     def serve(self, *names: str) -> None:
@@ -71,7 +71,7 @@ class ChaosTests(TestCase):
         self.factory = AdminFactory(reactor, self.cluster, None, lambda: None, Logger())
         port = clock.listenTCP(0, self.factory, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
-        self.addCleanup(self.until_alone)
+        self.addCleanup(self.wait_for_disconnects)
         where = port.getHost()
         assert isinstance(where, IPv4Address)
         self.configuration = Configuration(
@@ -79,10 +79,10 @@ class ChaosTests(TestCase):
             admin_listen=f"tcp:{where.port}:interface=127.0.0.1",
             chaos=True,
         )
-        self.doors = dict.fromkeys(("lb", "s1", "it"), ports)
+        self.clients = dict.fromkeys(("lb", "s1", "it"), ports)
         self.processes = processes
 
-    async def until_alone(self) -> None:
+    async def wait_for_disconnects(self) -> None:
         """Wait until the server has noticed that all clients disconnected."""
         while self.factory.connections_count:
             await self.pause()
@@ -98,20 +98,20 @@ class ChaosTests(TestCase):
 
         return Chaos(
             self.configuration,
-            outside(reactor),
-            Quick(1),
-            self.doors,
+            system_environment(reactor),
+            NoDelayRandom(1),
+            self.clients,
             leader,
-            self.seen,
+            self.observations,
         )
 
-    async def rage_until(self, enough: Callable[[], bool]) -> None:
+    async def inject_until(self, enough: Callable[[], bool]) -> None:
         """Inject faults until ``enough`` is true, then stop."""
-        raging = self.chaos()
-        done = Deferred.fromCoroutine(raging.rage())
+        injector = self.chaos()
+        done = Deferred.fromCoroutine(injector.run())
         while not enough():
             await self.pause()
-        raging.stop()
+        injector.stop()
         await done
 
     def state(self, name: str) -> str:
@@ -122,89 +122,95 @@ class ChaosTests(TestCase):
                 return status.state
         raise KeyError(name)
 
-    def assert_well(self) -> None:
+    def assert_all_undone(self) -> None:
         self.assertEqual({self.state(name) for name in SHARD}, {"alive"})
-        self.assertEqual(self.seen.left, [])
+        self.assertEqual(self.observations.leftovers, [])
 
     def kinds(self) -> set[str]:
-        return {fault.kind for fault in self.seen.faults}
+        return {fault.kind for fault in self.observations.faults}
 
     async def test_every_fault_ends(self) -> None:
         """Every kind of fault is injected and undone, only in large enough groups."""
-        wanted = {kind.begin for kind in KINDS}
-        await self.rage_until(lambda: self.kinds() == wanted)
-        self.assert_well()
-        self.assertLessEqual({fault.replica for fault in self.seen.faults}, {*SHARD})
-        self.assertEqual(self.seen.findings.faults.total(), len(self.seen.faults))
-        for fault in self.seen.faults:
+        expected = {kind.begin for kind in KINDS}
+        await self.inject_until(lambda: self.kinds() == expected)
+        self.assert_all_undone()
+        self.assertLessEqual(
+            {fault.replica for fault in self.observations.faults}, {*SHARD}
+        )
+        self.assertEqual(
+            self.observations.findings.faults.total(), len(self.observations.faults)
+        )
+        for fault in self.observations.faults:
             self.assertGreaterEqual(fault.until, fault.since)
 
-    async def test_start_fails_at_first(self) -> None:
-        self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
+    async def test_undo_is_retried_until_it_succeeds(self) -> None:
+        self.patch(chaos, "UNDO_PAUSE_SECONDS", 0.01)
         self.world.held = {*SHARD}
-        raging = self.chaos()
-        done = Deferred.fromCoroutine(raging.rage())
+        injector = self.chaos()
+        done = Deferred.fromCoroutine(injector.run())
         while not any(self.state(name) == "dead" for name in SHARD):
             await self.pause()
-        raging.stop()
+        injector.stop()
         for _ in range(5):
             await self.pause()
         self.assertFalse(done.called)
         self.world.held.clear()
         await done
-        self.assert_well()
+        self.assert_all_undone()
 
-    async def test_never_ends(self) -> None:
+    async def test_failed_undo_is_reported(self) -> None:
         """If a replica cannot be restarted, the report gives the command to do it."""
-        self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
-        self.patch(chaos, "UNDOING_SECONDS_MAX", 0.1)
+        self.patch(chaos, "UNDO_PAUSE_SECONDS", 0.01)
+        self.patch(chaos, "UNDO_SECONDS_MAX", 0.1)
         self.world.held = {*SHARD}
-        await self.rage_until(lambda: "kill" in self.kinds())
+        await self.inject_until(lambda: "kill" in self.kinds())
         dead = [name for name in SHARD if self.state(name) == "dead"]
         self.assertEqual(
-            self.seen.left[:1],
+            self.observations.leftovers[:1],
             [
                 f"{dead[0]} could not be told to start; do it yourself:"
                 f" cartnet ctl start {dead[0]}"
             ],
         )
 
-    async def test_never_begins(self) -> None:
-        self.patch(chaos, "UNDOING_PAUSE_SECONDS", 0.01)
-        self.patch(chaos, "UNDOING_SECONDS_MAX", 0.1)
-        self.patch(chaos, "KINDS", (Kind("pause", "resume"),))
+    async def test_unconfirmed_fault_is_not_recorded(self) -> None:
+        self.patch(chaos, "UNDO_PAUSE_SECONDS", 0.01)
+        self.patch(chaos, "UNDO_SECONDS_MAX", 0.1)
+        self.patch(chaos, "KINDS", (FaultKind("pause", "resume"),))
         self.configuration = Configuration(
             self.world.topology, admin_listen="unix:nobody", chaos=True
         )
-        await self.rage_until(lambda: bool(self.seen.left))
-        self.assertEqual(self.seen.faults, [])
-        self.assertEqual(self.seen.findings.faults.total(), 0)
+        await self.inject_until(lambda: bool(self.observations.leftovers))
+        self.assertEqual(self.observations.faults, [])
+        self.assertEqual(self.observations.findings.faults.total(), 0)
 
-    async def test_answer_lost(self) -> None:
+    async def test_fault_with_lost_response_is_recorded(self) -> None:
         """A fault whose command got no response is recorded once it is undone."""
-        self.patch(chaos, "KINDS", (Kind("pause", "resume"),))
-        forgetful = WrappingFactory(self.factory)
-        forgetful.protocol = Forgetful
+        self.patch(chaos, "KINDS", (FaultKind("pause", "resume"),))
+        lossy = WrappingFactory(self.factory)
+        lossy.protocol = LostPauseResponse
         clock: Any = reactor
-        port = clock.listenTCP(0, forgetful, interface="127.0.0.1")
+        port = clock.listenTCP(0, lossy, interface="127.0.0.1")
         self.addCleanup(port.stopListening)
         self.configuration = Configuration(
             self.world.topology,
             admin_listen=f"tcp:{port.getHost().port}:interface=127.0.0.1",
             chaos=True,
         )
-        await self.rage_until(lambda: bool(self.seen.faults))
+        await self.inject_until(lambda: bool(self.observations.faults))
         self.assertEqual(self.kinds(), {"pause"})
-        self.assertEqual(self.seen.findings.faults.total(), len(self.seen.faults))
-        self.assert_well()
+        self.assertEqual(
+            self.observations.findings.faults.total(), len(self.observations.faults)
+        )
+        self.assert_all_undone()
 
-    async def test_alone(self) -> None:
+    async def test_replica_alone_in_its_process_is_restarted_not_killed(self) -> None:
         self.serve("lb0", "lb1", "it0")
-        await self.rage_until(lambda: "restart" in self.kinds())
+        await self.inject_until(lambda: "restart" in self.kinds())
         self.assertNotIn("kill", self.kinds())
-        self.assert_well()
+        self.assert_all_undone()
 
-    async def test_not_allowed(self) -> None:
+    async def test_unsuitable_configuration_is_rejected(self) -> None:
         """The error names the missing setting, or the required group size."""
 
         listen = self.configuration.admin_listen
@@ -223,20 +229,20 @@ class ChaosTests(TestCase):
         self.patch(chaos, "MEMBERS_MIN", 4)
         self.assertIn("a group of 4 replicas", refused())
 
-    async def test_tried_out(self) -> None:
-        await self.chaos().try_out()
+    async def test_unreachable_admin_line_is_detected_up_front(self) -> None:
+        await self.chaos().check_admin_line()
         self.configuration = Configuration(
             self.world.topology, admin_listen="unix:nobody", chaos=True
         )
         with self.assertRaisesRegex(CannotCheck, "--chaos: nothing answers"):
-            await self.chaos().try_out()
+            await self.chaos().check_admin_line()
 
-    async def test_switched_off(self) -> None:
+    async def test_cluster_started_without_chaos_is_rejected(self) -> None:
         """The error names the setting to change but not the probe command."""
         self.cluster.chaos = False
         with self.assertRaises(CannotCheck) as raised:
-            await self.chaos().try_out()
-        told = str(raised.exception)
-        self.assertIn("started with faults switched off", told)
-        self.assertIn("put chaos = yes into [admin]", told)
-        self.assertNotIn("heal", told)
+            await self.chaos().check_admin_line()
+        message = str(raised.exception)
+        self.assertIn("started with faults switched off", message)
+        self.assertIn("put chaos = yes into [admin]", message)
+        self.assertNotIn("heal", message)

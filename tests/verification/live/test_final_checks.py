@@ -9,16 +9,20 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.base.environment import Seams
+from cartnet.base.environment import Environment
 from cartnet.replication.client.group import GroupClient
-from cartnet.verification.live.final_checks import ENDING_SECONDS_MAX, SERVING, Ending
-from cartnet.verification.workload.load_profile import Demand
-from cartnet.verification.workload.workload import Crowd
+from cartnet.verification.live.final_checks import (
+    FINAL_PHASE_SECONDS_MAX,
+    SERVING,
+    FinalPhase,
+)
+from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.workload import Workload
 from tests.replication.client.scripted import ScriptedGroup, error, ok
-from tests.verification.live.runs import SHARE, HandmadeRun
+from tests.verification.live.runs import SCOPE, ScriptedRun
 
 
-class EndingTests(SynchronousTestCase):
+class FinalPhaseTests(SynchronousTestCase):
     """Runs two users, one on each shard, against a scripted server."""
 
     @override
@@ -29,19 +33,21 @@ class EndingTests(SynchronousTestCase):
         self.client = self.group.client()
         self.addCleanup(self.client.stop)
         self.down = {"s1"}
-        self.seen = HandmadeRun().seen
-        self.seen.groups = ("lb", "s1", "s2", "it")
-        demand = Demand(2, 1.0, 100, "secret", 1.0, SHARE)
-        self.crowd = Crowd(self, demand, self.seen.findings, self.seen.history)
-        self.crowd.operator.session = "it.token"
-        for device in self.crowd.devices:
+        self.observations = ScriptedRun().observations
+        self.observations.groups = ("lb", "s1", "s2", "it")
+        profile = LoadProfile(2, 1.0, 100, "secret", 1.0, SCOPE)
+        self.workload = Workload(
+            self, profile, self.observations.findings, self.observations.history
+        )
+        self.workload.operator.session = "it.token"
+        for device in self.workload.devices:
             device.session = "s1.token" if "user0" in device.user else "s2.token"
 
     def clients(self, host: str) -> Mapping[str, GroupClient]:
         return {"lb": self.client}
 
-    def seams(self, host: str) -> Seams:
-        return self.group.world.host("client").seams
+    def environment(self, host: str) -> Environment:
+        return self.group.world.host("client").environment
 
     def random(self, purpose: str) -> Random:
         return Random(purpose)
@@ -55,15 +61,17 @@ class EndingTests(SynchronousTestCase):
 
     def missing(self) -> str:
         """Run the final phase and return the groups that it reports as not serving."""
-        ending = Ending(self.crowd, self.seams("").clock, self.seen)
-        self.group.run(ending.settle(), 2 * ENDING_SECONDS_MAX)
-        self.assertIsNone(self.seen.awaited[SERVING])
-        return self.seen.missing[SERVING]
+        final_phase = FinalPhase(
+            self.workload, self.environment("").clock, self.observations
+        )
+        self.group.run(final_phase.settle(), 2 * FINAL_PHASE_SECONDS_MAX)
+        self.assertIsNone(self.observations.awaited[SERVING])
+        return self.observations.missing[SERVING]
 
-    def test_one_group(self) -> None:
+    def test_only_the_failing_group_is_named(self) -> None:
         """Groups that the prober never reached are not blamed."""
         self.assertEqual(self.missing(), "s1")
 
-    def test_all_groups(self) -> None:
+    def test_all_groups_are_named_if_all_fail(self) -> None:
         self.down = {"s1", "s2", "it"}
         self.assertEqual(self.missing(), "lb, s1, s2, it")

@@ -17,7 +17,7 @@ from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.storage import Owner, Storage, Write
 from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.commands import Command, Stamped
+from cartnet.shop.machines.commands import Command, TimestampedCommand
 from cartnet.shop.machines.results import CheckoutBegun
 from tests.replication.storage.doubles import InlineDisk
 
@@ -78,11 +78,11 @@ class GroupFiles:
         for storage in self.storages.values():
             done(storage.write(Write(HardState(1, group.names[0]), founders=founders)))
         self.append(NULL_COMMAND)
-        self.propose(commands.Found(f"id-of-{group.name}"))
+        self.propose(commands.InitGroup(f"id-of-{group.name}"))
 
     def propose(self, command: Command, *, behind: tuple[str, ...] = ()) -> Any:
         """Append a command on all replicas; apply it except on those ``behind``."""
-        stamped = Stamped(1_000 + self.index, command)
+        stamped = TimestampedCommand(1_000 + self.index, command)
         return self.append(msgspec.json.encode(stamped), behind=behind)
 
     def append(self, command: bytes, *, behind: tuple[str, ...] = ()) -> Any:
@@ -160,13 +160,15 @@ class ClusterFiles:
 
     def take(self, shard: str, begun: CheckoutBegun) -> Any:
         return self.groups["it"].propose(
-            inventory_commands.Take(f"id-of-{shard}", begun.index, begun.lines, None, 0)
+            inventory_commands.AllocateStock(
+                f"id-of-{shard}", begun.index, begun.lines, None, 0
+            )
         )
 
     def checkout(self, user: str, shard: str, key: str | None) -> str:
         begun = self.begin(user, shard, key)
         decision = self.take(shard, begun)
-        assert isinstance(decision, commands.Taken)
+        assert isinstance(decision, commands.Allocated)
         self.groups[shard].propose(commands.FinishCheckout(begun.order, decision))
         return begun.order
 

@@ -24,7 +24,7 @@ from cartnet.replication.storage.storage import Storage
 from cartnet.shop.machines import commands, inventory_commands
 from cartnet.tools.main import main
 from cartnet.verification.offline.check import run
-from cartnet.verification.offline.report import Report
+from cartnet.verification.report import CheckReport
 from tests.replication.storage.doubles import InlineDisk, sqlite
 from tests.verification.offline.cluster_files import ClusterFiles, names, topology
 
@@ -49,7 +49,7 @@ class CheckCase(SynchronousTestCase):
         self.data = Path(self.mktemp())
         shutil.copytree(self.healthy, self.data)
 
-    def check(self) -> Report:
+    def check(self) -> CheckReport:
         return run(Configuration(topology(), data=self.data), lambda step: None)
 
     def edit(self, replica: str, *statements: str) -> None:
@@ -91,32 +91,32 @@ class CheckCase(SynchronousTestCase):
         for name in topology().group(group).names:
             self.edit(name, *statements, "DROP TABLE digest", "DELETE FROM digests")
 
-    def wrong(self, report: Report) -> dict[str, list[str]]:
+    def problems(self, report: CheckReport) -> dict[str, list[str]]:
         return {
-            name: chapter.wrong
-            for name, chapter in report.chapters.items()
-            if chapter.wrong
+            name: section.problems
+            for name, section in report.sections.items()
+            if section.problems
         }
 
-    def assert_wrong(self, guarantee: str, *parts: str, alone: bool = True) -> None:
+    def assert_violated(self, guarantee: str, *parts: str, alone: bool = True) -> None:
         """Assert a violation of ``guarantee`` whose message contains all ``parts``.
 
         With ``alone``, it must be the only problem in the report.
         """
-        wrong = self.wrong(self.check())
-        self.assertIn(guarantee, wrong)
+        problems = self.problems(self.check())
+        self.assertIn(guarantee, problems)
         if alone:
-            self.assertEqual(list(wrong), [guarantee], wrong)
-            self.assertEqual(len(wrong[guarantee]), 1, wrong)
+            self.assertEqual(list(problems), [guarantee], problems)
+            self.assertEqual(len(problems[guarantee]), 1, problems)
         for part in parts:
-            self.assertIn(part, " ".join(wrong[guarantee]))
+            self.assertIn(part, " ".join(problems[guarantee]))
 
 
 class HealthyTests(CheckCase):
     def test_clean(self) -> None:
         """A healthy cluster passes, and the report summarises what was checked."""
         report = self.check()
-        self.assertEqual(self.wrong(report), {})
+        self.assertEqual(self.problems(report), {})
         self.assertTrue(report.clean)
         lines = "\n".join(report.lines())
         self.assertIn("12 files of 12", lines)
@@ -128,11 +128,11 @@ class HealthyTests(CheckCase):
 
     def test_no_notes(self) -> None:
         """The only note about the healthy cluster is its pending order."""
-        notes = [c.notes for c in self.check().chapters.values() if c.notes]
+        notes = [c.notes for c in self.check().sections.values() if c.notes]
         self.assertEqual(len(notes), 1)
         self.assertIn("1 order pending", notes[0][0])
 
-    def test_untouched(self) -> None:
+    def test_data_directory_is_not_modified(self) -> None:
 
         def contents() -> dict[str, bytes]:
             return {
@@ -143,12 +143,12 @@ class HealthyTests(CheckCase):
         self.check()
         self.assertEqual(contents(), before)
 
-    def test_log_not_copied_back(self) -> None:
+    def test_changes_only_in_the_wal_are_checked(self) -> None:
         connection = sqlite.connect(self.data / "it0.db", isolation_level=None)
         self.addCleanup(connection.close)
         connection.execute("UPDATE items SET stock = stock + 1 WHERE item = 'A'")
         self.assertTrue((self.data / "it0.db-wal").stat().st_size)
-        self.assert_wrong("S4", "it0", "differ from what was applied", alone=False)
+        self.assert_violated("S4", "it0", "differ from what was applied", alone=False)
 
     def test_any_subset(self) -> None:
         """Files that may be on other hosts are listed, but are not errors."""
@@ -167,7 +167,7 @@ class HealthyTests(CheckCase):
             for name in missing:
                 (self.data / f"{name}.db").unlink()
             report = run(Configuration(apart, data=self.data), lambda step: None)
-            self.assertEqual(self.wrong(report), {}, missing)
+            self.assertEqual(self.problems(report), {}, missing)
             self.assertIn(f"missing: {', '.join(missing)}", next(report.lines()))
             for name, content in kept.items():
                 (self.data / f"{name}.db").write_bytes(content)
@@ -186,26 +186,30 @@ class HealthyTests(CheckCase):
         self.assertTrue(self.check().clean)
         with contextlib.closing(sqlite.connect(self.data / "s1r2.db")) as file, file:
             owner.save(file.cursor(), "file_id", "new")
-        self.assert_wrong("S1", "s1 has lost its majority", "s1r1, s1r2")
+        self.assert_violated("S1", "s1 has lost its majority", "s1r1, s1r2")
 
     def test_lost_inventory(self) -> None:
         """A group whose files are all missing or new is reported as lost."""
         inventory = topology().inventory
         for name in inventory.names:
             (self.data / f"{name}.db").unlink()
-        mine = owner.Owner.of("demo", inventory, "it0")
+        file_owner = owner.Owner.of("demo", inventory, "it0")
         new = Storage(
-            self.data / "it0.db", InlineDisk(), machine_for("inventory"), mine, bytes
+            self.data / "it0.db",
+            InlineDisk(),
+            machine_for("inventory"),
+            file_owner,
+            bytes,
         )
         self.successResultOf(new.open())
         self.successResultOf(new.close())
 
-        self.assert_wrong("S1", "it has lost its majority")
+        self.assert_violated("S1", "it has lost its majority")
 
-    def test_empty_file(self) -> None:
+    def test_empty_file_counts_as_missing(self) -> None:
         (self.data / "s1r0.db").write_bytes(b"")
         report = self.check()
-        self.assertEqual(self.wrong(report), {})
+        self.assertEqual(self.problems(report), {})
         self.assertEqual(report["files"].notes, ["s1r0: the file is empty"])
         self.assertIn("11 files of 12", report.heading)
         self.assertIn("; missing: s1r0", report.heading)
@@ -221,7 +225,7 @@ class HealthyTests(CheckCase):
         cluster.take("s1", cluster.begin("ann", "s1", None))
         cluster.close()
         report = self.check()
-        self.assertEqual(self.wrong(report), {})
+        self.assertEqual(self.problems(report), {})
         self.assertIn("2 orders pending", report["S8"].notes[0])
 
     def test_uncommitted_end(self) -> None:
@@ -234,13 +238,15 @@ class HealthyTests(CheckCase):
         begun = cluster.begin("ann", "s1", None)
         inventory = cluster.groups["it"]
         taken = inventory.propose(
-            inventory_commands.Take("id-of-s1", begun.index, begun.lines, None, 0),
+            inventory_commands.AllocateStock(
+                "id-of-s1", begun.index, begun.lines, None, 0
+            ),
             behind=("it1", "it2"),
         )
         cluster.groups["s1"].propose(commands.FinishCheckout(begun.order, taken))
         cluster.close()
         (self.data / "it0.db").unlink()
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
 
     def test_contradicted_end(self) -> None:
         """A former leader's uncommitted last entry is ignored."""
@@ -257,7 +263,7 @@ class HealthyTests(CheckCase):
         other = command.replace(b'"C"', b'"A"')
         self.assertNotEqual(other, command)
         self.put_entry("s2r0", index, 1, other)
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
 
     def test_compacted(self) -> None:
         """Logs may start at different indexes. A file that stays behind is noted."""
@@ -268,7 +274,7 @@ class HealthyTests(CheckCase):
         log.compact(s2r0=10, s2r1=15)
         cluster.groups["s1"].compact(s1r0=5, s1r1=6, s1r2=20)
         cluster.close()
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
         # One replica lacks the last entries, and the others have compacted them.
         shutil.rmtree(self.data)
         self.data.mkdir()
@@ -276,11 +282,11 @@ class HealthyTests(CheckCase):
         log = cluster.groups["s2"]
         log.compact(s2r0=log.index, s2r1=log.index)
         cluster.close()
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
         self.assertEqual(self.check()["S4"].notes, [])
         self.edit("s2r2", f"DELETE FROM log WHERE idx >= {log.index - 1}")
         report = self.check()
-        self.assertEqual(self.wrong(report), {})
+        self.assertEqual(self.problems(report), {})
         self.assertIn("is compacted away", report["S4"].notes[0])
 
 
@@ -303,7 +309,7 @@ class CommandTests(CheckCase):
         self.assertEqual((status, out), (2, ""))
         self.assertIn("has the cluster ever run here?", err)
 
-    def test_held(self) -> None:
+    def test_locked_file(self) -> None:
         """A file that a process has locked gives a one-line error and status 2."""
         lock = FileLock(self.data / "s2r1.db.lock")
         lock.acquire("pid 12 cluster demo replica s2r1")
@@ -318,18 +324,18 @@ class CommandTests(CheckCase):
         lock = FileLock(self.data / "s2r1.db.lock")
         lock.acquire("pid 12 cluster demo replica s2r1")
         lock.release()
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
         self.assertIn("pid 12", lock.path.read_text())
 
-    def test_no_files(self) -> None:
+    def test_missing_data_directory_is_an_error(self) -> None:
         shutil.rmtree(self.data)
         with self.assertRaises(ToolError):
             self.check()
 
     def test_many_findings(self) -> None:
         """Only the first findings are shown, followed by the number of the rest."""
-        report = Report()
-        report["S3"].wrong.extend(f"finding {at}\n" for at in range(100))
+        report = CheckReport()
+        report["S3"].problems.extend(f"finding {at}\n" for at in range(100))
         lines = list(report.lines())
         self.assertEqual(
             sum("finding" in line for line in lines), CHECK_FINDINGS_SHOWN_MAX
@@ -341,17 +347,19 @@ class DamageTests(CheckCase):
     def test_row_altered(self) -> None:
         """A changed row is detected by that replica's digest."""
         self.edit("s1r1", "UPDATE carts SET version = version + 1")
-        wrong = self.wrong(self.check())
-        self.assertEqual(list(wrong), ["S4"])
-        self.assertIn("s1r1: the tables differ from what was applied", wrong["S4"][0])
+        problems = self.problems(self.check())
+        self.assertEqual(list(problems), ["S4"])
+        self.assertIn(
+            "s1r1: the tables differ from what was applied", problems["S4"][0]
+        )
         self.assertRegex(
-            wrong["S4"][1], r"s1: at index \d+ s1r0, s1r2 have .* but s1r1 has"
+            problems["S4"][1], r"s1: at index \d+ s1r0, s1r2 have .* but s1r1 has"
         )
 
     def test_digest_altered_too(self) -> None:
         """A changed row without a digest is detected by comparing replicas."""
         self.edit("s1r1", "UPDATE carts SET version = 9", "DROP TABLE digest")
-        self.assert_wrong("S4", "s1r0, s1r2 have", "s1r1 has")
+        self.assert_violated("S4", "s1r0, s1r2 have", "s1r1 has")
 
     def test_no_majority(self) -> None:
         """If all three replicas differ, the report says that there is no majority."""
@@ -359,15 +367,15 @@ class DamageTests(CheckCase):
             self.edit(
                 replica, f"UPDATE carts SET version = {version}", "DROP TABLE digest"
             )
-        self.assert_wrong("S4", "s1r0 has", "s1r1 has", "s1r2 has", "no majority")
+        self.assert_violated("S4", "s1r0 has", "s1r1 has", "s1r2 has", "no majority")
 
     def test_no_majority_of_two(self) -> None:
         """Two differing replicas are reported even if the third file is missing."""
         self.edit("s1r1", "UPDATE carts SET version = 9", "DROP TABLE digest")
         (self.data / "s1r2.db").unlink()
-        self.assert_wrong("S4", "s1r0 has", "s1r1 has", "no majority", alone=False)
+        self.assert_violated("S4", "s1r0 has", "s1r1 has", "no majority", alone=False)
 
-    def test_brought_to_one_index(self) -> None:
+    def test_lagging_replica_is_compared(self) -> None:
         """Replicas at different indexes are compared at the highest one."""
         self.edit(
             "s2r2",
@@ -375,7 +383,7 @@ class DamageTests(CheckCase):
             "DROP TABLE digest",
             "DELETE FROM digests",
         )
-        self.assert_wrong("S4", "s2: at index", "s2r0, s2r1 have", "s2r2 has")
+        self.assert_violated("S4", "s2: at index", "s2r0, s2r1 have", "s2r2 has")
 
     def test_recorded_digest(self) -> None:
         """Digests recorded at earlier indexes are also compared."""
@@ -384,18 +392,18 @@ class DamageTests(CheckCase):
             f"UPDATE digests SET digest = '{'0' * 64}',"
             f" checksum = {journal.checksum(1, '0' * 64)} WHERE idx = 1",
         )
-        self.assert_wrong("S4", "lb: at index 1 lb0 has", "lb1, lb2 have")
+        self.assert_violated("S4", "lb: at index 1 lb0 has", "lb1, lb2 have")
 
     def test_recorded_digest_alike(self) -> None:
         """Digests with a common prefix are printed far enough to tell them apart."""
-        told = self.row("lb1", "SELECT digest FROM digests WHERE idx = 1")[0]
-        other = told[:-1] + ("0" if told[-1] != "0" else "1")
+        original = self.row("lb1", "SELECT digest FROM digests WHERE idx = 1")[0]
+        other = original[:-1] + ("0" if original[-1] != "0" else "1")
         self.edit(
             "lb0",
             f"UPDATE digests SET digest = '{other}',"
             f" checksum = {journal.checksum(1, other)} WHERE idx = 1",
         )
-        self.assert_wrong("S4", f"lb0 has {other}", f"lb1, lb2 have {told}")
+        self.assert_violated("S4", f"lb0 has {other}", f"lb1, lb2 have {original}")
 
     def test_digest_ahead(self) -> None:
         """A digest recorded beyond the applied index is reported."""
@@ -403,7 +411,7 @@ class DamageTests(CheckCase):
         self.edit(
             "lb0", f"INSERT INTO digests VALUES (99999, '{'0' * 64}', {checksum})"
         )
-        self.assert_wrong("S4", "lb0: a digest is recorded at index 99999")
+        self.assert_violated("S4", "lb0: a digest is recorded at index 99999")
 
     def test_page_flipped(self) -> None:
         """A corrupt byte anywhere in a page is reported without crashing the check."""
@@ -420,90 +428,90 @@ class DamageTests(CheckCase):
             changed = bytearray(whole)
             changed[at] ^= 0x15
             path.write_bytes(changed)
-            wrong = self.wrong(self.check())
-            self.assertIn("S4", wrong, f"byte {at}")
-            self.assertIn("it1", wrong["S4"][0])
+            problems = self.problems(self.check())
+            self.assertIn("S4", problems, f"byte {at}")
+            self.assertIn("it1", problems["S4"][0])
 
     def test_truncated(self) -> None:
         """A truncated file is reported."""
         path = self.data / "it1.db"
         path.write_bytes(path.read_bytes()[:8192])
-        wrong = self.wrong(self.check())
+        problems = self.problems(self.check())
         self.assertTrue(
-            any("it1" in line for lines in wrong.values() for line in lines)
+            any("it1" in line for lines in problems.values() for line in lines)
         )
 
     def test_no_database(self) -> None:
         """A file that is not a database is reported."""
         (self.data / "it1.db").write_bytes(b"no database at all" * 500)
-        self.assert_wrong("files", "it1: the file cannot be read", "not a database")
+        self.assert_violated("files", "it1: the file cannot be read", "not a database")
 
-    def test_another_replicas(self) -> None:
+    def test_file_of_another_replica(self) -> None:
         """A file that belongs to another replica is reported."""
         shutil.copyfile(self.data / "it0.db", self.data / "it1.db")
-        self.assert_wrong("files", "it1.db belongs to replica it0")
+        self.assert_violated("files", "it1.db belongs to replica it0")
 
     def test_log_altered(self) -> None:
         """An altered command fails its checksum."""
         self.edit("s1r2", "UPDATE log SET command = x'00' WHERE idx = 5")
-        self.assert_wrong("S3", "s1r2: log entry 5 does not match", alone=False)
+        self.assert_violated("S3", "s1r2: log entry 5 does not match", alone=False)
 
     def test_log_altered_with_checksum(self) -> None:
         """An altered command with a valid checksum is found by comparing logs."""
         command = msgspec.json.encode([1, {"do": "close_session", "session": "x"}])
         self.put_entry("s1r2", 5, 1, command)
-        self.assert_wrong("S3", "s1r2: entry 5 of term 1 differs", alone=False)
+        self.assert_violated("S3", "s1r2: entry 5 of term 1 differs", alone=False)
 
     def test_hole(self) -> None:
         """A gap in a log is reported with its first and last index."""
         self.edit("s1r2", "DELETE FROM log WHERE idx IN (5, 6)")
-        self.assert_wrong("S3", "s1r2: log entries 5 to 6 are missing")
+        self.assert_violated("S3", "s1r2: log entries 5 to 6 are missing")
 
     def test_another_term(self) -> None:
         """Committed entries with different terms at one index are reported."""
         (command,) = self.row("s1r2", "SELECT command FROM log WHERE idx = 5")
         self.put_entry("s1r2", 5, 2, command)
-        wrong = " ".join(self.wrong(self.check())["S3"])
-        self.assertIn("s1r0 and s1r2: entry 5 is committed in both", wrong)
-        self.assertIn("s1r2: the term falls from 2 to 1 at index 6", wrong)
-        self.assertIn("but differ at index 5 before it", wrong)
+        problems = " ".join(self.problems(self.check())["S3"])
+        self.assertIn("s1r0 and s1r2: entry 5 is committed in both", problems)
+        self.assertIn("s1r2: the term falls from 2 to 1 at index 6", problems)
+        self.assertIn("but differ at index 5 before it", problems)
 
     def test_cut_log(self) -> None:
         """A truncated log is reported, as is an entry that a majority lost."""
         for name in ("s1r1", "s1r2"):
             self.edit(name, "DELETE FROM log WHERE idx > 20")
-        wrong = self.wrong(self.check())
-        self.assertEqual(list(wrong), ["S1"])
-        self.assertEqual(len(wrong["S1"]), 3)
-        self.assertIn("its log ends at 20", wrong["S1"][0])
-        self.assertIn("a majority lacks it: s1r1, s1r2", wrong["S1"][2])
+        problems = self.problems(self.check())
+        self.assertEqual(list(problems), ["S1"])
+        self.assertEqual(len(problems["S1"]), 3)
+        self.assertIn("its log ends at 20", problems["S1"][0])
+        self.assertIn("a majority lacks it: s1r1, s1r2", problems["S1"][2])
 
     def test_term_behind(self) -> None:
         """A term lower than the log's is reported, as it allows a double vote."""
         self.save_hard_state("lb2", HardState(0))
-        self.assert_wrong("S2", "lb2: its term is 0, its log reaches term 1")
+        self.assert_violated("S2", "lb2: its term is 0, its log reaches term 1")
 
     def test_vote_for_a_stranger(self) -> None:
         """A vote for a replica outside the group is reported."""
         self.save_hard_state("lb2", HardState(1, "it0"))
-        self.assert_wrong("S2", "lb2: it voted for it0")
+        self.assert_violated("S2", "lb2: it voted for it0")
 
     def test_own_tables(self) -> None:
         """The storage layer's own tables are verified against their checksums."""
-        for change, what in (
+        for change, subject in (
             ("UPDATE hard_state SET vote = 'lb1'", "the row of hard_state"),
             ("UPDATE log_base SET term = 7", "the row of log_base"),
             ("UPDATE meta SET value = 'f' WHERE key = 'file_id'", "the table meta"),
         ):
             whole = (self.data / "lb2.db").read_bytes()
             self.edit("lb2", change, "PRAGMA journal_mode = DELETE")
-            self.assert_wrong("files", f"lb2: {what} does not match its checksum")
+            self.assert_violated("files", f"lb2: {subject} does not match its checksum")
             (self.data / "lb2.db").write_bytes(whole)
 
     def test_recorded_digest_damaged(self) -> None:
         """A corrupt recorded digest is reported only for its own replica."""
         self.edit("lb0", f"UPDATE digests SET digest = '{'0' * 64}' WHERE idx = 1")
-        self.assert_wrong("S4", "lb0", "the digest at index 1 does not match its")
+        self.assert_violated("S4", "lb0", "the digest at index 1 does not match its")
 
     def test_recorded_digest_damaged_behind(self) -> None:
         """A corrupt recorded digest is reported once, even in a file with unapplied
@@ -521,10 +529,10 @@ class DamageTests(CheckCase):
             if lost is not None:
                 (self.data / f"{lost}.db").unlink()
             self.edit(damaged[0], damage)
-            wrong = self.wrong(self.check())
-            self.assertEqual(list(wrong), ["S1", "S4"] if lost == "s2r1" else ["S4"])
+            problems = self.problems(self.check())
+            self.assertEqual(list(problems), ["S1", "S4"] if lost == "s2r1" else ["S4"])
             self.assertEqual(
-                [line.partition(";")[0] for line in wrong["S4"]],
+                [line.partition(";")[0] for line in problems["S4"]],
                 [
                     f"{name}: the digest at index 1 does not match its checksum"
                     for name in damaged
@@ -534,40 +542,40 @@ class DamageTests(CheckCase):
     def test_definition(self) -> None:
         """A missing or altered table is reported."""
         self.edit("lb2", "ALTER TABLE homes RENAME TO hones")
-        self.assert_wrong("files", "lb2: the table homes is not defined as it was")
+        self.assert_violated("files", "lb2: the table homes is not defined as it was")
 
 
 class ShopTests(CheckCase):
     """The replicas of each group agree, but the data is inconsistent."""
 
-    def test_once(self) -> None:
+    def test_key_used_twice(self) -> None:
         """Two orders under one idempotency key are reported."""
         self.edit_group("s1", "UPDATE orders SET key = 'first-0' WHERE key = 'first-1'")
-        self.assert_wrong(
+        self.assert_violated(
             "S6", "the key 'first-0' of ann has ordered twice", alone=False
         )
 
-    def test_key_of_nothing(self) -> None:
+    def test_key_without_order(self) -> None:
         """An idempotency key that refers to a missing order is reported."""
         self.edit_group(
             "s1",
             "UPDATE remembered_keys SET order_index = 999 WHERE key = 'first-0'",
         )
-        self.assert_wrong("S6", "the key 'first-0' of ann stands for order 999")
+        self.assert_violated("S6", "the key 'first-0' of ann stands for order 999")
 
     def test_stock(self) -> None:
         """Stock that no change accounts for is reported."""
         self.edit_group("it", "UPDATE items SET stock = stock + 5 WHERE item = 'B'")
-        self.assert_wrong(
+        self.assert_violated(
             "S7", "item B: initial stock 100, changed by -30, now 63", "12 are sold"
         )
 
     def test_sold_unknown(self) -> None:
         """A sold item that is missing from the inventory is reported."""
         self.edit_group("it", "DELETE FROM items WHERE item = 'A'")
-        self.assert_wrong("S7", "item A: it is sold, but the inventory never had it")
+        self.assert_violated("S7", "item A: it is sold, but the inventory never had it")
 
-    def test_order_without_taking(self) -> None:
+    def test_order_without_allocation(self) -> None:
         """A placed order without an allocation is reported."""
         where = (
             " WHERE group_id = 'id-of-s2' AND order_index = (SELECT MAX(order_index)"
@@ -576,11 +584,11 @@ class ShopTests(CheckCase):
         self.edit_group(
             "it", f"DELETE FROM taking_lines{where}", f"DELETE FROM takings{where}"
         )
-        self.assert_wrong(
+        self.assert_violated(
             "S8", "of s2 is placed, but was not taken from the inventory", alone=False
         )
 
-    def test_taking_without_order(self) -> None:
+    def test_allocation_without_order(self) -> None:
         """An allocation without an order is reported."""
         self.edit_group(
             "s2",
@@ -588,7 +596,7 @@ class ShopTests(CheckCase):
             " (SELECT MIN(log_index) FROM orders)",
             "DELETE FROM orders WHERE log_index = (SELECT MIN(log_index) FROM orders)",
         )
-        self.assert_wrong("S8", "is taken, but s2 has no such order")
+        self.assert_violated("S8", "is taken, but s2 has no such order")
 
     def test_other_lines(self) -> None:
         """An order whose lines or total differ from its allocation is reported."""
@@ -599,17 +607,17 @@ class ShopTests(CheckCase):
             "UPDATE orders SET total = 1 WHERE log_index ="
             " (SELECT MAX(log_index) FROM orders)",
         )
-        wrong = self.wrong(self.check())
-        self.assertEqual(list(wrong), ["S8"])
-        self.assertIn("was taken with other lines", wrong["S8"][0])
-        self.assertIn("was taken with another total, time, number", wrong["S8"][1])
+        problems = self.problems(self.check())
+        self.assertEqual(list(problems), ["S8"])
+        self.assertIn("was taken with other lines", problems["S8"][0])
+        self.assertIn("was taken with another total, time, number", problems["S8"][1])
 
-    def test_frozen_for_nothing(self) -> None:
+    def test_cart_frozen_without_pending_order(self) -> None:
         """A cart that is frozen for an order that is not pending is reported."""
         self.edit_group(
             "s1", "UPDATE carts SET pending = 'id-of-s1-7' WHERE username = 'ann'"
         )
-        self.assert_wrong("S8", "the cart of ann is frozen for order id-of-s1-7")
+        self.assert_violated("S8", "the cart of ann is frozen for order id-of-s1-7")
 
     def test_unknown_shard(self) -> None:
         """Allocations for a shard outside this cluster are reported."""
@@ -618,19 +626,19 @@ class ShopTests(CheckCase):
             "UPDATE takings SET group_id = 'x' WHERE group_id = 'id-of-s2'",
             "UPDATE taking_lines SET group_id = 'x' WHERE group_id = 'id-of-s2'",
         )
-        self.assert_wrong("S8", "3 takings of a shard with the id x", alone=False)
+        self.assert_violated("S8", "3 takings of a shard with the id x", alone=False)
 
-    def test_two_homes(self) -> None:
+    def test_username_on_two_shards(self) -> None:
         """A username on two shards is reported."""
         self.edit_group("s2", "INSERT INTO accounts VALUES ('ann', 'hash', NULL, 1000)")
-        self.assert_wrong("S9", "the username ann is on s1 and on s2", alone=False)
+        self.assert_violated("S9", "the username ann is on s1 and on s2", alone=False)
 
-    def test_wrong_home(self) -> None:
+    def test_username_on_wrong_shard(self) -> None:
         """A username on a different shard than the directory names is reported."""
         self.edit_group("lb", "UPDATE homes SET shard = 's2' WHERE username = 'ann'")
-        self.assert_wrong("S9", "the username ann is on s1, but its home is s2")
+        self.assert_violated("S9", "the username ann is on s1, but its home is s2")
 
-    def test_no_home(self) -> None:
+    def test_username_not_in_directory(self) -> None:
         """A username that is missing from the directory is reported."""
         self.edit_group("lb", "DELETE FROM homes WHERE username = 'ann'")
-        self.assert_wrong("S9", "the username ann is on s1, but has no home in lb")
+        self.assert_violated("S9", "the username ann is on s1, but has no home in lb")

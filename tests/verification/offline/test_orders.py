@@ -11,14 +11,14 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.raft.messages import Upgrade
 from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import CheckoutBegun, ReturnBegun
+from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
 from tests.verification.offline.cluster_files import ClusterFiles
 from tests.verification.offline.test_check import CheckCase
 
 PAYMENT_SECONDS = 600
 
 
-class HandledFiles(ClusterFiles):
+class FulfilmentFiles(ClusterFiles):
     """A cluster whose orders use numbers, shipping, tax and payments.
 
     Ann has four more orders: one unpaid, one paid and shipped, one cancelled with a
@@ -29,7 +29,7 @@ class HandledFiles(ClusterFiles):
 
     def __init__(self, data: Path) -> None:
         super().__init__(data)
-        upgrade = msgspec.json.encode(Upgrade(versions.HANDLED))
+        upgrade = msgspec.json.encode(Upgrade(versions.V4_FULFILMENT))
         for group in self.groups.values():
             group.append(upgrade)
         self.shard = self.groups["s1"]
@@ -46,12 +46,12 @@ class HandledFiles(ClusterFiles):
         late = self.buy()
         self.shard.propose(commands.CancelOrder(None, None, late, by="boss"))
         # The feed is one event behind.
-        events = inventory_commands.PlaceEvents("id-of-s1", 8)
+        events = inventory_commands.AssignOffsets("id-of-s1", 8)
         self.groups["it"].propose(events)
 
     @override
     def take(self, shard: str, begun: CheckoutBegun) -> Any:
-        take = inventory_commands.Take(
+        take = inventory_commands.AllocateStock(
             f"id-of-{shard}", begun.index, begun.lines, None, 0
         )
         if self.has_terms:
@@ -71,9 +71,9 @@ class HandledFiles(ClusterFiles):
 
     def cancel(self, order: str) -> None:
         begun = self.shard.propose(commands.CancelOrder(None, None, order, by="boss"))
-        assert isinstance(begun, ReturnBegun)
-        self.groups["it"].propose(inventory_commands.TakeBack("id-of-s1", begun.index))
-        self.shard.propose(commands.FinishReturn(order))
+        assert isinstance(begun, RestockBegun)
+        self.groups["it"].propose(inventory_commands.Restock("id-of-s1", begun.index))
+        self.shard.propose(commands.FinishRestock(order))
 
 
 class OrderFilesTests(CheckCase):
@@ -82,7 +82,7 @@ class OrderFilesTests(CheckCase):
     @override
     @classmethod
     def make_files(cls, data: Path) -> None:
-        HandledFiles(data).close()
+        FulfilmentFiles(data).close()
 
     def order(self, status: str) -> str:
         """Return an SQL subquery that selects an order with the given status."""
@@ -90,33 +90,35 @@ class OrderFilesTests(CheckCase):
 
     def test_clean(self) -> None:
         """The files are clean, even with a restock and a feed event outstanding."""
-        self.assertEqual(self.wrong(self.check()), {})
+        self.assertEqual(self.problems(self.check()), {})
 
-    def test_returned_twice(self) -> None:
+    def test_restocked_twice(self) -> None:
         """Stock that was restocked twice is reported."""
         self.edit_group("it", "UPDATE items SET stock = stock + 2 WHERE item = 'A'")
-        self.assert_wrong("S7", "item A: initial stock 100", "are sold")
+        self.assert_violated("S7", "item A: initial stock 100", "are sold")
 
-    def test_returned_for_nothing(self) -> None:
+    def test_restock_without_cancellation(self) -> None:
         """A restock of an order that is not cancelled is reported."""
         index = self.row("s1r1", f"SELECT {self.order('unpaid')}")[0]
         self.edit_group("it", f"INSERT INTO returns VALUES ('id-of-s1', {index}, 1000)")
-        self.assert_wrong(
+        self.assert_violated(
             "S8",
             f"order {index} of s1 is not cancelled, but it has taken its lines back",
             alone=False,
         )
 
-    def test_returned_unknown(self) -> None:
+    def test_restock_without_allocation(self) -> None:
         """A restock of an order that was never allocated is reported."""
         self.edit_group("it", "INSERT INTO returns VALUES ('id-of-s1', 999, 1000)")
-        self.assert_wrong("S8", "id-of-s1-999 was taken back, but never", alone=False)
+        self.assert_violated(
+            "S8", "id-of-s1-999 was taken back, but never", alone=False
+        )
 
     def test_total(self) -> None:
         """A total that is not the sum of lines and shipping is reported."""
         self.edit_group("it", "UPDATE takings SET shipping = 30 WHERE shipping = 40")
         self.edit_group("s1", "UPDATE orders SET shipping = 30 WHERE shipping = 40")
-        self.assert_wrong(
+        self.assert_violated(
             "S8", "has a total that its lines and its shipping do not add", alone=False
         )
 
@@ -124,26 +126,26 @@ class OrderFilesTests(CheckCase):
         """Two orders with the same number are reported."""
         for group, table in (("it", "takings"), ("s1", "orders")):
             self.edit_group(group, f"UPDATE {table} SET number = 1 WHERE number = 2")
-        self.assert_wrong("S8", "2 orders have the number 1")
+        self.assert_violated("S8", "2 orders have the number 1")
 
     def test_other_terms(self) -> None:
         """An order whose number differs from its allocation's is reported."""
         self.edit_group("s1", "UPDATE orders SET number = 9 WHERE number = 2")
-        self.assert_wrong("S8", "was taken with another total, time, number")
+        self.assert_violated("S8", "was taken with another total, time, number")
 
     def test_not_held(self) -> None:
         """An unpaid order without a stock hold is reported."""
         self.edit_group("s1", "DELETE FROM holds WHERE ends_at > 0")
-        self.assert_wrong("S8", "is not paid, but nothing holds its stock")
+        self.assert_violated("S8", "is not paid, but nothing holds its stock")
 
-    def test_held_for_nothing(self) -> None:
+    def test_hold_on_paid_order(self) -> None:
         """A paid order that still has a stock hold is reported."""
         self.edit_group(
             "s1",
             "INSERT INTO holds SELECT log_index, 2000 FROM orders"
             " WHERE delivery = 'shipped'",
         )
-        self.assert_wrong("S8", "holds stock, though it is neither unpaid nor")
+        self.assert_violated("S8", "holds stock, though it is neither unpaid nor")
 
     def test_paid_too_little(self) -> None:
         """A payment that differs from the order's total is reported."""
@@ -151,55 +153,61 @@ class OrderFilesTests(CheckCase):
             "s1",
             "UPDATE payments SET amount = 1 WHERE due = 0",
         )
-        self.assert_wrong("S8", "was paid, but not its total")
+        self.assert_violated("S8", "was paid, but not its total")
 
     def test_payment_due(self) -> None:
         """A paid and cancelled order that is neither refunded nor due a refund is
         reported.
         """
         self.edit_group("s1", "UPDATE payments SET due = 0")
-        self.assert_wrong("S8", "is cancelled and was paid, but nobody has to pay it")
+        self.assert_violated(
+            "S8", "is cancelled and was paid, but nobody has to pay it"
+        )
 
-    def test_payment_due_for_nothing(self) -> None:
+    def test_refund_without_cancellation(self) -> None:
         """A refund due for an order that is not cancelled is reported."""
         self.edit_group("s1", "UPDATE payments SET due = 1")
-        self.assert_wrong("S8", "to be paid back, though it is not cancelled")
+        self.assert_violated("S8", "to be paid back, though it is not cancelled")
 
     def test_status(self) -> None:
         """An order that differs from its last event is reported."""
         self.edit_group("s1", "UPDATE orders SET tracking = 'T2' WHERE tracking = 'T1'")
-        self.assert_wrong("S8", "is not as its last event says")
+        self.assert_violated("S8", "is not as its last event says")
 
     def test_event_gone(self) -> None:
         """A missing event is reported."""
         self.edit_group("s1", "DELETE FROM order_events WHERE what = 'shipped'")
-        self.assert_wrong(
+        self.assert_violated(
             "S8", "of its orders from 1 to 8, but 7 are there", alone=False
         )
-        self.assert_wrong("S8", "has other changes than its events say", alone=False)
+        self.assert_violated("S8", "has other changes than its events say", alone=False)
 
-    def test_event_of_nothing(self) -> None:
+    def test_event_without_order(self) -> None:
         """An event of a missing order is reported."""
         self.edit_group(
             "s1", "UPDATE order_events SET order_index = 999 WHERE what = 'unpaid'"
         )
-        self.assert_wrong("S8", "order 999 of s1 has events, but is not there")
+        self.assert_violated("S8", "order 999 of s1 has events, but is not there")
 
-    def test_place_twice(self) -> None:
+    def test_event_twice_in_feed(self) -> None:
         """An event that appears twice in the feed is reported."""
         self.edit_group("it", "INSERT INTO places VALUES (9, 'id-of-s1', 8, 1)")
-        self.assert_wrong("S8", "the feed goes on at place 9 with event 8 of id-of-s1")
+        self.assert_violated(
+            "S8", "the feed goes on at place 9 with event 8 of id-of-s1"
+        )
 
-    def test_place_gone(self) -> None:
+    def test_events_missing_from_feed(self) -> None:
         """Events that are missing from the feed are reported."""
         self.edit_group("it", "DELETE FROM places")
-        self.assert_wrong("S8", "8 events of id-of-s1 should have a place in the feed")
+        self.assert_violated(
+            "S8", "8 events of id-of-s1 should have a place in the feed"
+        )
 
-    def test_event_from_nowhere(self) -> None:
+    def test_feed_ahead_of_shard(self) -> None:
         """A feed with more events than the shard has is reported."""
         self.edit_group(
             "it",
             "INSERT INTO places VALUES (13, 'id-of-s1', 13, 5)",
             "UPDATE finished_orders SET events = 13 WHERE group_id = 'id-of-s1'",
         )
-        self.assert_wrong("S8", "s1: the feed has 13 events", "there have been 9")
+        self.assert_violated("S8", "s1: the feed has 13 events", "there have been 9")

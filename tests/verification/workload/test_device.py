@@ -10,14 +10,14 @@ from twisted.internet.defer import Deferred
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.verification.workload.caller import Means
+from cartnet.base.errors import ApiError
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.device import Device
 from cartnet.verification.workload.findings import Tally
-from cartnet.verification.workload.history import History
-from cartnet.verification.workload.load_profile import Demand
-from cartnet.verification.workload.scope import Share
-from tests.replication.replica.listening import seams
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.scope import Scope
+from tests.replication.replica.listener_harness import seams
 
 
 class FakeGroup:
@@ -29,12 +29,12 @@ class FakeGroup:
 
     def __init__(self, *takes: str) -> None:
         self.takes = takes
-        self.asked: list[dict[str, Any]] = []
+        self.checkouts: list[dict[str, Any]] = []
 
     async def call(self, call: str, args: dict[str, Any], **_: Any) -> bytes:
         if call == "checkout":
-            self.asked.append(args)
-            raise Refused("conflict", "no order is taken")
+            self.checkouts.append(args)
+            raise ApiError("conflict", "no order is taken")
         cart = {"version": 7, "items": [], "total": 0, "checkout_takes": self.takes}
         return msgspec.json.encode(cart)
 
@@ -45,10 +45,12 @@ class DeviceTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.balancers, self.shard = FakeGroup(), FakeGroup("version")
         clients = cast("Any", {"lb": self.balancers, "s1": self.shard})
-        demand = Demand(1, 0.1, 1, "")
-        random, history = Random(1), History()
-        means = Means(clients, seams(Clock()), random, history, Tally(), Share())
-        self.device = Device(means, "ada", 0, 1, demand, None)
+        profile = LoadProfile(1, 0.1, 1, "")
+        random, history = Random(1), OperationHistory()
+        context = ClientContext(
+            clients, seams(Clock()), random, history, Tally(), Scope()
+        )
+        self.device = Device(context, "ada", 0, 1, profile, None)
         self.device.session = "s1.secret"
 
     def shop(self) -> list[dict[str, Any]]:
@@ -56,10 +58,10 @@ class DeviceTests(SynchronousTestCase):
         for _ in range(50):
             for step in (self.device._read("get_cart", {}), self.device._check_out()):
                 self.successResultOf(Deferred.fromCoroutine(step))
-        asked, self.balancers.asked = self.balancers.asked, []
-        return asked
+        checkouts, self.balancers.checkouts = self.balancers.checkouts, []
+        return checkouts
 
-    def test_offered(self) -> None:
+    def test_version_is_sent_only_if_balancers_accept_it(self) -> None:
         """A balancer may be older than the shard, so the shard's capabilities do not
         count.
         """

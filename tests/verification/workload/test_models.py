@@ -6,10 +6,10 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.verification.workload import models
-from cartnet.verification.workload.findings import Incorrect, Tally
-from cartnet.verification.workload.history import History
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
+from cartnet.verification.workload.history import OperationHistory
 
 LINE = {"item": "A", "name": "A", "quantity": 2, "price": 100}
 
@@ -18,24 +18,24 @@ class ModelTests(SynchronousTestCase):
     """Each test checks a history of sequential operations."""
 
     def setUp(self) -> None:
-        self.history = History()
+        self.history = OperationHistory()
         self.keys = 0
 
-    def did(self, user: str, call: str, came: Any = None, **args: Any) -> None:
+    def record(self, user: str, call: str, result: Any = None, **args: Any) -> None:
         """Add an operation that ends with a response, an error, or None for unknown."""
         self.keys += 1
         operation = self.history.begin(user, call, args, f"k{self.keys}")
-        if isinstance(came, Refused):
-            operation.refused = came
+        if isinstance(result, ApiError):
+            operation.error = result
             self.history.end(operation, "refused")
-        elif came is not None:
-            operation.answer = came
+        elif result is not None:
+            operation.response = result
             self.history.end(operation, "ok")
 
-    def again(self, user: str, call: str, came: Any, **args: Any) -> None:
+    def record_repeat(self, user: str, call: str, result: Any, **args: Any) -> None:
         """Add an operation that repeats an earlier one's idempotency key."""
-        self.did(user, call, came, **args)
-        self.history.operations[-1].again = True
+        self.record(user, call, result, **args)
+        self.history.operations[-1].is_repeat = True
 
     def cart(self, version: int, *lines: tuple[str, int]) -> Any:
         return {
@@ -55,118 +55,126 @@ class ModelTests(SynchronousTestCase):
     def check(self) -> None:
         models.check(self.history, Tally())
 
-    def assert_incorrect(self, what: str) -> None:
-        with self.assertRaisesRegex(Incorrect, what):
+    def assert_violation(self, pattern: str) -> None:
+        with self.assertRaisesRegex(GuaranteeViolation, pattern):
             self.check()
 
     def fill(self) -> None:
-        self.did("ada", "add_to_cart", self.cart(1, ("A", 2)), item="A", quantity=2)
+        self.record("ada", "add_to_cart", self.cart(1, ("A", 2)), item="A", quantity=2)
 
     def test_cart(self) -> None:
         """Adds accumulate, a checkout empties the cart, and each change bumps the
         version.
         """
         self.fill()
-        self.did("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
-        self.did("ada", "set_quantity", self.cart(3, ("A", 2)), item="A", quantity=2)
-        self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
-        self.did("ada", "get_cart", self.cart(4))
-        self.did("ada", "checkout", Refused("empty_cart", ""))
-        self.did("", "get_inventory", self.stock(98))
+        self.record("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
+        self.record("ada", "set_quantity", self.cart(3, ("A", 2)), item="A", quantity=2)
+        self.record("ada", "checkout", {"id": "1", "lines": [LINE]})
+        self.record("ada", "get_cart", self.cart(4))
+        self.record("ada", "checkout", ApiError("empty_cart", ""))
+        self.record("", "get_inventory", self.stock(98))
 
         self.check()
 
     def test_lost_add(self) -> None:
         """An acknowledged add must appear in the cart (K1)."""
         self.fill()
-        self.did("ada", "get_cart", self.cart(0))
+        self.record("ada", "get_cart", self.cart(0))
 
-        self.assert_incorrect("the cart of ada")
+        self.assert_violation("the cart of ada")
 
     def test_unknown_add(self) -> None:
         """An add with an unknown outcome may appear later, but only once."""
-        self.did("ada", "add_to_cart", None, item="A", quantity=2)
-        self.did("ada", "get_cart", self.cart(0))
-        self.did("ada", "get_cart", self.cart(1, ("A", 2)))
+        self.record("ada", "add_to_cart", None, item="A", quantity=2)
+        self.record("ada", "get_cart", self.cart(0))
+        self.record("ada", "get_cart", self.cart(1, ("A", 2)))
         self.check()
 
-        self.did("ada", "get_cart", self.cart(2, ("A", 4)))
-        self.assert_incorrect("the cart of ada")
+        self.record("ada", "get_cart", self.cart(2, ("A", 4)))
+        self.assert_violation("the cart of ada")
 
     def test_repeated_add(self) -> None:
         """A repeated add changes nothing and returns the current cart."""
         self.fill()
-        self.did("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
-        self.again("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=2)
+        self.record("ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=3)
+        self.record_repeat(
+            "ada", "add_to_cart", self.cart(2, ("A", 5)), item="A", quantity=2
+        )
         self.check()
 
-        self.again("ada", "add_to_cart", self.cart(1, ("A", 2)), item="A", quantity=2)
-        self.assert_incorrect("the cart of ada")
+        self.record_repeat(
+            "ada", "add_to_cart", self.cart(1, ("A", 2)), item="A", quantity=2
+        )
+        self.assert_violation("the cart of ada")
 
     def test_repeated_change(self) -> None:
         """A repeated stock change does nothing and returns the current inventory."""
         args = {"item": "A", "quantity_change": 5}
-        self.did("operator", "update_inventory", self.stock(105), **args)
-        self.again("operator", "update_inventory", self.stock(105), **args)
+        self.record("operator", "update_inventory", self.stock(105), **args)
+        self.record_repeat("operator", "update_inventory", self.stock(105), **args)
         self.check()
 
-        self.again("operator", "update_inventory", self.stock(110), **args)
-        self.assert_incorrect("the inventory")
+        self.record_repeat("operator", "update_inventory", self.stock(110), **args)
+        self.assert_violation("the inventory")
 
     def test_line_in_order_and_cart(self) -> None:
         """An ordered line must leave the cart (K5)."""
         self.fill()
-        self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
-        self.did("ada", "get_cart", self.cart(1, ("A", 2)))
+        self.record("ada", "checkout", {"id": "1", "lines": [LINE]})
+        self.record("ada", "get_cart", self.cart(1, ("A", 2)))
 
-        self.assert_incorrect("the cart of ada")
+        self.assert_violation("the cart of ada")
 
     def test_oversold(self) -> None:
         """Orders cannot exceed the stock (I1)."""
         many = {**LINE, "quantity": 60}
         for user in ("ada", "bob"):
             added = self.cart(1, ("A", 60))
-            self.did(user, "add_to_cart", added, item="A", quantity=60)
-            self.did(user, "checkout", {"id": user, "lines": [many]})
+            self.record(user, "add_to_cart", added, item="A", quantity=60)
+            self.record(user, "checkout", {"id": user, "lines": [many]})
 
-        self.assert_incorrect("the inventory")
+        self.assert_violation("the inventory")
 
     def test_stale_read(self) -> None:
         """A read must reflect every previously acknowledged write (R12)."""
         self.fill()
-        self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
-        self.did("", "get_inventory", self.stock(100))
+        self.record("ada", "checkout", {"id": "1", "lines": [LINE]})
+        self.record("", "get_inventory", self.stock(100))
 
-        self.assert_incorrect("the inventory")
+        self.assert_violation("the inventory")
 
     def test_wrong_price(self) -> None:
         """An order must use the prices at the time of its checkout."""
         args = {"item": "A", "name": "A", "price": 7, "stock": 50}
-        self.did("operator", "put_item", self.stock(50, price=7), **args)
+        self.record("operator", "put_item", self.stock(50, price=7), **args)
         self.fill()
-        self.did("ada", "checkout", {"id": "1", "lines": [LINE]})
+        self.record("ada", "checkout", {"id": "1", "lines": [LINE]})
 
-        self.assert_incorrect("the inventory")
+        self.assert_violation("the inventory")
 
     def test_shortage(self) -> None:
         """An ``out_of_stock`` error must report the real stock."""
         short = [{"item": "A", "wanted": 200, "stock": 100}]
-        self.did("ada", "checkout", Refused("out_of_stock", "", {"shortages": short}))
+        self.record(
+            "ada", "checkout", ApiError("out_of_stock", "", {"shortages": short})
+        )
         self.check()
 
         short = [{"item": "A", "wanted": 200, "stock": 200}]
-        self.did("ada", "checkout", Refused("out_of_stock", "", {"shortages": short}))
-        self.assert_incorrect("the inventory")
+        self.record(
+            "ada", "checkout", ApiError("out_of_stock", "", {"shortages": short})
+        )
+        self.assert_violation("the inventory")
 
     def test_username(self) -> None:
         """A username is created once (D1), and then only its password logs in."""
-        mine, theirs = ({"username": "x", "password": each} for each in ("m", "t"))
-        self.did("x", "login", Refused("unauthenticated", ""), **mine)
-        self.did("x", "create_account", {}, **mine)
-        self.did("x", "create_account", Refused("username_taken", ""), **theirs)
-        self.did("x", "login", {}, **mine)
-        self.did("x", "login", Refused("unauthenticated", ""), **theirs)
+        owner, rival = ({"username": "x", "password": each} for each in ("m", "t"))
+        self.record("x", "login", ApiError("unauthenticated", ""), **owner)
+        self.record("x", "create_account", {}, **owner)
+        self.record("x", "create_account", ApiError("username_taken", ""), **rival)
+        self.record("x", "login", {}, **owner)
+        self.record("x", "login", ApiError("unauthenticated", ""), **rival)
         self.check()
 
-        self.did("x", "create_account", {}, **theirs)
-        self.assert_incorrect("the username x")
+        self.record("x", "create_account", {}, **rival)
+        self.assert_violation("the username x")

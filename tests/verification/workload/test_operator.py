@@ -7,12 +7,12 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.verification.workload.caller import Means
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.findings import Tally
-from cartnet.verification.workload.history import History
-from cartnet.verification.workload.load_profile import Demand
-from cartnet.verification.workload.operator import Operator
-from cartnet.verification.workload.scope import Share
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.operator import InventoryOperator
+from cartnet.verification.workload.scope import Scope
 from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
@@ -25,15 +25,15 @@ class OperatorTests(SynchronousTestCase):
         self.client = self.group.client()
         self.addCleanup(self.client.stop)
 
-    def ending(self, share: Share) -> str:
+    def outcome(self, scope: Scope) -> str:
         """Return the final outcome of a change whose first attempt times out."""
-        seams = self.group.world.host("client").seams
-        history = History()
-        demand = Demand(1, 1.0, 100, "secret", 1.0, share)
-        means = Means(
-            {"lb": self.client}, seams, Random(1), history, Tally(), demand.share
+        environment = self.group.world.host("client").environment
+        history = OperationHistory()
+        profile = LoadProfile(1, 1.0, 100, "secret", 1.0, scope)
+        context = ClientContext(
+            {"lb": self.client}, environment, Random(1), history, Tally(), profile.scope
         )
-        operator = Operator(means, demand, None)
+        operator = InventoryOperator(context, profile, None)
         change = history.begin("operator", "update_inventory", {}, "k1", operator.name)
         answers = iter([error("timeout")])
 
@@ -41,16 +41,16 @@ class OperatorTests(SynchronousTestCase):
             return next(answers, ok(revision=1, items=[]))
 
         self.group.members[0].answer = answer
-        self.group.run(operator.repeat(change, once=True))
-        self.group.run(operator.find_out())
-        return change.ending
+        self.group.run(operator.send_with_retries(change, once=True))
+        self.group.run(operator.resolve_unknown())
+        return change.outcome
 
-    def test_alone(self) -> None:
+    def test_exclusive_operator_retries(self) -> None:
         """An operator alone in the shop knows that its key is still stored."""
-        self.assertEqual(self.ending(Share()), "ok")
+        self.assertEqual(self.outcome(Scope()), "ok")
 
-    def test_among_others(self) -> None:
+    def test_shared_operator_does_not_retry(self) -> None:
         """Other clients' keys may have evicted this one, so a retry could apply it
         twice.
         """
-        self.assertEqual(self.ending(Share.corner("check-", "")), "unknown")
+        self.assertEqual(self.outcome(Scope.in_shared_shop("check-", "")), "unknown")

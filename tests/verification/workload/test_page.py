@@ -8,9 +8,9 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.verification.workload import stale
-from cartnet.verification.workload.findings import Incorrect, Tally
-from cartnet.verification.workload.history import History
-from cartnet.verification.workload.page import Page
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.page import CartPage
 
 
 class FakeGroup:
@@ -20,7 +20,7 @@ class FakeGroup:
         assert (call, session) == ("watch_cart", "s1.secret")
         self.on_event = on_event
 
-    def say(self, event: dict[str, Any]) -> None:
+    def send(self, event: dict[str, Any]) -> None:
         self.on_event(msgspec.Raw(msgspec.json.encode(event)))
 
 
@@ -28,26 +28,26 @@ class PageTests(SynchronousTestCase):
     """Tests that cart events are recorded and compared with other reads."""
 
     def setUp(self) -> None:
-        self.history, self.tally = History(), Tally()
-        self.page = Page("ann", self.history, self.tally)
+        self.history, self.tally = OperationHistory(), Tally()
+        self.page = CartPage("ann", self.history, self.tally)
         self.shard = FakeGroup()
-        self.page.follow(self.shard, "s1.secret")  # type: ignore[arg-type] # a fake
+        self.page.subscribe(self.shard, "s1.secret")  # type: ignore[arg-type] # a fake
 
     def show(self, version: int, quantity: int) -> None:
         items = [{"item": "A", "quantity": quantity}]
-        self.shard.say({"version": version, "items": items})
+        self.shard.send({"version": version, "items": items})
 
     def read(self, version: int, quantity: int) -> None:
         operation = self.history.begin("ann", "get_cart", {}, None, "ann.0")
         items = [{"item": "A", "quantity": quantity}]
-        operation.answer = {"version": version, "items": items}
+        operation.response = {"version": version, "items": items}
         self.history.end(operation, "ok")
 
     def test_shown(self) -> None:
         """The page keeps the last cart received, and ignores a keep-alive event."""
         self.show(1, 2)
         self.show(2, 5)
-        self.shard.say({})
+        self.shard.send({})
         self.read(2, 5)
 
         stale.check(self.history, self.tally)
@@ -59,5 +59,5 @@ class PageTests(SynchronousTestCase):
         self.show(1, 2)
         self.read(1, 3)
 
-        with self.assertRaisesRegex(Incorrect, "once was so"):
+        with self.assertRaisesRegex(GuaranteeViolation, "once was so"):
             stale.check(self.history, self.tally)

@@ -7,13 +7,13 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.verification.workload.caller import Means
+from cartnet.verification.workload.caller import ClientContext
 from cartnet.verification.workload.findings import Tally
-from cartnet.verification.workload.history import History
-from cartnet.verification.workload.load_profile import Demand
-from cartnet.verification.workload.operator import Operator
+from cartnet.verification.workload.history import OperationHistory
+from cartnet.verification.workload.load_profile import LoadProfile
+from cartnet.verification.workload.operator import InventoryOperator
 from cartnet.verification.workload.prober import Prober
-from cartnet.verification.workload.scope import Share
+from cartnet.verification.workload.scope import Scope
 from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 
@@ -25,13 +25,13 @@ class ProberTests(SynchronousTestCase):
         self.group.lead(0)
         self.client = self.group.client()
         self.addCleanup(self.client.stop)
-        self.asked: list[str] = []
+        self.calls: list[str] = []
 
     def unproven(self, changed: dict[str, Any]) -> tuple[str, ...]:
         """Return the unproven groups if the stock change returns ``changed``."""
 
         def answer(request: dict[str, Any]) -> dict[str, Any]:
-            self.asked.append(request["call"])
+            self.calls.append(request["call"])
             match request["call"]:
                 case "create_account":
                     return ok(user=request["args"]["username"], shard="s1")
@@ -41,12 +41,16 @@ class ProberTests(SynchronousTestCase):
                     return changed
 
         self.group.members[0].answer = answer
-        seams = self.group.world.host("client").seams
-        share = Share.corner("check-", "")
-        history, tally = History(), Tally()
-        means = Means({"lb": self.client}, seams, Random(1), history, tally, share)
-        operator = Operator(means, Demand(1, 1.0, 100, "secret", 1.0, share), None)
-        prober = Prober("prober", means)
+        environment = self.group.world.host("client").environment
+        scope = Scope.in_shared_shop("check-", "")
+        history, tally = OperationHistory(), Tally()
+        context = ClientContext(
+            {"lb": self.client}, environment, Random(1), history, tally, scope
+        )
+        operator = InventoryOperator(
+            context, LoadProfile(1, 1.0, 100, "secret", 1.0, scope), None
+        )
+        prober = Prober("prober", context)
         self.group.run(prober.probe(["s1"], operator))
         return prober.unproven
 
@@ -59,7 +63,7 @@ class ProberTests(SynchronousTestCase):
         ):
             self.assertEqual(self.unproven(changed), ())
         self.assertEqual(
-            self.asked[:3], ["create_account", "login", "update_inventory"]
+            self.calls[:3], ["create_account", "login", "update_inventory"]
         )
 
     def test_refused(self) -> None:

@@ -13,10 +13,10 @@ from cartnet.base.limits import (
     HTTP_UPLOADS_MAX,
     UPLOADED_PICTURE_BYTES_MAX,
 )
-from cartnet.config.shop import Shop
+from cartnet.config.shop import ShopConfig
 from cartnet.web.files import upload_limits
 from tests.shop.catalogue.spreadsheets.files import excel
-from tests.web.shopping import Answer, Shopping, asset_folder
+from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
 
 PATH = "/api/v1/catalogue"
 PRICES = "Artikelnummer;Titel;Preis;Farbe\nmug;Becher;8,59;rot\nlamp;Lampe;1.279,00;\n"
@@ -27,14 +27,14 @@ class CatalogueFileTests(SynchronousTestCase):
     """Uploading and downloading the catalogue as a spreadsheet."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(self.shopping.stop)
         self.bearer = f"Bearer {self.shopping.operator()}"
 
-    def send(self, data: bytes | str, query: str = "", **headers: str) -> Answer:
+    def send(self, data: bytes | str, query: str = "", **headers: str) -> HttpResponse:
         content = data.encode() if isinstance(data, str) else data
         headers = {"Authorization": self.bearer, "Content-Type": "text/csv"} | headers
-        return self.shopping.ask("POST", f"{PATH}?{query}", content, **headers)
+        return self.shopping.request("POST", f"{PATH}?{query}", content, **headers)
 
     def items(self) -> dict[str, Any]:
         found = self.shopping.api("GET", "/inventory").json["items"]
@@ -42,8 +42,10 @@ class CatalogueFileTests(SynchronousTestCase):
 
     def test_tight_limit(self) -> None:
         """An import counts as two calls against the ``all`` rate limit."""
-        tight = Shop(address_limit=(("all", 4),))
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())), settings=tight)
+        tight = ShopConfig(address_limit=(("all", 4),))
+        self.shopping = ConsoleHarness(
+            asset_folder(Path(self.mktemp())), settings=tight
+        )
         self.addCleanup(self.shopping.stop)
         self.bearer = f"Bearer {self.shopping.operator()}"
 
@@ -92,15 +94,15 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_currency(self) -> None:
         """The shop's currency selects the price column, in a workbook too."""
         folder = asset_folder(Path(self.mktemp()))
-        self.shopping = Shopping(folder, settings=Shop(currency="EUR"))
+        self.shopping = ConsoleHarness(folder, settings=ShopConfig(currency="EUR"))
         self.addCleanup(self.shopping.stop)
         self.bearer = f"Bearer {self.shopping.operator()}"
         rows = [["id", "name", "Price EUR", "Price USD"], ["mug", "Mug", "8", "9"]]
 
         self.assertEqual(self.send(excel(rows)).status, 200)
-        refused = self.send("id,name,Price USD\nmug,Mug,9\n")
+        rejected = self.send("id,name,Price USD\nmug,Mug,9\n")
 
-        self.assertEqual(refused.refusal, (400, "bad_request"))
+        self.assertEqual(rejected.status_and_code, (400, "bad_request"))
         self.assertEqual(self.items()["mug"]["price"], 800)
 
     def test_wrong_file(self) -> None:
@@ -110,12 +112,14 @@ class CatalogueFileTests(SynchronousTestCase):
 
         self.assertEqual((checked.status, checked.json["errors_count"]), (200, 2))
         self.assertEqual([each["row"] for each in checked.json["errors"]], [4, 5])
-        refused = self.send(wrong)
-        self.assertEqual(refused.refusal, (400, "bad_request"))
-        self.assertEqual(refused.json["error"]["details"]["report"], checked.json)
+        rejected = self.send(wrong)
+        self.assertEqual(rejected.status_and_code, (400, "bad_request"))
+        self.assertEqual(rejected.json["error"]["details"]["report"], checked.json)
         self.assertNotIn("mug", self.items())
         for data, query in ((PRICES, "prices=5"), (PRICES, "columns=x"), ("no", "")):
-            self.assertEqual(self.send(data, query).refusal, (400, "bad_request"))
+            self.assertEqual(
+                self.send(data, query).status_and_code, (400, "bad_request")
+            )
 
     def test_for_staff(self) -> None:
         """Only staff may import or export the catalogue."""
@@ -124,10 +128,10 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(self.send(PRICES, Authorization="").status, 401)
         foreign = self.send(PRICES, Origin="https://elsewhere.example")
         self.assertEqual(foreign.status, 403)
-        answer = self.shopping.api("GET", "/catalogue.csv", Authorization=shopper)
-        self.assertEqual(answer.status, 403)
+        response = self.shopping.api("GET", "/catalogue.csv", Authorization=shopper)
+        self.assertEqual(response.status, 403)
 
-    def test_there_and_back(self) -> None:
+    def test_export_can_be_imported(self) -> None:
         """Importing an exported catalogue changes nothing."""
         self.send(PRICES)
         for query in ("", "?separator=;&decimal=,"):
@@ -145,7 +149,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual((report["imported"], report["added"]), (True, 1))
         self.assertEqual(report["items"][0]["price"], "8.59")
         broken = self.send(sheet[: len(sheet) // 2])
-        self.assertEqual(broken.refusal, (400, "bad_request"))
+        self.assertEqual(broken.status_and_code, (400, "bad_request"))
 
     def test_large_file(self) -> None:
         """An upload may exceed the normal body limit, but concurrent uploads are
@@ -160,19 +164,19 @@ class CatalogueFileTests(SynchronousTestCase):
             crowded = self.send(PRICES + rows)
             slow.transport.loseConnection()
             self.assertEqual(self.send(PRICES + rows).json["added"], 902)
-        self.assertEqual(crowded.refusal, (503, "overloaded"))
+        self.assertEqual(crowded.status_and_code, (503, "overloaded"))
 
-    def test_places_are_for_staff(self) -> None:
+    def test_upload_slots_are_for_staff(self) -> None:
         """Uploads with a forged or a customer's session do not occupy upload slots."""
-        invented = self.bearer[:-8] + "A" * 8
-        for bearer in (invented, f"Bearer {self.shopping.token()}"):
+        forged = self.bearer[:-8] + "A" * 8
+        for bearer in (forged, f"Bearer {self.shopping.token()}"):
             for _ in range(HTTP_UPLOADS_MAX):
                 slow = self.shopping.connect()
                 slow.send("POST", PATH, b"", Content_Length="99", Authorization=bearer)
             self.assertEqual(self.send(PRICES).status, 200)
             self.assertRegex(slow.transport.value(), rb"^HTTP/1.1 40[13]")
 
-    def test_nothing_is_read_of_who_is_not_known_yet(self) -> None:
+    def test_body_is_not_read_before_authorisation(self) -> None:
         """An upload is not read, and holds no slot, until its session is confirmed."""
         self.shopping.calls.holds = "list_items"
         *gone, last = [self.shopping.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
@@ -195,15 +199,15 @@ class PictureTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
-        self.shopping = Shopping(
+        self.shopping = ConsoleHarness(
             asset_folder(Path(self.mktemp())), pictures=self.folder
         )
         self.addCleanup(self.shopping.stop)
         self.bearer = f"Bearer {self.shopping.operator()}"
 
-    def send(self, data: bytes, **headers: str) -> Answer:
+    def send(self, data: bytes, **headers: str) -> HttpResponse:
         headers = {"Authorization": self.bearer, "Content-Type": "image/png"} | headers
-        return self.shopping.ask("POST", "/api/v1/pictures", data, **headers)
+        return self.shopping.request("POST", "/api/v1/pictures", data, **headers)
 
     def test_kept_and_served(self) -> None:
         """A picture is stored once under its content hash and served as immutable."""
@@ -211,7 +215,7 @@ class PictureTests(SynchronousTestCase):
 
         self.assertEqual(self.send(PNG).json["picture"], name)
         self.assertEqual([each.name for each in self.folder.iterdir()], [name])
-        shown = self.shopping.ask("GET", f"/pictures/{name}")
+        shown = self.shopping.request("GET", f"/pictures/{name}")
         self.assertEqual((shown.status, shown.body), (200, PNG))
         self.assertEqual(shown.headers["content-type"], "image/png")
         self.assertIn("immutable", shown.headers["cache-control"])
@@ -219,11 +223,13 @@ class PictureTests(SynchronousTestCase):
     def test_nothing_but_pictures(self) -> None:
         """Files that are not pictures are neither accepted nor served."""
         page = self.send(b"<svg onload='alert(1)'>")
-        self.assertEqual(page.refusal, (415, "bad_request"))
+        self.assertEqual(page.status_and_code, (415, "bad_request"))
         self.assertEqual(self.send(PNG, Authorization="").status, 401)
         large = self.send(PNG + b"x" * UPLOADED_PICTURE_BYTES_MAX)
-        self.assertEqual(large.refusal, (413, "too_large"))
+        self.assertEqual(large.status_and_code, (413, "too_large"))
         self.folder.mkdir()
         (self.folder / "secret.html").write_text("secret")
         for name in ("secret.html", "..%2Fsecret.png", f"{'0' * 32}.png"):
-            self.assertEqual(self.shopping.ask("GET", f"/pictures/{name}").status, 404)
+            self.assertEqual(
+                self.shopping.request("GET", f"/pictures/{name}").status, 404
+            )

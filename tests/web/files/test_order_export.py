@@ -10,11 +10,11 @@ from zoneinfo import ZoneInfo
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import SHEET_RETRY_SECONDS
+from cartnet.base.limits import EXPORT_RETRY_SECONDS
 from cartnet.shop.machines.results import Contact, Order, Paid, ShownLine
 from cartnet.web.files import order_export
-from cartnet.web.files.order_rows import COLUMNS, Form, kept_text
-from tests.web.shopping import Shopping, asset_folder
+from cartnet.web.files.order_rows import COLUMNS, OrderCsvFormat, escape_cell
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 CONTACT = {
     "name": "=1+1",
@@ -29,14 +29,14 @@ class CellTests(SynchronousTestCase):
 
     def test_text_stays_text(self) -> None:
         """Text that looks like a formula, number or date is escaped."""
-        for typed in (
+        for text in (
             *("=1+1", "+41 79 123 45 67", "-2", "@SUM(A1)", "\t=1", "\r=1", "\r\n=1"),
             *(" =1", "\u200b=1", "\uff1d1+1"),
             *("0791234567", "1e5", "3-4", "1/2", "12:30", "996012345678901234"),
         ):
-            self.assertEqual(kept_text(typed), "'" + typed.replace("\r\n", "\n"))
-        for typed in ("Ann", "a=b", "Bahnhofstrasse 3", "1Z999AA10123456784", "É", ""):
-            self.assertEqual(kept_text(typed), typed)
+            self.assertEqual(escape_cell(text), "'" + text.replace("\r\n", "\n"))
+        for text in ("Ann", "a=b", "Bahnhofstrasse 3", "1Z999AA10123456784", "É", ""):
+            self.assertEqual(escape_cell(text), text)
 
     def test_row(self) -> None:
         """An order becomes one row with the requested separators and time zone."""
@@ -54,7 +54,9 @@ class CellTests(SynchronousTestCase):
             payment=Paid("=r1", 3205, "due"),
         )
 
-        data = Form(";", ",", ZoneInfo("Europe/Zurich")).rows([order], headed=True)
+        data = OrderCsvFormat(";", ",", ZoneInfo("Europe/Zurich")).rows(
+            [order], with_header=True
+        )
 
         self.assertTrue(data.startswith(b"\xef\xbb\xbfNumber;Date;"))
         self.assertTrue(
@@ -69,11 +71,11 @@ class CellTests(SynchronousTestCase):
         self.assertEqual(row[11], "2 \u00d7 Tea; green (A)")
 
 
-class SheetTests(SynchronousTestCase):
+class OrderExportTests(SynchronousTestCase):
     """The download of orders.csv."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(self.shopping.stop)
 
     def order(self, count: int) -> None:
@@ -83,8 +85,8 @@ class SheetTests(SynchronousTestCase):
                 ("/cart/items", {"item": "A", "quantity": 1}),
                 ("/checkout", {"contact": CONTACT}),
             ):
-                answer = self.shopping.api("POST", path, body, Authorization=bearer)
-                self.assertLess(answer.status, 300, answer.body)
+                response = self.shopping.api("POST", path, body, Authorization=bearer)
+                self.assertLess(response.status, 300, response.body)
 
     def send(self, query: str = "") -> tuple[str, bytes]:
         """Request the file as the operator; return the headers and the body."""
@@ -110,7 +112,7 @@ class SheetTests(SynchronousTestCase):
         """Each order appears once, even across several pages."""
         self.order(5)
 
-        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             head, data = self.send()
 
         self.assertIn("Content-Type: text/csv; charset=utf-8", head)
@@ -133,25 +135,27 @@ class SheetTests(SynchronousTestCase):
         for query in ("since=2999-01-01", "until=1999-12-31", "delivery=shipped"):
             self.assertEqual(self.rows(self.send(f"?{query}")[1]), [], query)
 
-    def test_refusals(self) -> None:
+    def test_errors(self) -> None:
         """A missing permission or an invalid query gets an error instead of a file."""
         path = "/orders.csv"
         shopper = f"Bearer {self.shopping.token()}"
         operator = f"Bearer {self.shopping.operator()}"
 
-        self.assertEqual(self.shopping.api("GET", path).refusal[0], 401)
-        answer = self.shopping.api("GET", path, Authorization=shopper)
-        self.assertEqual(answer.refusal, (403, "forbidden"))
+        self.assertEqual(self.shopping.api("GET", path).status_and_code[0], 401)
+        response = self.shopping.api("GET", path, Authorization=shopper)
+        self.assertEqual(response.status_and_code, (403, "forbidden"))
         for query in (
             *("since=today", "until=2026-02-30", "until=9999-12-31", "since=2026-W1-1"),
             *("separator=x", "decimal=%3B", "status=lost", "refund=maybe", "limit=1"),
         ):
-            answer = self.shopping.api("GET", f"{path}?{query}", Authorization=operator)
-            self.assertEqual(answer.refusal, (400, "bad_request"), query)
-        answer = self.shopping.api(
+            response = self.shopping.api(
+                "GET", f"{path}?{query}", Authorization=operator
+            )
+            self.assertEqual(response.status_and_code, (400, "bad_request"), query)
+        response = self.shopping.api(
             "GET", path, Authorization=operator, Origin="http://elsewhere.example"
         )
-        self.assertEqual(answer.refusal, (403, "forbidden"))
+        self.assertEqual(response.status_and_code, (403, "forbidden"))
 
     def test_a_slow_reader(self) -> None:
         """The next page is not fetched while the client is not reading."""
@@ -159,13 +163,13 @@ class SheetTests(SynchronousTestCase):
         calls = self.shopping.calls
         calls.holds = "find_orders"
 
-        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             self.send()
             calls.release()
             self.wire.transport.producer.pauseProducing()
             calls.release()
-            asked = [each.call for each in calls.asked].count("find_orders")
-            self.assertEqual(asked, 2)
+            call_count = [each.call for each in calls.requests].count("find_orders")
+            self.assertEqual(call_count, 2)
             self.wire.transport.producer.resumeProducing()
             calls.release()
 
@@ -178,7 +182,7 @@ class SheetTests(SynchronousTestCase):
         calls = self.shopping.calls
         calls.holds = "find_orders"
 
-        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             self.send()
             calls.release()
             shard = self.shopping.shop.shard
@@ -187,7 +191,7 @@ class SheetTests(SynchronousTestCase):
             calls.release()
             self.assertFalse(self.received()[1].endswith(b"1\r\n"))
             shard.leader = leader
-            self.shopping.clock.advance(SHEET_RETRY_SECONDS)
+            self.shopping.clock.advance(EXPORT_RETRY_SECONDS)
 
         self.assertEqual(len(self.rows(self.received()[1])), 5)
         self.assertTrue(self.whole)
@@ -199,7 +203,7 @@ class SheetTests(SynchronousTestCase):
         self.order(5)
         self.shopping.calls.holds = "find_orders"
 
-        with patch.object(order_export, "ORDERS_PER_SHEET_PAGE", 2):
+        with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             self.send()
             self.shopping.calls.release()
             self.shopping.calls.broken = True

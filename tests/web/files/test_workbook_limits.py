@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
-from cartnet.shop.catalogue.spreadsheets.reader import Wishes
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
 from cartnet.tools.main import main
 from cartnet.web.files.workbook_process import WORKBOOK_MEMORY_BYTES_MAX, read_catalogue
 from tests.shop.catalogue.spreadsheets.files import excel, libreoffice
-from tests.web.shopping import Shopping, asset_folder
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 ROWS = [["id", "name", "price"], ["mug", "Mug", "8.59"]]
 OUT_OF_MEMORY = "needs more than 768 MiB of memory"
@@ -53,15 +53,15 @@ HUGE = {
 
 
 @pytest.fixture
-def shopping(tmp_path: Path) -> Iterator[Shopping]:
-    shopping = Shopping(asset_folder(tmp_path / "assets"))
-    yield shopping
-    shopping.stop()
+def shopping(tmp_path: Path) -> Iterator[ConsoleHarness]:
+    console = ConsoleHarness(asset_folder(tmp_path / "assets"))
+    yield console
+    console.stop()
 
 
 @linux_only
 @pytest.mark.parametrize("case", HUGE)
-def test_console_answers_400(case: str, shopping: Shopping) -> None:
+def test_console_answers_400(case: str, shopping: ConsoleHarness) -> None:
     data, reason = HUGE[case]
     headers = {
         "Authorization": f"Bearer {shopping.operator()}",
@@ -69,10 +69,10 @@ def test_console_answers_400(case: str, shopping: Shopping) -> None:
     }
     peak_before = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
 
-    answer = shopping.ask("POST", "/api/v1/catalogue", data, **headers)
+    response = shopping.request("POST", "/api/v1/catalogue", data, **headers)
 
-    assert answer.refusal == (400, "bad_request")
-    assert reason in answer.json["error"]["message"]
+    assert response.status_and_code == (400, "bad_request")
+    assert reason in response.json["error"]["message"]
     peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss
     # A child's peak starts at that of the process from which it was forked.
     inherited = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
@@ -95,6 +95,6 @@ def test_full_catalogue_fits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     rows = [[f"i{n}", "Mug", "8.59", "text " * 200] for n in range(CATALOGUE_ITEMS_MAX)]
     data = excel([["id", "name", "price", "description"], *rows])
 
-    reading = read_catalogue(data, Wishes(), 2, None)
+    reading = read_catalogue(data, ImportOptions(), 2, None)
 
     assert (len(reading.items), reading.errors.count) == (CATALOGUE_ITEMS_MAX, 0)

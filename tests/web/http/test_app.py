@@ -8,12 +8,12 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, OLD_SESSION_SECONDS_MAX
-from tests.web.shopping import (
+from tests.web.http_harness import (
     HOST,
     OPERATOR_PASSWORD,
     PASSWORD,
-    Answer,
-    Shopping,
+    ConsoleHarness,
+    HttpResponse,
     asset_folder,
 )
 
@@ -24,11 +24,13 @@ class ApiTestCase(SynchronousTestCase):
     """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())), "let-me-see")
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
         self.addCleanup(self.shopping.stop)
         self.api = self.shopping.api
 
-    def as_user(self, token: str, method: str, path: str, body: Any = None) -> Answer:
+    def as_user(
+        self, token: str, method: str, path: str, body: Any = None
+    ) -> HttpResponse:
         return self.api(method, path, body, Authorization=f"Bearer {token}")
 
 
@@ -37,24 +39,24 @@ class AccountTests(ApiTestCase):
 
     def test_account(self) -> None:
         """Creating an account works once, and a taken username is a conflict."""
-        made = self.api("POST", "/accounts", ANN)
+        created = self.api("POST", "/accounts", ANN)
         again = self.api("POST", "/accounts", {**ANN, "password": "another one"})
 
-        self.assertEqual(made.status, 201)
-        self.assertEqual(made.json, {"user": "ann", "shard": "s1"})
-        self.assertEqual(again.refusal, (409, "username_taken"))
+        self.assertEqual(created.status, 201)
+        self.assertEqual(created.json, {"user": "ann", "shard": "s1"})
+        self.assertEqual(again.status_and_code, (409, "username_taken"))
 
     def test_login(self) -> None:
         """A login returns the token and sets it as a cookie that no script can read."""
         self.api("POST", "/accounts", ANN)
 
-        answer = self.api("POST", "/session", ANN)
+        response = self.api("POST", "/session", ANN)
 
-        token = answer.json["session"]
-        self.assertEqual(answer.status, 200)
-        self.assertEqual(answer.json["user"], "ann")
+        token = response.json["session"]
+        self.assertEqual(response.status, 200)
+        self.assertEqual(response.json["user"], "ann")
         self.assertEqual(
-            answer.headers["set-cookie"].lower(),
+            response.headers["set-cookie"].lower(),
             f"cartnet_session={token}; path=/; max-age=2592000; httponly;"
             " samesite=strict".lower(),
         )
@@ -63,12 +65,12 @@ class AccountTests(ApiTestCase):
         """Over TLS the cookie has the ``__Host-`` prefix and the Secure flag."""
         self.api("POST", "/accounts", ANN)
 
-        answer = self.shopping.ask("POST", "/api/v1/session", ANN, secure=True)
+        response = self.shopping.request("POST", "/api/v1/session", ANN, secure=True)
 
-        cookie = answer.headers["set-cookie"]
+        cookie = response.headers["set-cookie"]
         self.assertTrue(cookie.startswith("__Host-cartnet_session=s1."), cookie)
         self.assertIn("; Secure", cookie)
-        self.assertIn("max-age", answer.headers["strict-transport-security"])
+        self.assertIn("max-age", response.headers["strict-transport-security"])
 
     def test_wrong_password(self) -> None:
         """A wrong password and an unknown username get the same response."""
@@ -77,7 +79,7 @@ class AccountTests(ApiTestCase):
         wrong = self.api("POST", "/session", {**ANN, "password": "not her own"})
         unknown = self.api("POST", "/session", {**ANN, "username": "bob"})
 
-        self.assertEqual(wrong.refusal, (401, "unauthenticated"))
+        self.assertEqual(wrong.status_and_code, (401, "unauthenticated"))
         self.assertEqual(wrong.body, unknown.body)
         self.assertEqual(wrong.headers["www-authenticate"], "Bearer")
         self.assertNotIn("set-cookie", wrong.headers)
@@ -86,22 +88,22 @@ class AccountTests(ApiTestCase):
         """Repeated failed logins are rate-limited with a Retry-After header."""
         self.api("POST", "/accounts", ANN)
         for _ in range(6):
-            answer = self.api("POST", "/session", {**ANN, "password": "not her own"})
+            response = self.api("POST", "/session", {**ANN, "password": "not her own"})
 
-        self.assertEqual(answer.refusal, (429, "rate_limited"))
-        self.assertGreaterEqual(int(answer.headers["retry-after"]), 1)
+        self.assertEqual(response.status_and_code, (429, "rate_limited"))
+        self.assertGreaterEqual(int(response.headers["retry-after"]), 1)
 
     def test_device_that_has_logged_in_before(self) -> None:
         """A device cookie lets its user log in despite a password guesser."""
         self.api("POST", "/accounts", ANN)
         wire = self.shopping.connect()
         wire.send("POST", "/api/v1/session", ANN)
-        said = wire.transport.value().decode()
-        token = wire.answer().json["session"]
+        raw_response = wire.transport.value().decode()
+        token = wire.read_response().json["session"]
         self.assertIn(
             f"Set-Cookie: cartnet_device={token}; Path=/; Max-Age=31536000; HttpOnly;"
             " SameSite=strict\r\n",
-            said,
+            raw_response,
         )
         self.api("DELETE", "/session", Cookie=f"cartnet_session={token}")
         for _ in range(6):
@@ -110,7 +112,7 @@ class AccountTests(ApiTestCase):
         stranger = self.api("POST", "/session", ANN)
         ann = self.api("POST", "/session", ANN, Cookie=f"cartnet_device={token}")
 
-        self.assertEqual(stranger.refusal, (429, "rate_limited"))
+        self.assertEqual(stranger.status_and_code, (429, "rate_limited"))
         self.assertEqual(ann.status, 200)
 
     def test_guessing_through_a_proxy(self) -> None:
@@ -121,7 +123,7 @@ class AccountTests(ApiTestCase):
         def statuses(address: str, **headers: str) -> set[int]:
             names = [f"user{number}" for number in range(30)]
             return {
-                self.shopping.ask(
+                self.shopping.request(
                     "POST",
                     "/api/v1/session",
                     {"username": name, "password": guess},
@@ -172,8 +174,8 @@ class AccountTests(ApiTestCase):
         self.assertEqual((out.status, out.body), (204, b""))
         self.assertIn("cartnet_session=; ", out.headers["set-cookie"])
         self.assertIn("Max-Age=0", out.headers["set-cookie"])
-        self.assertEqual(after.refusal, (401, "unauthenticated"))
-        self.assertEqual(again.refusal, (401, "unauthenticated"))
+        self.assertEqual(after.status_and_code, (401, "unauthenticated"))
+        self.assertEqual(again.status_and_code, (401, "unauthenticated"))
         self.assertIn("Max-Age=0", again.headers["set-cookie"])
 
     def test_logout_by_token(self) -> None:
@@ -214,43 +216,43 @@ class AccountTests(ApiTestCase):
         self.assertEqual(self.as_user(old, "GET", "/cart").status, 401)
         self.assertEqual(self.as_user(new.json["session"], "GET", "/cart").status, 200)
 
-    def test_login_though_the_old_session_stays(self) -> None:
+    def test_login_does_not_wait_for_old_logout(self) -> None:
         """A login succeeds even if ending the old session hangs."""
         old = self.shopping.token()
         self.shopping.calls.holds = "logout"
         wire = self.shopping.connect()
 
         wire.send("POST", "/api/v1/session", ANN, Cookie=f"cartnet_session={old}")
-        self.assertFalse(wire.has_answer)
+        self.assertFalse(wire.has_response)
         self.shopping.clock.advance(OLD_SESSION_SECONDS_MAX)
 
-        self.assertEqual(wire.answer().status, 200)
+        self.assertEqual(wire.read_response().status, 200)
 
     def test_dead_cookie_at_login(self) -> None:
         """An invalid session cookie does not prevent a login."""
         self.api("POST", "/accounts", ANN)
         for cookie in ("s1.dead", "nonsense", "\xff", "x" * 300):
             given = f"cartnet_session={cookie}"
-            answer = self.api("POST", "/session", ANN, Cookie=given)
-            self.assertEqual(answer.status, 200, cookie)
+            response = self.api("POST", "/session", ANN, Cookie=given)
+            self.assertEqual(response.status, 200, cookie)
 
     def test_names_are_folded(self) -> None:
         """Usernames are compared after Unicode normalisation and case folding."""
         self.api("POST", "/accounts", ANN)
 
-        answer = self.api("POST", "/session", {**ANN, "username": "\uff21NN"})
+        response = self.api("POST", "/session", {**ANN, "username": "\uff21NN"})
 
-        self.assertEqual(answer.json["user"], "ann")
+        self.assertEqual(response.json["user"], "ann")
 
-    def test_leaving(self) -> None:
+    def test_account_deletion(self) -> None:
         """Deleting an account requires its password and ends the session."""
         bearer = f"Bearer {self.shopping.token()}"
         codes = []
         for password in ("not this one", PASSWORD, PASSWORD):
-            answer = self.shopping.api(
+            response = self.shopping.api(
                 "DELETE", "/account", {"password": password}, Authorization=bearer
             )
-            codes.append(answer.status)
+            codes.append(response.status)
 
         self.assertEqual(codes, [403, 204, 401])
 
@@ -259,11 +261,11 @@ class AccountTests(ApiTestCase):
         self.shopping.token("ann")
         bearer = f"Bearer {self.shopping.operator()}"
         for rights in (["orders"], []):
-            answer = self.shopping.api(
+            response = self.shopping.api(
                 "PUT", "/staff/Ann", {"rights": rights}, Authorization=bearer
             )
             staff = [{"user": "ann", "rights": rights}] if rights else []
-            self.assertEqual(answer.json, {"staff": staff})
+            self.assertEqual(response.json, {"staff": staff})
 
 
 class CartTests(ApiTestCase):
@@ -273,17 +275,19 @@ class CartTests(ApiTestCase):
         super().setUp()
         self.token = self.shopping.token()
 
-    def ask(self, method: str, path: str, body: Any = None, **headers: str) -> Answer:
+    def request(
+        self, method: str, path: str, body: Any = None, **headers: str
+    ) -> HttpResponse:
         headers["Authorization"] = f"Bearer {self.token}"
         return self.api(method, path, body, **headers)
 
     def test_cart(self) -> None:
         """Every cart change responds with the updated cart."""
-        empty = self.ask("GET", "/cart")
-        added = self.ask("POST", "/cart/items", {"item": "A", "quantity": 2})
-        more = self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
-        changed = self.ask("PUT", "/cart/items/A", {"quantity": 5})
-        removed = self.ask("DELETE", "/cart/items/A")
+        empty = self.request("GET", "/cart")
+        added = self.request("POST", "/cart/items", {"item": "A", "quantity": 2})
+        more = self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
+        changed = self.request("PUT", "/cart/items/A", {"quantity": 5})
+        removed = self.request("DELETE", "/cart/items/A")
 
         self.assertEqual((empty.status, empty.json["items"]), (200, []))
         line = {"item": "A", "name": "Item A", "quantity": 2, "price": 100}
@@ -302,117 +306,121 @@ class CartTests(ApiTestCase):
 
     def test_checkout(self) -> None:
         """A checkout creates an order that can be listed and fetched."""
-        self.ask("POST", "/cart/items", {"item": "A", "quantity": 2})
+        self.request("POST", "/cart/items", {"item": "A", "quantity": 2})
 
-        order = self.ask("POST", "/checkout", {"expected_total": 200})
-        orders = self.ask("GET", "/orders")
-        one = self.ask("GET", f"/orders/{order.json['id']}")
+        order = self.request("POST", "/checkout", {"expected_total": 200})
+        orders = self.request("GET", "/orders")
+        one = self.request("GET", f"/orders/{order.json['id']}")
 
         self.assertEqual((order.status, order.json["status"]), (201, "placed"))
         self.assertEqual(orders.json, {"orders": [order.json], "next": None})
         self.assertEqual(one.json, order.json)
 
     def test_checkout_needs_no_body(self) -> None:
-        self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
+        self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
 
-        self.assertEqual(self.ask("POST", "/checkout").status, 201)
+        self.assertEqual(self.request("POST", "/checkout").status, 201)
 
-    def test_key(self) -> None:
+    def test_idempotency_key(self) -> None:
         """Repeating an idempotency key repeats the result, and reusing it is a
         conflict.
         """
-        self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
+        self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
 
-        first = self.ask("POST", "/checkout", {}, Idempotency_Key="my order 1")
-        again = self.ask("POST", "/checkout", {}, Idempotency_Key="my order 1")
-        other = self.ask("DELETE", "/cart/items/A", Idempotency_Key="my order 1")
+        first = self.request("POST", "/checkout", {}, Idempotency_Key="my order 1")
+        again = self.request("POST", "/checkout", {}, Idempotency_Key="my order 1")
+        other = self.request("DELETE", "/cart/items/A", Idempotency_Key="my order 1")
 
         self.assertEqual(again.json, first.json)
-        self.assertEqual(other.refusal, (409, "conflict"))
+        self.assertEqual(other.status_and_code, (409, "conflict"))
 
     def test_key_of_an_item_that_is_gone(self) -> None:
         """A retry gets its stored result even after the item was removed."""
         added = {"item": "C", "quantity": 1}
         missing = {"item": "Z", "quantity": 1}
-        self.ask("POST", "/cart/items", added, Idempotency_Key="added")
-        self.ask("PUT", "/cart/items/C", {"quantity": 2}, Idempotency_Key="set")
-        self.ask("POST", "/cart/items", missing, Idempotency_Key="missing")
+        self.request("POST", "/cart/items", added, Idempotency_Key="added")
+        self.request("PUT", "/cart/items/C", {"quantity": 2}, Idempotency_Key="set")
+        self.request("POST", "/cart/items", missing, Idempotency_Key="missing")
         operator = self.shopping.operator()
         self.assertEqual(self.as_user(operator, "DELETE", "/inventory/C").status, 200)
-        self.shopping.learn()
+        self.shopping.refresh_catalogue()
         self.shopping.shop.inventory.elect(None)
 
-        first = self.ask("POST", "/cart/items", added, Idempotency_Key="added")
-        then = self.ask("PUT", "/cart/items/C", {"quantity": 2}, Idempotency_Key="set")
-        third = self.ask("POST", "/cart/items", missing, Idempotency_Key="missing")
-        other = self.ask("POST", "/cart/items", missing, Idempotency_Key="added")
-        new = self.ask("POST", "/cart/items", added, Idempotency_Key="new")
+        first = self.request("POST", "/cart/items", added, Idempotency_Key="added")
+        then = self.request(
+            "PUT", "/cart/items/C", {"quantity": 2}, Idempotency_Key="set"
+        )
+        third = self.request("POST", "/cart/items", missing, Idempotency_Key="missing")
+        other = self.request("POST", "/cart/items", missing, Idempotency_Key="added")
+        new = self.request("POST", "/cart/items", added, Idempotency_Key="new")
 
         line = {"item": "C", "name": None, "quantity": 2, "price": None}
         self.assertEqual((first.status, first.json["items"]), (200, [line]))
         self.assertEqual(then.json, first.json)
-        self.assertEqual(third.refusal, (404, "not_found"))
-        self.assertEqual(other.refusal, (409, "conflict"))
-        self.assertEqual(new.refusal, (503, "unavailable"))
+        self.assertEqual(third.status_and_code, (404, "not_found"))
+        self.assertEqual(other.status_and_code, (409, "conflict"))
+        self.assertEqual(new.status_and_code, (503, "unavailable"))
 
     def test_bad_keys(self) -> None:
         """A malformed idempotency key is rejected, except on reads and logins."""
         for key in ("", "x" * 65, "caf\xe9", "a\tb"):
-            answer = self.ask("POST", "/checkout", {}, Idempotency_Key=key)
-            self.assertEqual(answer.refusal, (400, "bad_request"), key)
-            self.assertEqual(self.ask("GET", "/cart", Idempotency_Key=key).status, 200)
+            response = self.request("POST", "/checkout", {}, Idempotency_Key=key)
+            self.assertEqual(response.status_and_code, (400, "bad_request"), key)
+            self.assertEqual(
+                self.request("GET", "/cart", Idempotency_Key=key).status, 200
+            )
             login = self.api("POST", "/session", ANN, Idempotency_Key=key)
             self.assertEqual(login.status, 200)
 
-    def test_refusals(self) -> None:
+    def test_business_errors(self) -> None:
         """Business errors have status 409 or 404 and carry the details that a page
         needs.
         """
-        empty = self.ask("POST", "/checkout")
-        self.ask("POST", "/cart/items", {"item": "A", "quantity": 101})
-        short = self.ask("POST", "/checkout")
-        self.ask("PUT", "/cart/items/A", {"quantity": 1})
-        dearer = self.ask("POST", "/checkout", {"expected_total": 99})
-        unknown = self.ask("POST", "/cart/items", {"item": "Z", "quantity": 1})
+        empty = self.request("POST", "/checkout")
+        self.request("POST", "/cart/items", {"item": "A", "quantity": 101})
+        short = self.request("POST", "/checkout")
+        self.request("PUT", "/cart/items/A", {"quantity": 1})
+        price_changed = self.request("POST", "/checkout", {"expected_total": 99})
+        unknown = self.request("POST", "/cart/items", {"item": "Z", "quantity": 1})
 
-        self.assertEqual(empty.refusal, (409, "empty_cart"))
-        self.assertEqual(short.refusal, (409, "out_of_stock"))
+        self.assertEqual(empty.status_and_code, (409, "empty_cart"))
+        self.assertEqual(short.status_and_code, (409, "out_of_stock"))
         shortage = {"item": "A", "wanted": 101, "stock": 100}
         self.assertEqual(short.json["error"]["details"], {"shortages": [shortage]})
-        self.assertEqual(dearer.refusal, (409, "price_changed"))
-        self.assertEqual(dearer.json["error"]["details"]["total"], 100)
-        self.assertEqual(unknown.refusal, (404, "not_found"))
+        self.assertEqual(price_changed.status_and_code, (409, "price_changed"))
+        self.assertEqual(price_changed.json["error"]["details"]["total"], 100)
+        self.assertEqual(unknown.status_and_code, (404, "not_found"))
 
     def test_pages_of_orders(self) -> None:
         """Orders are paginated with ``limit`` and ``before``."""
         for _ in range(3):
-            self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
-            self.ask("POST", "/checkout")
+            self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
+            self.request("POST", "/checkout")
 
-        first = self.ask("GET", "/orders?limit=2").json
-        rest = self.ask("GET", f"/orders?limit=2&before={first['next']}").json
+        first = self.request("GET", "/orders?limit=2").json
+        rest = self.request("GET", f"/orders?limit=2&before={first['next']}").json
 
         self.assertEqual((len(first["orders"]), len(rest["orders"])), (2, 1))
         self.assertIsNone(rest["next"])
 
     def test_someone_elses_order(self) -> None:
         """Another user's order is reported as not found."""
-        self.ask("POST", "/cart/items", {"item": "A", "quantity": 1})
-        order = self.ask("POST", "/checkout").json["id"]
+        self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
+        order = self.request("POST", "/checkout").json["id"]
 
         bob = self.shopping.token("bob")
 
-        answer = self.as_user(bob, "GET", f"/orders/{order}")
-        self.assertEqual(answer.refusal, (404, "not_found"))
+        response = self.as_user(bob, "GET", f"/orders/{order}")
+        self.assertEqual(response.status_and_code, (404, "not_found"))
 
     def test_stale(self) -> None:
         """A stale read needs no majority and is marked as stale."""
         self.shopping.shop.shard.elect(None)
 
-        fresh = self.ask("GET", "/cart")
-        stale = self.ask("GET", "/inventory?stale=true")
+        fresh = self.request("GET", "/cart")
+        stale = self.request("GET", "/inventory?stale=true")
 
-        self.assertEqual(fresh.refusal, (503, "unavailable"))
+        self.assertEqual(fresh.status_and_code, (503, "unavailable"))
         self.assertEqual(fresh.headers["retry-after"], "1")
         self.assertIs(stale.json["stale"], True)
 
@@ -433,14 +441,14 @@ class CartTests(ApiTestCase):
             "%00",
             "limit",
         ):
-            answer = self.ask("GET", f"/orders?{query}")
-            self.assertEqual(answer.refusal, (400, "bad_request"), query)
+            response = self.request("GET", f"/orders?{query}")
+            self.assertEqual(response.status_and_code, (400, "bad_request"), query)
 
     def test_session_of_the_operator(self) -> None:
         """The operator has no cart."""
-        answer = self.as_user(self.shopping.operator(), "GET", "/cart")
+        response = self.as_user(self.shopping.operator(), "GET", "/cart")
 
-        self.assertEqual(answer.refusal, (403, "forbidden"))
+        self.assertEqual(response.status_and_code, (403, "forbidden"))
 
 
 class OperatorTests(ApiTestCase):
@@ -450,16 +458,16 @@ class OperatorTests(ApiTestCase):
         super().setUp()
         self.token = self.shopping.operator()
 
-    def ask(self, method: str, path: str, body: Any = None) -> Answer:
+    def request(self, method: str, path: str, body: Any = None) -> HttpResponse:
         return self.as_user(self.token, method, path, body)
 
     def test_inventory(self) -> None:
         """The operator can put, remove and reset items, and anyone can read them."""
         item = {"name": "Müsli <b>", "price": 5, "stock": 6}
-        put = self.ask("PUT", "/inventory/new.one", item)
-        gone = self.ask("DELETE", "/inventory/A")
+        put = self.request("PUT", "/inventory/new.one", item)
+        gone = self.request("DELETE", "/inventory/A")
         seen = self.api("GET", "/inventory")
-        reset = self.ask("POST", "/inventory/reset")
+        reset = self.request("POST", "/inventory/reset")
 
         self.assertEqual(put.status, 200)
         self.assertIn({"id": "new.one", **item}, put.json["items"])
@@ -469,22 +477,22 @@ class OperatorTests(ApiTestCase):
 
     def test_cluster(self) -> None:
         """The operator can read the cluster report and control replicas."""
-        report = self.ask("GET", "/cluster")
-        killed = self.ask("POST", "/cluster/replicas/s1r0/kill")
-        moved = self.ask("POST", "/cluster/groups/s1/transfer", {"to": "s1r1"})
-        unknown = self.ask("POST", "/cluster/replicas/s9r9/kill")
-        nonsense = self.ask("POST", "/cluster/replicas/s1r0/hug")
+        report = self.request("GET", "/cluster")
+        killed = self.request("POST", "/cluster/replicas/s1r0/kill")
+        moved = self.request("POST", "/cluster/groups/s1/transfer", {"to": "s1r1"})
+        unknown = self.request("POST", "/cluster/replicas/s9r9/kill")
+        nonsense = self.request("POST", "/cluster/replicas/s1r0/hug")
 
         self.assertEqual((report.status, report.json["cluster"]), (200, "test"))
         self.assertEqual(killed.json, {"done": "killed s1r0"})
         self.assertEqual(moved.json, {"done": "transferred s1 to s1r1"})
         self.assertEqual(
-            self.shopping.cluster.told, [("kill", "s1r0"), ("transfer s1", "s1r1")]
+            self.shopping.cluster.commands, [("kill", "s1r0"), ("transfer s1", "s1r1")]
         )
-        self.assertEqual(unknown.refusal, (404, "not_found"))
-        self.assertEqual(nonsense.refusal, (400, "bad_request"))
+        self.assertEqual(unknown.status_and_code, (404, "not_found"))
+        self.assertEqual(nonsense.status_and_code, (400, "bad_request"))
 
-    def test_shoppers(self) -> None:
+    def test_customers_are_forbidden(self) -> None:
         """Customers and anonymous users cannot use these routes."""
         ann = self.shopping.token()
         item = {"name": "A", "price": 1, "stock": 1}
@@ -498,31 +506,31 @@ class OperatorTests(ApiTestCase):
         ):
             shopper = self.as_user(ann, method, path, body)
             stranger = self.api(method, path, body)
-            self.assertEqual(shopper.refusal, (403, "forbidden"), path)
-            self.assertEqual(stranger.refusal, (401, "unauthenticated"), path)
-        self.assertEqual(self.shopping.cluster.told, [])
+            self.assertEqual(shopper.status_and_code, (403, "forbidden"), path)
+            self.assertEqual(stranger.status_and_code, (401, "unauthenticated"), path)
+        self.assertEqual(self.shopping.cluster.commands, [])
 
     def test_without_an_inventory_leader(self) -> None:
         """A recently confirmed session can still operate the cluster."""
-        self.ask("GET", "/cluster")
+        self.request("GET", "/cluster")
         self.shopping.shop.inventory.elect(None)
 
-        self.assertEqual(self.ask("GET", "/cluster").status, 200)
+        self.assertEqual(self.request("GET", "/cluster").status, 200)
 
     def test_item_in_the_path(self) -> None:
         """An item id in a path is percent-decoded and validated."""
         item = {"name": "A", "price": 1, "stock": 1}
-        good = self.ask("PUT", "/inventory/%41%2D1", item)
+        good = self.request("PUT", "/inventory/%41%2D1", item)
         for path in ("%00", "%FF", "%20b", "a%0A", "x" * 65):
-            answer = self.ask("PUT", f"/inventory/{path}", item)
-            self.assertEqual(answer.refusal, (400, "bad_request"), path)
-        twice = self.ask("PUT", "/inventory/A", {"item": "B", **item})
+            response = self.request("PUT", f"/inventory/{path}", item)
+            self.assertEqual(response.status_and_code, (400, "bad_request"), path)
+        twice = self.request("PUT", "/inventory/A", {"item": "B", **item})
 
-        slash = self.ask("PUT", "/inventory/CH%201042%2Fb", item)
+        slash = self.request("PUT", "/inventory/CH%201042%2Fb", item)
 
         self.assertIn("A-1", [each["id"] for each in good.json["items"]])
         self.assertIn("CH 1042/b", [each["id"] for each in slash.json["items"]])
-        self.assertEqual(twice.refusal, (400, "bad_request"))
+        self.assertEqual(twice.status_and_code, (400, "bad_request"))
 
 
 class BadRequestTests(ApiTestCase):
@@ -531,11 +539,11 @@ class BadRequestTests(ApiTestCase):
     def setUp(self) -> None:
         super().setUp()
         self.token = self.shopping.token()
-        self.shopping.calls.asked.clear()
+        self.shopping.calls.requests.clear()
 
-    def post(self, body: Any, **headers: Any) -> Answer:
+    def post(self, body: Any, **headers: Any) -> HttpResponse:
         headers.setdefault("Authorization", f"Bearer {self.token}")
-        return self.shopping.connect().ask(
+        return self.shopping.connect().request(
             "POST", "/api/v1/cart/items", body, **headers
         )
 
@@ -561,18 +569,18 @@ class BadRequestTests(ApiTestCase):
             b"[" * 40 + b"]" * 40,
             b'{"item":' * 30_000,
         ):
-            answer = self.post(body)
+            response = self.post(body)
             expected = (413, "too_large") if len(body) > 65536 else (400, "bad_request")
-            self.assertEqual(answer.refusal, expected, body[:40])
+            self.assertEqual(response.status_and_code, expected, body[:40])
         cart = self.as_user(self.token, "GET", "/cart")
         self.assertEqual(cart.json["version"], 0)
 
     def test_whole_numbers(self) -> None:
         """A whole number is accepted in any JSON notation."""
         for quantity in (b"2.0", b"20e-1", b"2"):
-            answer = self.post(b'{"item":"A","quantity":%s}' % quantity)
-            self.assertEqual(answer.status, 200)
-        self.assertEqual(answer.json["items"][0]["quantity"], 6)
+            response = self.post(b'{"item":"A","quantity":%s}' % quantity)
+            self.assertEqual(response.status, 200)
+        self.assertEqual(response.json["items"][0]["quantity"], 6)
 
     def test_content_types(self) -> None:
         """A body needs the JSON content type, which an HTML form cannot send."""
@@ -586,9 +594,9 @@ class BadRequestTests(ApiTestCase):
             "application/json; charset=latin-1",
             "application/jsonp",
         ):
-            answer = self.post(good, Content_Type=wrong)
-            self.assertEqual(answer.refusal, (415, "bad_request"), wrong)
-        self.assertEqual(self.shopping.calls.asked, [])
+            response = self.post(good, Content_Type=wrong)
+            self.assertEqual(response.status_and_code, (415, "bad_request"), wrong)
+        self.assertEqual(self.shopping.calls.requests, [])
         for right in ("application/json; charset=utf-8", "Application/JSON"):
             self.assertEqual(self.post(good, Content_Type=right).status, 200)
 
@@ -603,21 +611,21 @@ class BadRequestTests(ApiTestCase):
             f"http://{HOST}.evil.example",
             "",
         ):
-            answer = self.post(good, Origin=foreign)
-            self.assertEqual(answer.refusal, (403, "forbidden"), foreign)
-        self.assertEqual(self.shopping.calls.asked, [])
+            response = self.post(good, Origin=foreign)
+            self.assertEqual(response.status_and_code, (403, "forbidden"), foreign)
+        self.assertEqual(self.shopping.calls.requests, [])
         self.assertEqual(self.post(good, Origin=f"http://{HOST}").status, 200)
 
     def test_forwarded(self) -> None:
         """Forwarding headers from an untrusted peer are ignored."""
-        answer = self.post(
+        response = self.post(
             {"item": "A", "quantity": 1},
             Origin="https://evil.example",
             X_Forwarded_Host="evil.example",
             X_Forwarded_Proto="https",
         )
 
-        self.assertEqual(answer.refusal, (403, "forbidden"))
+        self.assertEqual(response.status_and_code, (403, "forbidden"))
 
     def test_sessions(self) -> None:
         """A missing, malformed or unknown session token gets 401."""
@@ -632,44 +640,46 @@ class BadRequestTests(ApiTestCase):
             f"Bearer {self.token} more",
             "Bearer " + "x" * 300,
         ):
-            answer = self.post(good, Authorization=authorization)
-            self.assertEqual(answer.refusal, (401, "unauthenticated"), authorization)
-            self.assertEqual(answer.headers["www-authenticate"], "Bearer")
+            response = self.post(good, Authorization=authorization)
+            self.assertEqual(
+                response.status_and_code, (401, "unauthenticated"), authorization
+            )
+            self.assertEqual(response.headers["www-authenticate"], "Bearer")
 
     def test_token_in_the_url(self) -> None:
         """A token in the URL is rejected, because logs would record it."""
-        answer = self.api("GET", f"/cart?session={self.token}")
+        response = self.api("GET", f"/cart?session={self.token}")
 
-        self.assertEqual(answer.refusal, (400, "bad_request"))
+        self.assertEqual(response.status_and_code, (400, "bad_request"))
 
     def test_body_of_a_read(self) -> None:
         """An unexpected body is rejected rather than ignored."""
-        answer = self.as_user(self.token, "GET", "/cart", {"item": "A"})
+        response = self.as_user(self.token, "GET", "/cart", {"item": "A"})
         logout = self.as_user(self.token, "DELETE", "/session", {"all": True})
 
-        self.assertEqual(answer.refusal, (400, "bad_request"))
-        self.assertEqual(logout.refusal, (400, "bad_request"))
+        self.assertEqual(response.status_and_code, (400, "bad_request"))
+        self.assertEqual(logout.status_and_code, (400, "bad_request"))
 
     def test_passwords_are_not_repeated(self) -> None:
         """Passwords appear in neither error messages nor the log."""
         secret = "tiny\x01"
-        answer = self.api("POST", "/accounts", {**ANN, "password": secret})
+        response = self.api("POST", "/accounts", {**ANN, "password": secret})
 
-        self.assertEqual(answer.refusal, (400, "bad_request"))
-        self.assertNotIn(b"tiny", answer.body)
+        self.assertEqual(response.status_and_code, (400, "bad_request"))
+        self.assertNotIn(b"tiny", response.body)
         self.assertNotIn("tiny", self.shopping.logged())
         self.assertNotIn(OPERATOR_PASSWORD, self.shopping.logged())
 
-    def test_our_own_fault(self) -> None:
+    def test_internal_error(self) -> None:
         """An internal error reveals only a request id, and the log has the details."""
         self.shopping.calls.broken = True
 
-        answer = self.post({"item": "A", "quantity": 1})
+        response = self.post({"item": "A", "quantity": 1})
 
-        self.assertEqual(answer.refusal, (500, "internal"))
-        details = answer.json["error"]["details"]
-        self.assertEqual(details, {"request_id": answer.headers["x-request-id"]})
-        self.assertNotIn(b"passwd", answer.body)
+        self.assertEqual(response.status_and_code, (500, "internal"))
+        details = response.json["error"]["details"]
+        self.assertEqual(details, {"request_id": response.headers["x-request-id"]})
+        self.assertNotIn(b"passwd", response.body)
         self.assertIn(details["request_id"], self.shopping.logged())
         self.assertIn("passwd", self.shopping.logged())
 
@@ -677,5 +687,5 @@ class BadRequestTests(ApiTestCase):
         """A body at the size limit is read, and one more byte gets 413."""
         fits = b" " * (HTTP_BODY_BYTES_MAX - 2) + b"{}"
 
-        self.assertEqual(self.post(fits).refusal, (400, "bad_request"))
-        self.assertEqual(self.post(fits + b" ").refusal, (413, "too_large"))
+        self.assertEqual(self.post(fits).status_and_code, (400, "bad_request"))
+        self.assertEqual(self.post(fits + b" ").status_and_code, (413, "too_large"))

@@ -5,7 +5,12 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SESSION_CHARACTERS_MAX
-from cartnet.web.http.cookies import cookie_name, is_foreign, names_loopback, session_in
+from cartnet.web.http.cookies import (
+    cookie_name,
+    is_cross_origin,
+    is_loopback_host,
+    session_from_cookies,
+)
 
 
 class BrowserTests(SynchronousTestCase):
@@ -20,12 +25,12 @@ class BrowserTests(SynchronousTestCase):
             "127.9.9.9",
             "[::1]:1",
         ):
-            self.assertTrue(names_loopback(host), host)
+            self.assertTrue(is_loopback_host(host), host)
         for host in (
             *(None, "", ":80", "shop.example", "localhost.evil.example", "10.0.0.1"),
             *("127.0.0.1.evil.example", "evil@127.0.0.1", "[::1", "::1", "[::2]:80"),
         ):
-            self.assertFalse(names_loopback(host), host)
+            self.assertFalse(is_loopback_host(host), host)
 
     def test_own_origins(self) -> None:
         """An origin that matches the Host is accepted, with or without the default
@@ -42,7 +47,7 @@ class BrowserTests(SynchronousTestCase):
             (None, "shop.example", True),
             (None, None, False),
         ):
-            self.assertFalse(is_foreign(origin, host, secure=secure), origin)
+            self.assertFalse(is_cross_origin(origin, host, secure=secure), origin)
 
     def test_foreign_origins(self) -> None:
         """A different scheme, host or port, or a null origin, is cross-origin."""
@@ -59,16 +64,16 @@ class BrowserTests(SynchronousTestCase):
             ("http://", "", False),
             ("null", "null", False),
         ):
-            self.assertTrue(is_foreign(origin, host, secure=secure), origin)
+            self.assertTrue(is_cross_origin(origin, host, secure=secure), origin)
 
     def test_cookies(self) -> None:
         """The session is read from the ``__Host-`` cookie over TLS, else from the plain
         one.
         """
         cookies = "a=b; cartnet_session=s1.plain;  __Host-cartnet_session=s1.secure; c"
-        self.assertEqual(session_in(cookies, secure=False), "s1.plain")
-        self.assertEqual(session_in(cookies, secure=True), "s1.secure")
-        self.assertEqual(session_in("cartnet_session=x", secure=True), None)
+        self.assertEqual(session_from_cookies(cookies, secure=False), "s1.plain")
+        self.assertEqual(session_from_cookies(cookies, secure=True), "s1.secure")
+        self.assertEqual(session_from_cookies("cartnet_session=x", secure=True), None)
 
     def test_no_session(self) -> None:
         """A missing, empty, overlong or malformed cookie yields no session."""
@@ -85,4 +90,4 @@ class BrowserTests(SynchronousTestCase):
             f"{name}=s1 x",
             f"x{name}=1",
         ):
-            self.assertEqual(session_in(cookies, secure=False), None, cookies)
+            self.assertEqual(session_from_cookies(cookies, secure=False), None, cookies)

@@ -15,7 +15,7 @@ from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.files.routes import FILE_ROUTES
 from cartnet.web.http.openapi import document
 from cartnet.web.http.routes import PREFIX, ROUTES
-from tests.web.shopping import PASSWORD, Shopping, asset_folder
+from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 
 SAMPLES = {
     "{item}": "A",
@@ -63,7 +63,7 @@ class DocumentTests(SynchronousTestCase):
     """The contents of the OpenAPI document."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(self.shopping.stop)
         self.document: Any = self.shopping.api("GET", "/openapi.json").json
         self.operations = {
@@ -85,34 +85,36 @@ class DocumentTests(SynchronousTestCase):
 
     def test_every_call_has_a_route(self) -> None:
         """Every call has a route, except those for WebSockets or replicas only."""
-        asked = [*CALLS.values(), *CONSOLE_CALLS.values()]
-        calls = {each.name for each in asked if each.asker != "replica"} - NOT_BY_HTTP
+        definitions = [*CALLS.values(), *CONSOLE_CALLS.values()]
+        calls = {
+            each.name for each in definitions if each.access != "replica"
+        } - NOT_BY_HTTP
 
         self.assertEqual(sorted(route.call.name for route in ROUTES), sorted(calls))
 
-    def test_every_operation_answers(self) -> None:
+    def test_every_operation_responds_as_documented(self) -> None:
         """Every operation responds with its documented status, headers and body."""
         for (method, path), operation in self.operations.items():
             call = operation["operationId"]
             token = self.shopping.token()
             definition = CONSOLE_CALLS.get(call) or CALLS.get(call)
-            if definition is not None and definition.asker in ("staff", "operator"):
+            if definition is not None and definition.access in ("staff", "operator"):
                 token = self.shopping.operator()
             filled = re.sub(r"{\w+}", lambda found: SAMPLES[found[0]], path)
-            answer = self.shopping.ask(
+            response = self.shopping.request(
                 method, filled, BODIES.get(call), Authorization=f"Bearer {token}"
             )
-            self.assertIn(str(answer.status), operation["responses"], call)
-            self.assertLess(answer.status, 500, call)
-            said = operation["responses"][str(answer.status)]
-            for header in said["headers"]:
+            self.assertIn(str(response.status), operation["responses"], call)
+            self.assertLess(response.status, 500, call)
+            documented = operation["responses"][str(response.status)]
+            for header in documented["headers"]:
                 if header != "Retry-After":
-                    self.assertIn(header.lower(), answer.headers, call)
-            content = said.get("content", {})
+                    self.assertIn(header.lower(), response.headers, call)
+            content = documented.get("content", {})
             if "application/json" in content:
-                self.check(answer.json, content["application/json"]["schema"])
+                self.check(response.json, content["application/json"]["schema"])
             elif not content:
-                self.assertEqual(answer.body, b"", call)
+                self.assertEqual(response.body, b"", call)
 
     def check(self, value: Any, schema: Any) -> None:
         whole = {**schema, "components": self.document["components"]}
@@ -123,7 +125,7 @@ class DocumentTests(SynchronousTestCase):
         for route in ROUTES:
             operation = self.operations[route.method, f"{PREFIX}{route.path}"]
             named = {
-                route.in_path.get(each["name"], each["name"])
+                route.path_fields.get(each["name"], each["name"])
                 for each in operation["parameters"]
                 if each["in"] != "header" and each["name"] != "stale"
             }
@@ -139,16 +141,18 @@ class DocumentTests(SynchronousTestCase):
         for (method, path), operation in self.operations.items():
             filled = re.sub(r"{\w+}", lambda found: SAMPLES[found[0]], path)
             body = BODIES.get(operation["operationId"])
-            answer = self.shopping.ask(method, filled, body)
+            response = self.shopping.request(method, filled, body)
             if "security" in operation:
-                self.assertEqual(answer.refusal, (401, "unauthenticated"), path)
+                self.assertEqual(
+                    response.status_and_code, (401, "unauthenticated"), path
+                )
                 self.assertIn("401", operation["responses"])
             elif operation["operationId"] != "login":
-                self.assertNotEqual(answer.status, 401, path)
+                self.assertNotEqual(response.status, 401, path)
 
     def test_cookie(self) -> None:
         """The documented cookie name is the one in use, with and without TLS."""
-        over_tls: Any = self.shopping.ask(
+        over_tls: Any = self.shopping.request(
             "GET", f"{PREFIX}/openapi.json", secure=True
         ).json
         for description, name in (

@@ -12,8 +12,8 @@ from twisted.trial.unittest import SynchronousTestCase
 from twisted.web.http_headers import Headers
 
 from cartnet.base.limits import REGISTRATIONS_PER_MINUTE_MAX
-from cartnet.web.http.proxies import Proxies
-from tests.web.shopping import PASSWORD, Shopping, asset_folder
+from cartnet.web.http.proxies import TrustedProxies
+from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 
 PROXY, OTHER = "10.1.2.3", "192.0.2.7"
 LOGIN = {"username": "ann", "password": PASSWORD}
@@ -21,25 +21,27 @@ LOGIN = {"username": "ann", "password": PASSWORD}
 
 class ProxiesTests(SynchronousTestCase):
     def setUp(self) -> None:
-        proxies = Proxies(("10.0.0.0/8", "2001:db8::1"))
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())), proxies=proxies)
+        proxies = TrustedProxies(("10.0.0.0/8", "2001:db8::1"))
+        self.shopping = ConsoleHarness(
+            asset_folder(Path(self.mktemp())), proxies=proxies
+        )
         self.addCleanup(self.shopping.stop)
         self.proxies = proxies
 
-    def ask(self, peer: str, path: str, body: Any = None, **headers: str) -> Any:
+    def post(self, peer: str, path: str, body: Any = None, **headers: str) -> Any:
         path = f"/api/v1{path}"
-        return self.shopping.ask("POST", path, body, address=peer, **headers)
+        return self.shopping.request("POST", path, body, address=peer, **headers)
 
     def test_https_outside(self) -> None:
         """A trusted proxy's X-Forwarded-Proto selects the HTTPS cookie and origin."""
         self.shopping.token()
         seen = {"X_Forwarded_Proto": "https", "Origin": "https://shop.example:8080"}
 
-        entered = self.ask(PROXY, "/session", LOGIN, **seen)
-        self.assertIn("__Host-cartnet_session", entered.headers["set-cookie"])
-        self.assertIn("Secure", entered.headers["set-cookie"])
-        refused = self.ask(OTHER, "/session", LOGIN, **seen)
-        self.assertEqual(refused.refusal, (403, "forbidden"))
+        login = self.post(PROXY, "/session", LOGIN, **seen)
+        self.assertIn("__Host-cartnet_session", login.headers["set-cookie"])
+        self.assertIn("Secure", login.headers["set-cookie"])
+        rejected = self.post(OTHER, "/session", LOGIN, **seen)
+        self.assertEqual(rejected.status_and_code, (403, "forbidden"))
 
     def test_limits(self) -> None:
         """Customers behind one proxy have separate rate limits."""
@@ -47,33 +49,35 @@ class ProxiesTests(SynchronousTestCase):
             account = {"username": f"u{number}", "password": PASSWORD}
             one_each = {"X_Forwarded_For": f"203.0.113.{number}"}
             self.assertEqual(
-                self.ask(PROXY, "/accounts", account, **one_each).status, 201
+                self.post(PROXY, "/accounts", account, **one_each).status, 201
             )
         for number in range(REGISTRATIONS_PER_MINUTE_MAX + 1):
             account = {"username": f"v{number}", "password": PASSWORD}
-            answer = self.ask(
+            response = self.post(
                 PROXY, "/accounts", account, X_Forwarded_For="203.0.113.1"
             )
-        self.assertEqual(answer.refusal, (429, "rate_limited"))
+        self.assertEqual(response.status_and_code, (429, "rate_limited"))
 
-    def test_several(self) -> None:
+    def test_chain_of_proxies(self) -> None:
         """The client is the last address in the chain that is not a trusted proxy."""
-        for said, asker in (
+        for forwarded_for, client in (
             ("203.0.113.5", "203.0.113.5"),
             ("1.1.1.1, 203.0.113.5, 10.9.9.9", "203.0.113.5"),
             ("2001:db8::5, 2001:db8::1", "2001:db8::5"),
             ("unknown", PROXY),
             ("", PROXY),
         ):
-            self.assertEqual(self.asker(PROXY, said), asker, said)
-        self.assertEqual(self.asker(OTHER, "203.0.113.5"), OTHER)
+            self.assertEqual(
+                self.client_address(PROXY, forwarded_for), client, forwarded_for
+            )
+        self.assertEqual(self.client_address(OTHER, "203.0.113.5"), OTHER)
 
-    def asker(self, peer: str, said: str) -> str:
-        headers = Headers({"X-Forwarded-For": [said]})
-        asker: Any = self.proxies.asker(IPv4Address("TCP", peer, 1), headers)
-        return str(asker.host)
+    def client_address(self, peer: str, forwarded_for: str) -> str:
+        headers = Headers({"X-Forwarded-For": [forwarded_for]})
+        client: Any = self.proxies.client_address(IPv4Address("TCP", peer, 1), headers)
+        return str(client.host)
 
     @given(st.text(st.characters(codec="latin-1", exclude_categories=["Cc"])))
-    def test_anything(self, said: str) -> None:
+    def test_arbitrary_header(self, forwarded_for: str) -> None:
         """Any header value yields some client address."""
-        self.assertTrue(self.asker(PROXY, said))
+        self.assertTrue(self.client_address(PROXY, forwarded_for))

@@ -21,9 +21,15 @@ from cartnet.base.limits import (
     HTTP_LINGER_SECONDS_MAX,
     HTTP_REQUEST_SECONDS_MAX,
     HTTP_REQUESTS_MAX,
-    STRANGERS_WHEN_CROWDED,
+    UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
-from tests.web.shopping import PASSWORD, Answer, Shopping, Wire, asset_folder
+from tests.web.http_harness import (
+    PASSWORD,
+    ConsoleHarness,
+    HttpConnection,
+    HttpResponse,
+    asset_folder,
+)
 
 ANN = {"username": "ann", "password": PASSWORD}
 SECURITY = {
@@ -44,19 +50,19 @@ class SiteTestCase(SynchronousTestCase):
     """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())))
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(self.shopping.stop)
         self.clock = self.shopping.clock
 
     def wait(self, seconds: float) -> None:
         self.clock.pump([0.25] * round(seconds * 4))
 
-    def say(self, data: bytes) -> Answer:
+    def send_raw(self, data: bytes) -> HttpResponse:
         wire = self.shopping.connect()
-        wire.say(data)
-        return wire.answer()
+        wire.send_raw(data)
+        return wire.read_response()
 
-    def login(self) -> Wire:
+    def login(self) -> HttpConnection:
         """Start a login whose response is held back."""
         self.shopping.api("POST", "/accounts", ANN)
         self.shopping.calls.holds = "login"
@@ -68,30 +74,30 @@ class SiteTestCase(SynchronousTestCase):
 class HeaderTests(SiteTestCase):
     """Response headers and the routing of paths and methods."""
 
-    def test_every_answer(self) -> None:
+    def test_security_headers(self) -> None:
         """Every kind of response has the security headers and a unique request id."""
-        ask = self.shopping.ask
+        request = self.shopping.request
         self.shopping.calls.broken = True
-        answers = [
-            ask("GET", "/"),
-            ask("GET", "/favicon.ico"),
-            ask("GET", "/static/0/a.js"),
-            ask("GET", "/nowhere"),
-            ask("TRACE", "/"),
-            ask("GET", "/healthz"),
-            ask("GET", "/api/v1/inventory"),
-            ask("POST", "/api/v1/session", b"x" * (HTTP_BODY_BYTES_MAX + 1)),
-            ask("GET", "/" + "x" * HTTP_LINE_BYTES_MAX),
-            ask("GET", "/ws"),
-            ask("OPTIONS", "*"),
-            self.say(b"nonsense\r\n\r\n"),
+        responses = [
+            request("GET", "/"),
+            request("GET", "/favicon.ico"),
+            request("GET", "/static/0/a.js"),
+            request("GET", "/nowhere"),
+            request("TRACE", "/"),
+            request("GET", "/healthz"),
+            request("GET", "/api/v1/inventory"),
+            request("POST", "/api/v1/session", b"x" * (HTTP_BODY_BYTES_MAX + 1)),
+            request("GET", "/" + "x" * HTTP_LINE_BYTES_MAX),
+            request("GET", "/ws"),
+            request("OPTIONS", "*"),
+            self.send_raw(b"nonsense\r\n\r\n"),
         ]
-        for answer in answers:
-            self.assertEqual(SECURITY - answer.headers.keys(), set(), answer)
-            self.assertEqual(answer.headers["server"], "cartnet")
-            self.assertNotIn("unsafe", answer.headers["content-security-policy"])
-        ids = {answer.headers["x-request-id"] for answer in answers}
-        self.assertEqual(len(ids), len(answers))
+        for response in responses:
+            self.assertEqual(SECURITY - response.headers.keys(), set(), response)
+            self.assertEqual(response.headers["server"], "cartnet")
+            self.assertNotIn("unsafe", response.headers["content-security-policy"])
+        ids = {response.headers["x-request-id"] for response in responses}
+        self.assertEqual(len(ids), len(responses))
 
     def test_unknown_paths(self) -> None:
         """Unknown paths get 404, including encoded and traversal variants."""
@@ -112,9 +118,9 @@ class HeaderTests(SiteTestCase):
             "/%FF",
             "/%00",
         ):
-            answer = self.shopping.ask("GET", path)
-            self.assertEqual(answer.refusal, (404, "not_found"), path)
-            self.assertNotIn(b"root:", answer.body)
+            response = self.shopping.request("GET", path)
+            self.assertEqual(response.status_and_code, (404, "not_found"), path)
+            self.assertNotIn(b"root:", response.body)
 
     def test_methods(self) -> None:
         """An unsupported method gets 405 with an Allow header."""
@@ -127,31 +133,33 @@ class HeaderTests(SiteTestCase):
             ("GET", "/api/v1/inventory/reset", "POST"),
             ("POST", "/ws", "GET"),
         ):
-            answer = self.shopping.ask(method, path, Upgrade="websocket")
-            self.assertEqual(answer.refusal, (405, "bad_request"), path)
-            self.assertEqual(answer.headers["allow"], allowed)
+            response = self.shopping.request(method, path, Upgrade="websocket")
+            self.assertEqual(response.status_and_code, (405, "bad_request"), path)
+            self.assertEqual(response.headers["allow"], allowed)
 
     def test_head(self) -> None:
         """HEAD responds like GET, without the body."""
         for path in ("/", "/healthz", "/api/v1/inventory", "/nowhere"):
-            got = self.shopping.ask("GET", path)
-            head = self.shopping.ask("HEAD", path)
+            got = self.shopping.request("GET", path)
+            head = self.shopping.request("HEAD", path)
             self.assertEqual(head.status, got.status)
             self.assertEqual(head.body, b"")
             length = head.headers["content-length"]
             self.assertEqual(length, got.headers["content-length"], path)
-        websocket = self.shopping.ask("HEAD", "/ws")
+        websocket = self.shopping.request("HEAD", "/ws")
         self.assertEqual(websocket.status, 405)
         self.assertGreater(int(websocket.headers["content-length"]), 0)
 
     def test_spelling(self) -> None:
         """Percent-encoded paths and absolute URLs are routed like plain paths."""
         for target in ("/health%7a", "http://shop.example:8080/healthz"):
-            self.assertEqual(self.shopping.ask("GET", target).status, 200, target)
-        self.assertEqual(self.shopping.ask("GET", "http://shop.example").status, 200)
+            self.assertEqual(self.shopping.request("GET", target).status, 200, target)
+        self.assertEqual(
+            self.shopping.request("GET", "http://shop.example").status, 200
+        )
 
 
-class BoundTests(SiteTestCase):
+class LimitTests(SiteTestCase):
     """Limits on the size, duration and number of requests and connections."""
 
     def test_not_http(self) -> None:
@@ -179,21 +187,21 @@ class BoundTests(SiteTestCase):
             + b"\r\n",
         ):
             wire = self.shopping.connect()
-            wire.say(data)
-            answer = wire.answer()
-            self.assertEqual(answer.refusal, (400, "bad_request"), data[:60])
-            self.assertEqual(answer.headers["connection"], "close")
-            wire.say(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n")
-            self.assertFalse(wire.has_answer)
+            wire.send_raw(data)
+            response = wire.read_response()
+            self.assertEqual(response.status_and_code, (400, "bad_request"), data[:60])
+            self.assertEqual(response.headers["connection"], "close")
+            wire.send_raw(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n")
+            self.assertFalse(wire.has_response)
             self.wait(HTTP_LINGER_SECONDS_MAX)
             self.assertFalse(wire.is_open)
-        self.assertEqual(self.shopping.calls.asked, [])
+        self.assertEqual(self.shopping.calls.requests, [])
 
-    def test_what_is_wrong(self) -> None:
+    def test_error_names_the_problem(self) -> None:
         """The error for invalid HTTP names the rule that was broken."""
         post = b"POST / HTTP/1.1\r\nHost: a\r\n"
         length, chunked = b"Content-Length: 1\r\n", b"Transfer-Encoding: chunked\r\n"
-        for data, says in (
+        for data, expected in (
             (b"\x16\x03\x01\x02\x00\x01", "TLS is not spoken here"),
             (b"GET / HTTP/2.0\r\n\r\n", "not HTTP/2.0"),
             (b"GET / HTTP/0.9\r\n\r\n", "not HTTP/0.9"),
@@ -207,8 +215,8 @@ class BoundTests(SiteTestCase):
             (post + chunked + b"\r\nx\r\n", "chunks"),
             (post + b"a: b\r\n" * HTTP_HEADERS_MAX + b"\r\n", "headers"),
         ):
-            message = self.say(data).json["error"]["message"]
-            self.assertIn(says, message, data[:60])
+            message = self.send_raw(data).json["error"]["message"]
+            self.assertIn(expected, message, data[:60])
 
     def test_phrases(self) -> None:
         """Newer status codes have their reason phrases."""
@@ -227,9 +235,9 @@ class BoundTests(SiteTestCase):
             Expect="100-continue",
         )
 
-        self.assertEqual(wire.answer().refusal, (413, "too_large"))
+        self.assertEqual(wire.read_response().status_and_code, (413, "too_large"))
         self.assertEqual(wire.transport.value(), b"")
-        wire.say(b"x" * 100_000)
+        wire.send_raw(b"x" * 100_000)
         self.assertTrue(wire.is_open)
         self.wait(HTTP_LINGER_SECONDS_MAX)
         self.assertFalse(wire.is_open)
@@ -240,16 +248,16 @@ class BoundTests(SiteTestCase):
         head = {"Transfer_Encoding": "chunked", "Content_Type": "application/json"}
         fits = self.shopping.connect()
         fits.send("POST", "/api/v1/session", **head)
-        fits.say(chunk * 7 + b"2\r\n{}\r\n0\r\n\r\n")
+        fits.send_raw(chunk * 7 + b"2\r\n{}\r\n0\r\n\r\n")
         large = self.shopping.connect()
         large.send("POST", "/api/v1/session", **head)
-        large.say(chunk * 9)
+        large.send_raw(chunk * 9)
 
-        self.assertEqual(fits.answer().refusal, (400, "bad_request"))
+        self.assertEqual(fits.read_response().status_and_code, (400, "bad_request"))
         self.assertTrue(fits.is_open)
-        self.assertEqual(large.answer().refusal, (413, "too_large"))
-        large.say(b"0\r\n\r\n")
-        self.assertFalse(large.has_answer)
+        self.assertEqual(large.read_response().status_and_code, (413, "too_large"))
+        large.send_raw(b"0\r\n\r\n")
+        self.assertFalse(large.has_response)
 
     def test_slow_request(self) -> None:
         """A client that sends its request too slowly is disconnected."""
@@ -258,10 +266,10 @@ class BoundTests(SiteTestCase):
             b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\n\r\n",
         ):
             wire = self.shopping.connect()
-            wire.say(start)
+            wire.send_raw(start)
             for _ in range(round(HTTP_REQUEST_SECONDS_MAX)):
                 self.assertTrue(wire.is_open)
-                wire.say(b"x")
+                wire.send_raw(b"x")
                 self.wait(1.0)
             self.assertFalse(wire.is_open)
 
@@ -269,42 +277,42 @@ class BoundTests(SiteTestCase):
         """An idle connection is closed, and an active one stays open."""
         silent, busy = self.shopping.connect(), self.shopping.connect()
         for _ in range(3):
-            self.assertEqual(busy.ask("GET", "/healthz").status, 200)
+            self.assertEqual(busy.request("GET", "/healthz").status, 200)
             self.wait(HTTP_IDLE_SECONDS_MAX / 3)
 
         self.assertFalse(silent.is_open)
         self.assertTrue(busy.is_open)
 
-    def test_one_after_another(self) -> None:
+    def test_pipelining(self) -> None:
         """Pipelined requests are handled in order."""
         wire = self.shopping.connect()
-        wire.say(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n" * 3)
+        wire.send_raw(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n" * 3)
 
-        self.assertEqual([wire.answer().status for _ in range(3)], [200] * 3)
+        self.assertEqual([wire.read_response().status for _ in range(3)], [200] * 3)
 
-    def test_unread_answers(self) -> None:
+    def test_backpressure(self) -> None:
         """Pipelined requests wait while the client is not reading its responses."""
         request = b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n"
         wire = self.login()
-        wire.say(request * 2)
+        wire.send_raw(request * 2)
         wire.transport.producer.pauseProducing()
-        wire.say(request * 2)
+        wire.send_raw(request * 2)
         self.shopping.calls.release()
-        self.assertEqual(wire.answer().json["user"], "ann")
-        self.assertFalse(wire.has_answer)
+        self.assertEqual(wire.read_response().json["user"], "ann")
+        self.assertFalse(wire.has_response)
         self.assertEqual(wire.transport.producerState, "paused")
 
         wire.transport.producer.resumeProducing()
 
-        self.assertEqual([wire.answer().status for _ in range(4)], [200] * 4)
+        self.assertEqual([wire.read_response().status for _ in range(4)], [200] * 4)
         self.assertEqual(wire.transport.producerState, "producing")
         wire.transport.producer.pauseProducing()
-        wire.say(request)
-        self.assertFalse(wire.has_answer)
+        wire.send_raw(request)
+        self.assertFalse(wire.has_response)
         wire.transport.producer.resumeProducing()
-        self.assertEqual(wire.answer().status, 200)
+        self.assertEqual(wire.read_response().status, 200)
 
-    def test_requests_of_all(self) -> None:
+    def test_in_flight_limit(self) -> None:
         """Requests of disconnected clients still count towards the in-flight limit."""
         self.shopping.calls.holds = "get_inventory"
         for _ in range(HTTP_REQUESTS_MAX):
@@ -312,10 +320,10 @@ class BoundTests(SiteTestCase):
             wire.send("GET", "/api/v1/inventory")
             wire.transport.loseConnection()
 
-        answer = self.shopping.api("GET", "/cart")
+        response = self.shopping.api("GET", "/cart")
 
-        self.assertEqual(answer.refusal, (503, "overloaded"))
-        self.assertEqual(self.shopping.ask("GET", "/healthz").status, 200)
+        self.assertEqual(response.status_and_code, (503, "overloaded"))
+        self.assertEqual(self.shopping.request("GET", "/healthz").status, 200)
         self.shopping.calls.release()
         self.shopping.calls.holds = None
         self.assertEqual(self.shopping.api("GET", "/inventory").status, 200)
@@ -325,10 +333,10 @@ class BoundTests(SiteTestCase):
         response.
         """
         wire = self.shopping.connect()
-        wire.say(b"GET /healthz HTTP/1.0\r\n\r\n")
+        wire.send_raw(b"GET /healthz HTTP/1.0\r\n\r\n")
 
-        answer = wire.answer()
-        self.assertEqual((answer.status, answer.json), (200, {"status": "ok"}))
+        response = wire.read_response()
+        self.assertEqual((response.status, response.json), (200, {"status": "ok"}))
         self.assertFalse(wire.is_open)
 
     def test_connections_of_an_address(self) -> None:
@@ -346,7 +354,7 @@ class BoundTests(SiteTestCase):
         wires[0].transport.loseConnection()
         self.assertTrue(self.shopping.connect("192.0.2.1").is_open)
 
-    def test_connections_of_all(self) -> None:
+    def test_total_connection_limit(self) -> None:
         """The total number of connections is limited."""
         for _ in range(CONNECTIONS_MAX):
             self.assertTrue(self.shopping.connect().is_open)
@@ -358,7 +366,10 @@ class BoundTests(SiteTestCase):
         one.
         """
         busy = self.login()  # Creating its account left one idle connection.
-        idle = [self.shopping.connect() for _ in range(STRANGERS_WHEN_CROWDED)]
+        idle = [
+            self.shopping.connect()
+            for _ in range(UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX)
+        ]
         self.shopping.crowded = True
 
         for _ in range(2):
@@ -369,7 +380,7 @@ class BoundTests(SiteTestCase):
         self.shopping.calls.release()
 
 
-class EndTests(SiteTestCase):
+class ShutdownTests(SiteTestCase):
     """Client disconnects and shutdown."""
 
     def stop(self) -> Deferred[Any]:
@@ -386,10 +397,10 @@ class EndTests(SiteTestCase):
         self.shopping.calls.release()
 
         # The logout of the old session, which follows the login, also ran.
-        self.assertEqual(self.shopping.calls.asked[-1].call, "logout")
+        self.assertEqual(self.shopping.calls.requests[-1].call, "logout")
         self.assertEqual(self.flushLoggedErrors(), [])
 
-    def test_stop_answers_what_is_in_hand(self) -> None:
+    def test_stop_finishes_requests_in_flight(self) -> None:
         """Shutdown closes idle connections at once, and busy ones when done."""
         idle, busy = self.shopping.connect(), self.login()
 
@@ -399,13 +410,13 @@ class EndTests(SiteTestCase):
         self.assertNoResult(stopping)
         self.shopping.calls.release()
 
-        answer = busy.answer()
-        self.assertEqual(answer.status, 200)
-        self.assertEqual(answer.headers["connection"], "close")
+        response = busy.read_response()
+        self.assertEqual(response.status, 200)
+        self.assertEqual(response.headers["connection"], "close")
         self.assertFalse(busy.is_open)
         self.successResultOf(stopping)
 
-    def test_stop_ends(self) -> None:
+    def test_stop_times_out(self) -> None:
         """Shutdown waits only a limited time for responses."""
         busy = self.login()
 
@@ -415,6 +426,6 @@ class EndTests(SiteTestCase):
         self.successResultOf(stopping)
         self.assertFalse(busy.is_open)
 
-    def test_stop_without_anybody(self) -> None:
+    def test_stop_without_connections(self) -> None:
         """Shutdown without connections finishes at once."""
         self.successResultOf(self.stop())

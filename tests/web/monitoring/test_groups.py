@@ -9,7 +9,7 @@ from cartnet.base.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX
 from cartnet.base.versions import FIRST, NEWEST
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.replication.replica.status import Status
-from cartnet.web.monitoring.groups import Groups, replica_reports
+from cartnet.web.monitoring.groups import GroupSummariser, replica_reports
 from cartnet.web.monitoring.report import GroupReport
 
 GROUP = group_of_addresses("s1", "shard", ("h:1", "h:2", "h:3"))
@@ -25,25 +25,25 @@ class GroupsTests(SynchronousTestCase):
     """The report of a group of three, built from its members' statuses."""
 
     def setUp(self) -> None:
-        self.groups = Groups([GROUP])
+        self.groups = GroupSummariser([GROUP])
         self.now = 100.0
 
-    def look(self, *statuses: Status, seconds: float = 0.25) -> GroupReport:
+    def summarise(self, *statuses: Status, seconds: float = 0.25) -> GroupReport:
         self.now += seconds
-        (group,) = self.groups.look(statuses, self.now)
+        (group,) = self.groups.summarise(statuses, self.now)
         return group
 
     def test_members_change(self) -> None:
         """Learners count towards neither the majority nor the quorum state."""
-        self.groups.renew(Topology("demo", (replace(GROUP, learners=(B, C)),)))
-        group = self.look(status(A, role="leader"), status(B, "dead"), status(C))
+        self.groups.update_members(Topology("demo", (replace(GROUP, learners=(B, C)),)))
+        group = self.summarise(status(A, role="leader"), status(B, "dead"), status(C))
         self.assertEqual((group.alive, group.majority, group.quorum), (1, 1, "full"))
 
-    def test_everyone_is_well(self) -> None:
+    def test_healthy_group(self) -> None:
         """A healthy group's report takes its commit index and latencies from the
         leader.
         """
-        group = self.look(
+        group = self.summarise(
             status(
                 A,
                 role="leader",
@@ -90,7 +90,7 @@ class GroupsTests(SynchronousTestCase):
             ((dead, status(B), learner), 1, "lost"),
             ((), 0, "lost"),
         ):
-            group = self.look(*statuses)
+            group = self.summarise(*statuses)
             self.assertEqual((group.alive, group.quorum), (alive, quorum))
 
     def test_database(self) -> None:
@@ -99,7 +99,7 @@ class GroupsTests(SynchronousTestCase):
         member = balancers.members[0]
         left = Status(member.name, member.address, "lb", "alive", speaks=NEWEST)
 
-        (group,) = Groups([balancers]).look([left], self.now)
+        (group,) = GroupSummariser([balancers]).summarise([left], self.now)
 
         self.assertEqual((group.majority, group.quorum), (1, "reduced"))
 
@@ -112,10 +112,10 @@ class GroupsTests(SynchronousTestCase):
             (status(A, "paused"), None),
             (status(A, "dead"), None),
         ):
-            group = self.look(first, follower, status(C, role="candidate", term=4))
+            group = self.summarise(first, follower, status(C, role="candidate", term=4))
             self.assertEqual((group.leader, group.term), (leader, 4))
 
-    def test_silence(self) -> None:
+    def test_outage_cause(self) -> None:
         """The outage cause is None exactly when a reachable leader is serving."""
         leader = status(A, role="leader", leader=A, term=4)
         follower = status(B, role="follower", leader=A, term=4)
@@ -131,7 +131,7 @@ class GroupsTests(SynchronousTestCase):
             ((disputed, follower), "stopped"),
             ((status(A, "dead"), status(B), lost), "stopped"),
         ):
-            self.assertEqual(self.look(*statuses).silence, silence, statuses)
+            self.assertEqual(self.summarise(*statuses).silence, silence, statuses)
 
     def test_term(self) -> None:
         """The term is the leader's, or the highest reported if there is no leader."""
@@ -139,8 +139,8 @@ class GroupsTests(SynchronousTestCase):
         candidate = status(C, role="candidate", term=9)
         leader = status(A, role="leader", leader=A, term=4)
 
-        self.assertEqual(self.look(leader, follower, candidate).term, 4)
-        self.assertEqual(self.look(status(A, "dead"), follower, candidate).term, 9)
+        self.assertEqual(self.summarise(leader, follower, candidate).term, 4)
+        self.assertEqual(self.summarise(status(A, "dead"), follower, candidate).term, 9)
 
     def test_version(self) -> None:
         """The format version is the highest that a live voter reports."""
@@ -148,11 +148,13 @@ class GroupsTests(SynchronousTestCase):
         behind = status(B, role="follower", version=FIRST)
         new = status(C, role="learner", version=FIRST)
 
-        self.assertEqual(self.look(leader, behind, new).version, NEWEST)
-        self.assertEqual(self.look(status(A, "dead"), behind, new).version, FIRST)
-        self.assertIsNone(self.look(status(A, "dead"), status(B, "dead"), new).version)
+        self.assertEqual(self.summarise(leader, behind, new).version, NEWEST)
+        self.assertEqual(self.summarise(status(A, "dead"), behind, new).version, FIRST)
+        self.assertIsNone(
+            self.summarise(status(A, "dead"), status(B, "dead"), new).version
+        )
 
-    def test_awaited(self) -> None:
+    def test_upgrade_blockers(self) -> None:
         """Upgrade blockers come from the leader and from outdated members."""
         awaited = {B: "speaks version 2", C: "not connected"}
         leader = status(A, role="leader", term=4, awaited=awaited)
@@ -162,74 +164,76 @@ class GroupsTests(SynchronousTestCase):
         turned_away = status(C, role="learner", speaks=FIRST)
         newest = status(A, role="leader", version=NEWEST)
 
-        self.assertEqual(self.look(leader, status(B)).awaited, awaited)
-        self.assertEqual(self.look(deposed, successor).awaited, {})
-        self.assertEqual(self.look(older).awaited, {C: "speaks version 2"})
-        self.assertEqual(self.look(newest, status(B), turned_away).awaited, {})
-        self.assertEqual(self.look(status(C, "dead", speaks=FIRST)).awaited, {})
+        self.assertEqual(self.summarise(leader, status(B)).awaited, awaited)
+        self.assertEqual(self.summarise(deposed, successor).awaited, {})
+        self.assertEqual(self.summarise(older).awaited, {C: "speaks version 2"})
+        self.assertEqual(self.summarise(newest, status(B), turned_away).awaited, {})
+        self.assertEqual(self.summarise(status(C, "dead", speaks=FIRST)).awaited, {})
 
     def test_ahead(self) -> None:
         """``ahead_seconds`` comes from the leader."""
         leader = status(A, role="leader", ahead_seconds=90_000)
-        self.assertEqual(self.look(leader, status(B)).ahead_seconds, 90_000)
-        self.assertEqual(self.look(status(B)).ahead_seconds, 0)
+        self.assertEqual(self.summarise(leader, status(B)).ahead_seconds, 90_000)
+        self.assertEqual(self.summarise(status(B)).ahead_seconds, 0)
 
-    def test_commit_outlives_those_who_told_it(self) -> None:
+    def test_commit_index_is_kept_without_members(self) -> None:
         """The last known commit index is kept while all members are down."""
-        self.look(status(A, commit=120))
+        self.summarise(status(A, commit=120))
 
-        self.assertEqual(self.look(status(A, "dead")).commit, 120)
+        self.assertEqual(self.summarise(status(A, "dead")).commit, 120)
 
     def test_writes_per_second(self) -> None:
         """The write rate is the recent growth of the commit index."""
         commit = 1000
         for _ in range(100):
             commit += 5
-            rate = self.look(status(A, commit=commit)).writes_per_second
+            rate = self.summarise(status(A, commit=commit)).writes_per_second
         self.assertEqual(rate, 20.0)
 
-        self.look(status(A, commit=commit), seconds=COMMIT_WINDOW_SECONDS)
-        rate = self.look(status(A, commit=commit)).writes_per_second
+        self.summarise(status(A, commit=commit), seconds=COMMIT_WINDOW_SECONDS)
+        rate = self.summarise(status(A, commit=commit)).writes_per_second
 
         self.assertEqual(rate, 0.0)
 
-    def test_group_that_begins_anew(self) -> None:
+    def test_falling_commit_index(self) -> None:
         """A falling commit index restarts the measurement instead of giving a negative
         rate.
         """
-        self.look(status(A, commit=1000))
+        self.summarise(status(A, commit=1000))
 
-        self.assertEqual(self.look(status(A, commit=3)).writes_per_second, 0.0)
-        self.assertEqual(self.look(status(A, commit=4)).writes_per_second, 4.0)
+        self.assertEqual(self.summarise(status(A, commit=3)).writes_per_second, 0.0)
+        self.assertEqual(self.summarise(status(A, commit=4)).writes_per_second, 4.0)
 
     def test_console_that_comes_first(self) -> None:
         """Entries committed before the first status do not count as recent writes."""
-        self.look(status(A, commit=0))
+        self.summarise(status(A, commit=0))
 
-        self.assertEqual(self.look(status(A, commit=1000)).writes_per_second, 0.0)
+        self.assertEqual(self.summarise(status(A, commit=1000)).writes_per_second, 0.0)
 
     def test_gap(self) -> None:
         """An index jump after a restore or recovery does not count as writes."""
-        self.look(status(A, commit=1000))
+        self.summarise(status(A, commit=1000))
 
-        self.assertEqual(self.look(status(A, commit=10**14)).writes_per_second, 0.0)
+        self.assertEqual(
+            self.summarise(status(A, commit=10**14)).writes_per_second, 0.0
+        )
 
     def test_equal_digests(self) -> None:
         """Digests are equal if a majority agrees at some index, even an older one."""
-        group = self.look(
+        group = self.summarise(
             status(A, digest="x", digest_index=10),
             status(B, digest="x", digest_index=10),
             status(C),
         )
         self.assertEqual((group.digests, group.digest_index), ("equal", 10))
 
-        group = self.look(
+        group = self.summarise(
             status(A, digest="y", digest_index=20),
             status(B, digest="x", digest_index=10),
             status(C, digest="y", digest_index=20),
         )
         self.assertEqual((group.digests, group.digest_index), ("equal", 20))
-        group = self.look(
+        group = self.summarise(
             status(A, digest="z", digest_index=30),
             status(B, digest="x", digest_index=10),
             status(C, digest="y", digest_index=20),
@@ -238,7 +242,9 @@ class GroupsTests(SynchronousTestCase):
 
     def test_unknown_digests(self) -> None:
         """A minority's digests give the result ``unknown``."""
-        group = self.look(status(A, digest="x", digest_index=10), status(B), status(C))
+        group = self.summarise(
+            status(A, digest="x", digest_index=10), status(B), status(C)
+        )
 
         self.assertEqual((group.digests, group.digest_index), ("unknown", 0))
 
@@ -249,34 +255,36 @@ class GroupsTests(SynchronousTestCase):
             status(C, digest="x", digest_index=10, uptime_seconds=90.0),
         ]
         wrong = status(B, digest="o", digest_index=10, uptime_seconds=90.0)
-        group = self.look(*others, wrong)
+        group = self.summarise(*others, wrong)
         self.assertEqual((group.digests, group.digest_index), ("differ", 10))
         newer = status(B, digest="p", digest_index=20, uptime_seconds=91.0)
-        self.assertEqual(self.look(*others, newer).digests, "differ")
+        self.assertEqual(self.summarise(*others, newer).digests, "differ")
 
-        group = self.look(*others, status(B, uptime_seconds=0.1))
+        group = self.summarise(*others, status(B, uptime_seconds=0.1))
 
         self.assertEqual((group.digests, group.digest_index), ("equal", 10))
 
-    def test_dead_ones_digest(self) -> None:
+    def test_dead_replicas_digest_is_dropped(self) -> None:
         """A dead replica's digests are dropped."""
-        self.look(*[status(name, digest="x", digest_index=10) for name in (A, B)])
+        self.summarise(*[status(name, digest="x", digest_index=10) for name in (A, B)])
 
-        group = self.look(status(A, digest="y", digest_index=20), status(B, "dead"))
+        group = self.summarise(
+            status(A, digest="y", digest_index=20), status(B, "dead")
+        )
 
         self.assertEqual(group.digests, "unknown")
 
     def test_stopped_group(self) -> None:
         """A stopped group is reported as having different digests."""
-        self.assertEqual(self.look(status(A, stopped="because")).digests, "differ")
+        self.assertEqual(self.summarise(status(A, stopped="because")).digests, "differ")
 
     def test_digests_are_forgotten(self) -> None:
         """Only a limited number of recent digests is kept."""
-        self.look(status(A, digest="x", digest_index=1))
+        self.summarise(status(A, digest="x", digest_index=1))
         for index in range(2, DIGESTS_SEEN_MAX + 3):
-            self.look(status(A, digest="y", digest_index=index))
+            self.summarise(status(A, digest="y", digest_index=index))
 
-        group = self.look(
+        group = self.summarise(
             status(A, digest="y", digest_index=99),
             status(B, digest="o", digest_index=1),
         )
@@ -290,7 +298,7 @@ class GroupsTests(SynchronousTestCase):
             status(B, commit=110, applied=100),
             status(C, "dead"),
         ]
-        reports = replica_reports(statuses, [self.look(*statuses)], (A, C))
+        reports = replica_reports(statuses, [self.summarise(*statuses)], (A, C))
 
         self.assertEqual([report.lag for report in reports], [0, 20, None])
         self.assertEqual([report.here for report in reports], [True, False, True])

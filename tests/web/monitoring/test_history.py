@@ -11,7 +11,7 @@ from cartnet.base.limits import (
     HISTORY_SAMPLES_MAX,
     HISTORY_SECONDS_MAX,
 )
-from cartnet.web.monitoring.history import History
+from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.report import ClusterReport, Conservation, LoadReport
 from cartnet.web.monitoring.timeline import Timeline
 
@@ -26,15 +26,17 @@ class HistoryTests(SynchronousTestCase):
         self.folder = Path(self.mktemp())
         self.folder.mkdir()
 
-    def start(self) -> History:
-        return History(self.folder, "80", lambda: {f"i{n}": n for n in range(20)})
+    def start(self) -> ConsoleHistory:
+        return ConsoleHistory(
+            self.folder, "80", lambda: {f"i{n}": n for n in range(20)}
+        )
 
     def test_restart(self) -> None:
         """Samples survive a restart and a truncated line, and downtime stays a gap."""
         for began in (1000, 2000):
             history = self.start()
-            history.looked(report(began, 1))
-            history.looked(report(began + 10, 3))
+            history.add_report(report(began, 1))
+            history.add_report(report(began + 10, 3))
             history.close()
             with (self.folder / "charts-80.jsonl").open("ab") as file:
                 file.write(b'\n{"at":\xff')
@@ -51,7 +53,7 @@ class HistoryTests(SynchronousTestCase):
         """A week is downsampled across rotated files, keeping its worst p99."""
         history = self.start()
         for at in range(0, HISTORY_SECONDS_MAX, 30):
-            history.looked(report(at, 900 if at == 300 else 1))
+            history.add_report(report(at, 900 if at == 300 else 1))
             if at == 9000:
                 (self.folder / "charts-80.jsonl").rename(
                     self.folder / "charts-80.jsonl.1"
@@ -66,9 +68,9 @@ class HistoryTests(SynchronousTestCase):
         """The timeline's events and ids continue after a restart."""
         for name in ("s1r0", "s1r1"):
             history = self.start()
-            timeline = Timeline(lambda: 5, history.events(), history.happened)
+            timeline = Timeline(lambda: 5, history.events(), history.add_event)
             before = timeline.position
-            timeline.noted("died", "s1", name, "killed", "ada")
+            timeline.record_action("died", "s1", name, "killed", "ada")
             history.close()
 
         events = timeline.since(0)

@@ -6,7 +6,7 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import LATENCY_WINDOW_SECONDS, LOOP_DELAY_SECONDS
-from cartnet.web.monitoring.load import Load
+from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.monitoring.report import LoadReport
 
 
@@ -15,7 +15,7 @@ class LoadTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.clock = Clock()
-        self.load = Load(cast(Any, self.clock))
+        self.load = LoadMeter(cast(Any, self.clock))
 
     def test_idle(self) -> None:
         """An idle console reports no load."""
@@ -28,9 +28,9 @@ class LoadTests(SynchronousTestCase):
         self.clock.advance(100)
         for _ in range(LATENCY_WINDOW_SECONDS):
             for _ in range(8):
-                self.load.answered(0.010, None)
-            self.load.answered(0.200, "out_of_stock")
-            self.load.answered(0.200, "timeout")
+                self.load.record_call(0.010, None)
+            self.load.record_call(0.200, "out_of_stock")
+            self.load.record_call(0.200, "timeout")
             self.clock.advance(0.99)
 
         report = self.load.report()

@@ -8,67 +8,67 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.monitoring.report import Event
-from tests.web.shopping import PASSWORD, Shopping, asset_folder
+from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 
 
 class MonitorTests(SynchronousTestCase):
     """``/healthz``, ``/readyz`` and ``/metrics``."""
 
     def setUp(self) -> None:
-        self.shopping = Shopping(asset_folder(Path(self.mktemp())), "let-me-see")
+        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
         self.addCleanup(self.shopping.stop)
-        self.ask = self.shopping.ask
+        self.request = self.shopping.request
 
     def values(self) -> dict[str, float]:
         """Return all samples, by name and labels."""
-        text = self.ask("GET", "/metrics", Host="127.0.0.1").body.decode()
+        text = self.request("GET", "/metrics", Host="127.0.0.1").body.decode()
         samples = re.findall(r"(?m)^([a-z_]+(?:{.*})?) (\S+)$", text)
         return {name: float(value) for name, value in samples}
 
     def test_health(self) -> None:
         """/healthz succeeds even if a group has no leader."""
-        self.shopping.watched.leaders = {"s1": None}
+        self.shopping.observer.leaders = {"s1": None}
 
-        self.assertEqual(self.ask("GET", "/healthz").status, 200)
+        self.assertEqual(self.request("GET", "/healthz").status, 200)
 
     def test_ready(self) -> None:
         """/readyz succeeds if all groups serve, and otherwise names the groups and
         causes.
         """
-        ready = self.ask("GET", "/readyz")
-        self.shopping.watched.leaders = {"lb": None, "s1": "s1r0", "it": None}
-        without = self.ask("GET", "/readyz")
+        ready = self.request("GET", "/readyz")
+        self.shopping.observer.leaders = {"lb": None, "s1": "s1r0", "it": None}
+        without = self.request("GET", "/readyz")
 
         self.assertEqual((ready.status, ready.json), (200, {"status": "ready"}))
-        self.assertEqual(without.refusal, (503, "unavailable"))
-        why = {"lb": "no leader", "it": "no leader"}
-        details = {"groups": ["lb", "it"], "causes": why}
+        self.assertEqual(without.status_and_code, (503, "unavailable"))
+        causes = {"lb": "no leader", "it": "no leader"}
+        details = {"groups": ["lb", "it"], "causes": causes}
         self.assertEqual(without.json["error"]["details"], details)
         self.assertIn("without a leader: lb, it", without.json["error"]["message"])
 
     def test_not_ready_with_leaders(self) -> None:
         """An unreachable or stopped leader fails /readyz and sets a metric."""
-        self.shopping.watched.silences = {"s1": "out of reach", "it": "stopped"}
+        self.shopping.observer.silences = {"s1": "out of reach", "it": "stopped"}
 
-        answer = self.ask("GET", "/readyz")
+        response = self.request("GET", "/readyz")
 
-        self.assertEqual(answer.refusal, (503, "unavailable"))
-        details = answer.json["error"]["details"]
-        self.assertEqual(details["causes"], self.shopping.watched.silences)
+        self.assertEqual(response.status_and_code, (503, "unavailable"))
+        details = response.json["error"]["details"]
+        self.assertEqual(details["causes"], self.shopping.observer.silences)
         values = self.values()
         found = {name: value for name, value in values.items() if "_silent" in name}
         self.assertEqual(
             found,
             {
                 f'cartnet_group_silent{{cause="{cause}",group="{group}"}}': float(
-                    self.shopping.watched.silences[group] == cause
+                    self.shopping.observer.silences[group] == cause
                 )
                 for group in ("s1", "it")
                 for cause in ("no leader", "out of reach", "stopped")
             },
         )
 
-    def test_who_may_see(self) -> None:
+    def test_metrics_access(self) -> None:
         """/metrics is open to loopback clients and to holders of the metrics token."""
         for address, authorization, status in (
             ("127.0.0.1", "", 200),
@@ -80,16 +80,16 @@ class MonitorTests(SynchronousTestCase):
             ("192.0.2.1", "Bearer l\xe9t", 401),
             ("192.0.2.1", f"Bearer {self.shopping.operator()}", 401),
         ):
-            answer = self.ask(
+            response = self.request(
                 "GET",
                 "/metrics",
                 address=address,
                 Host="localhost:8080",
                 Authorization=authorization,
             )
-            self.assertEqual(answer.status, status, (address, authorization))
+            self.assertEqual(response.status, status, (address, authorization))
 
-    def test_loopback_for_others(self) -> None:
+    def test_indirect_loopback_is_rejected(self) -> None:
         """DNS rebinding and local proxies do not count as loopback access."""
         for headers in (
             {"Host": "evil.example:8080"},
@@ -99,32 +99,36 @@ class MonitorTests(SynchronousTestCase):
             {"Forwarded": "for=192.0.2.1"},
         ):
             given = {"Host": "127.0.0.1:8080", **headers}
-            answer = self.ask("GET", "/metrics", **given)
-            self.assertEqual(answer.refusal, (401, "unauthenticated"), headers)
+            response = self.request("GET", "/metrics", **given)
+            self.assertEqual(
+                response.status_and_code, (401, "unauthenticated"), headers
+            )
 
     def test_token(self) -> None:
         """Remote access needs the token, and is impossible if none is configured."""
-        with_token = Shopping(asset_folder(Path(self.mktemp())), "s3cret")
-        without = Shopping(asset_folder(Path(self.mktemp())))
+        with_token = ConsoleHarness(asset_folder(Path(self.mktemp())), "s3cret")
+        without = ConsoleHarness(asset_folder(Path(self.mktemp())))
         self.addCleanup(with_token.stop)
         self.addCleanup(without.stop)
-        far = {"address": "192.0.2.1"}
+        remote = {"address": "192.0.2.1"}
 
-        right = with_token.ask("GET", "/metrics", Authorization="Bearer s3cret", **far)
-        nothing = without.ask("GET", "/metrics", Authorization="Bearer ", **far)
-        none = without.ask("GET", "/metrics", Authorization="Bearer None", **far)
+        right = with_token.request(
+            "GET", "/metrics", Authorization="Bearer s3cret", **remote
+        )
+        nothing = without.request("GET", "/metrics", Authorization="Bearer ", **remote)
+        none = without.request("GET", "/metrics", Authorization="Bearer None", **remote)
 
         self.assertEqual(right.status, 200)
         self.assertEqual((nothing.status, none.status), (401, 401))
 
     def test_requests(self) -> None:
         """Requests are counted by route pattern, and unknown ones as ``other``."""
-        self.ask("GET", "/healthz")
-        self.ask("GET", "/healthz")
-        self.ask("GET", "/api/v1/orders/one")
-        self.ask("GET", "/made/up")
-        self.ask("BREW", "/coffee")
-        self.shopping.connect().say(b"nonsense\r\n\r\n")
+        self.request("GET", "/healthz")
+        self.request("GET", "/healthz")
+        self.request("GET", "/api/v1/orders/one")
+        self.request("GET", "/made/up")
+        self.request("BREW", "/coffee")
+        self.shopping.connect().send_raw(b"nonsense\r\n\r\n")
 
         values = self.values()
 
@@ -155,7 +159,7 @@ class MonitorTests(SynchronousTestCase):
 
     def test_cluster(self) -> None:
         """The cluster report's values are exported as gauges."""
-        self.shopping.watched.leaders["it"] = None
+        self.shopping.observer.leaders["it"] = None
 
         values = self.values()
 
@@ -180,7 +184,7 @@ class MonitorTests(SynchronousTestCase):
 
     def test_elections(self) -> None:
         """Each election is counted once, however often the metrics are scraped."""
-        timeline = self.shopping.watched.timeline
+        timeline = self.shopping.observer.timeline
         timeline += [event(1, "leader", "s1"), event(2, "transferred", "it")]
         first = self.values()
         # A requested transfer becomes an election once its new leader is observed.

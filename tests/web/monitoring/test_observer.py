@@ -9,25 +9,25 @@ from twisted.internet.task import Clock
 from twisted.logger import Logger, LogPublisher
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.environment import Seams
-from cartnet.base.errors import Refused
+from cartnet.base.environment import Environment
+from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    CONSERVATION_SECONDS,
-    OBSERVE_PATIENCE_SECONDS,
     OBSERVE_SECONDS,
+    OBSERVE_TIMEOUT_SECONDS,
     OBSERVE_UNWATCHED_SECONDS,
     STATUS_SECONDS_MAX,
+    STOCK_CHECK_SECONDS,
     TIMELINE_SHOWN_FIRST,
 )
-from cartnet.web.monitoring.load import Load
-from cartnet.web.monitoring.observer import Observer
+from cartnet.web.monitoring.load import LoadMeter
+from cartnet.web.monitoring.observer import ClusterObserver
 from cartnet.web.monitoring.report import ClusterReport, Conservation
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 EPOCH = 1_700_000_000
 
 
-class Watcher:
+class FakeSink:
     """A fake subscriber that records the reports it receives."""
 
     def __init__(self) -> None:
@@ -37,7 +37,7 @@ class Watcher:
     def send(self, event: bytes) -> None:
         self.raw.append(event)
 
-    def end(self, refused: Refused) -> None:
+    def end(self, error: ApiError) -> None:
         raise AssertionError("nothing ends it")
 
     @property
@@ -45,7 +45,7 @@ class Watcher:
         return [msgspec.json.decode(event, type=ClusterReport) for event in self.raw]
 
     @property
-    def told(self) -> list[str]:
+    def event_texts(self) -> list[str]:
         """The texts of all timeline events received, in order."""
         return [event.text for report in self.reports for event in report.timeline]
 
@@ -64,22 +64,22 @@ class ObserverTests(SynchronousTestCase):
         self.cluster = cluster_of(self.clock, self.here, self.ports)
         nothing = cast("Any", None)
         clock = cast("Any", self.clock)
-        seams = Seams(
+        environment = Environment(
             clock=clock,
             uptime=clock,
             wall=lambda: EPOCH + self.clock.seconds(),
-            crowded=lambda: False,
+            is_low_on_descriptors=lambda: False,
             random=Random(1),
             token_bytes=nothing,
             network=nothing,
             disk=nothing,
             in_thread=nothing,
         )
-        self.load = Load(clock)
+        self.load = LoadMeter(clock)
         quiet = Logger(observer=LogPublisher())
-        self.observer = Observer(self.cluster, self.load, seams, quiet)
+        self.observer = ClusterObserver(self.cluster, self.load, environment, quiet)
         self.observer.start()
-        self.watcher = Watcher()
+        self.watcher = FakeSink()
 
     def tearDown(self) -> None:
         self.observer.stop()
@@ -90,7 +90,7 @@ class ObserverTests(SynchronousTestCase):
     def pass_time(self, seconds: float) -> None:
         self.clock.pump([0.05] * round(seconds / 0.05))
 
-    def look(self) -> None:
+    def wait_for_poll(self) -> None:
         self.pass_time(OBSERVE_SECONDS + 0.05)
 
     def report(self) -> ClusterReport:
@@ -99,9 +99,9 @@ class ObserverTests(SynchronousTestCase):
     def states(self, report: ClusterReport) -> dict[str, str]:
         return {each.name: each.state for each in report.replicas}
 
-    def asked(self) -> int:
+    def status_request_count(self) -> int:
         """Return the number of status requests sent to s1r0."""
-        return self.ports.asked.count(("s1r0", "status"))
+        return self.ports.commands.count(("s1r0", "status"))
 
     # --- Reports ---
 
@@ -133,7 +133,7 @@ class ObserverTests(SynchronousTestCase):
         self.assertEqual(report.load, self.load.report())
         self.assertEqual(report.timeline, ())
 
-    def test_form(self) -> None:
+    def test_event_format(self) -> None:
         """Every event is a complete report, with each replica's full status."""
         self.observer.subscribe(self.watcher)
         event = msgspec.json.decode(self.watcher.raw[0])
@@ -178,41 +178,41 @@ class ObserverTests(SynchronousTestCase):
 
     # --- Polling ---
 
-    def test_pace(self) -> None:
+    def test_poll_interval(self) -> None:
         """It polls four times a second with subscribers, and once a second without."""
-        before = self.asked()
+        before = self.status_request_count()
         self.pass_time(10)
-        self.assertApproximates(self.asked() - before, 10, 1)
+        self.assertApproximates(self.status_request_count() - before, 10, 1)
 
         subscription = self.observer.subscribe(self.watcher)
-        before = self.asked()
+        before = self.status_request_count()
         self.pass_time(10)
-        self.assertApproximates(self.asked() - before, 40, 1)
+        self.assertApproximates(self.status_request_count() - before, 40, 1)
         self.assertApproximates(len(self.watcher.raw), 41, 1)
 
         subscription.cancel()
-        self.look()
-        before = self.asked()
+        self.wait_for_poll()
+        before = self.status_request_count()
         self.pass_time(10)
-        self.assertApproximates(self.asked() - before, 10, 1)
+        self.assertApproximates(self.status_request_count() - before, 10, 1)
         self.assertLess(len(self.watcher.raw), 43)
 
     def test_process_that_hangs(self) -> None:
         """A hung process delays no report and is not polled until it responds."""
         self.observer.subscribe(self.watcher)
         self.there.hangs = True
-        before = self.asked()
+        before = self.status_request_count()
         self.successResultOf(self.here.supervisor.kill("lb1"))
 
-        self.look()
-        self.pass_time(OBSERVE_PATIENCE_SECONDS)
+        self.wait_for_poll()
+        self.pass_time(OBSERVE_TIMEOUT_SECONDS)
         first = self.states(self.watcher.reports[-1])
         self.assertEqual((first["lb1"], first["s1r0"]), ("dead", "alive"))
         self.pass_time(STATUS_SECONDS_MAX)
-        self.look()
+        self.wait_for_poll()
         then = self.states(self.watcher.reports[-1])
         self.assertEqual((then["lb1"], then["s1r0"]), ("dead", "unreachable"))
-        self.assertEqual(self.asked(), before)
+        self.assertEqual(self.status_request_count(), before)
 
         self.there.hangs = False
         self.pass_time(STATUS_SECONDS_MAX + OBSERVE_SECONDS)
@@ -220,22 +220,22 @@ class ObserverTests(SynchronousTestCase):
 
     def test_fresh_report(self) -> None:
         """A requested report is current, and repeated requests share one poll."""
-        before = self.asked()
+        before = self.status_request_count()
         for _ in range(20):
             self.report()
-        self.assertEqual(self.asked(), before)
+        self.assertEqual(self.status_request_count(), before)
 
         self.pass_time(OBSERVE_SECONDS)
         self.successResultOf(self.there.supervisor.kill("s1r1"))
 
         self.assertEqual(self.states(self.report())["s1r1"], "dead")
-        self.assertEqual(self.asked(), before + 1)
+        self.assertEqual(self.status_request_count(), before + 1)
 
     def test_report_after_an_action(self) -> None:
         """An operator's action appears once in the next report, with the username."""
         self.report()
         self.successResultOf(self.there.supervisor.kill("s1r1"))
-        self.observer.noted("died", "s1", "s1r1", "s1r1 was killed", "operator")
+        self.observer.record_action("died", "s1", "s1r1", "s1r1 was killed", "operator")
 
         report = self.report()
 
@@ -249,63 +249,66 @@ class ObserverTests(SynchronousTestCase):
         """A report waits only briefly for a hung process."""
         self.pass_time(OBSERVE_SECONDS)
         self.there.hangs = True
-        asking = Deferred.fromCoroutine(self.observer.report())
-        self.assertNoResult(asking)
+        pending = Deferred.fromCoroutine(self.observer.report())
+        self.assertNoResult(pending)
 
-        self.pass_time(OBSERVE_PATIENCE_SECONDS)
+        self.pass_time(OBSERVE_TIMEOUT_SECONDS)
 
-        self.assertEqual(self.states(self.successResultOf(asking))["lb0"], "alive")
+        self.assertEqual(self.states(self.successResultOf(pending))["lb0"], "alive")
 
     def test_stop(self) -> None:
         """A pending report fails with ``unavailable`` when the console stops."""
         self.pass_time(OBSERVE_SECONDS)
         self.there.hangs = True
-        asking = Deferred.fromCoroutine(self.observer.report())
+        pending = Deferred.fromCoroutine(self.observer.report())
 
         self.observer.stop()
 
         self.assertEqual(
-            self.failureResultOf(asking, Refused).value.code, "unavailable"
+            self.failureResultOf(pending, ApiError).value.code, "unavailable"
         )
 
     # --- Subscribers ---
 
     def test_timeline(self) -> None:
         """A subscriber gets past events first, then each new event once."""
-        self.observer.noted("paused", "s1", "s1r2", "s1r2 was paused", "operator")
+        self.observer.record_action(
+            "paused", "s1", "s1r2", "s1r2 was paused", "operator"
+        )
         self.observer.subscribe(self.watcher)
-        self.look()
+        self.wait_for_poll()
         self.successResultOf(self.there.supervisor.kill("s1r1"))
-        self.look()
+        self.wait_for_poll()
         self.successResultOf(self.there.supervisor.start("s1r1"))
-        self.look()
+        self.wait_for_poll()
 
         self.assertEqual(
-            self.watcher.told, ["s1r2 was paused", "s1r1 died", "s1r1 was started"]
+            self.watcher.event_texts,
+            ["s1r2 was paused", "s1r1 died", "s1r1 was started"],
         )
-        late = Watcher()
+        late = FakeSink()
         self.observer.subscribe(late)
-        self.assertEqual(late.told, self.watcher.told)
+        self.assertEqual(late.event_texts, self.watcher.event_texts)
 
     def test_first_event_is_bounded(self) -> None:
         """A new subscriber gets only the most recent events."""
         for at in range(TIMELINE_SHOWN_FIRST + 5):
-            self.observer.noted("died", "s1", f"s1r{at}", f"{at}", "operator")
+            self.observer.record_action("died", "s1", f"s1r{at}", f"{at}", "operator")
 
         self.observer.subscribe(self.watcher)
 
-        self.assertEqual(len(self.watcher.told), TIMELINE_SHOWN_FIRST)
+        self.assertEqual(len(self.watcher.event_texts), TIMELINE_SHOWN_FIRST)
 
     def test_one_encoding(self) -> None:
         """Subscribers at the same position share one encoded report."""
-        watchers = [Watcher() for _ in range(5)]
+        watchers = [FakeSink() for _ in range(5)]
         for watcher in watchers:
             self.observer.subscribe(watcher)
         self.successResultOf(self.there.supervisor.kill("s1r1"))
-        self.look()
+        self.wait_for_poll()
 
         self.assertEqual(len({id(watcher.raw[-1]) for watcher in watchers}), 1)
-        self.assertEqual(watchers[0].told, ["s1r1 died"])
+        self.assertEqual(watchers[0].event_texts, ["s1r1 died"])
 
     def test_slow_watcher(self) -> None:
         """A slow subscriber gets one report with all the events that it missed."""
@@ -313,28 +316,30 @@ class ObserverTests(SynchronousTestCase):
         self.watcher.writable = False
         for _ in range(3):
             self.successResultOf(self.there.supervisor.kill("s1r1"))
-            self.look()
+            self.wait_for_poll()
             self.successResultOf(self.there.supervisor.start("s1r1"))
-            self.look()
+            self.wait_for_poll()
         self.assertEqual(len(self.watcher.raw), 1)
 
         self.watcher.writable = True
         subscription.wake()
 
         self.assertEqual(len(self.watcher.raw), 2)
-        self.assertEqual(self.watcher.told, ["s1r1 died", "s1r1 was started"] * 3)
+        self.assertEqual(
+            self.watcher.event_texts, ["s1r1 died", "s1r1 was started"] * 3
+        )
 
     # --- Conservation ----------------------------------------------------------------
 
     def test_conservation(self) -> None:
         """Stock conservation is checked periodically for subscribers."""
         self.observer.subscribe(self.watcher)
-        self.look()
+        self.wait_for_poll()
         conserved = Conservation(conserved=True, items=3, revision=7)
         self.assertEqual(self.watcher.reports[-1].conservation, conserved)
 
         self.ports.conservation = {"conserved": False, "items": 3, "revision": 8}
-        self.pass_time(CONSERVATION_SECONDS + OBSERVE_SECONDS)
+        self.pass_time(STOCK_CHECK_SECONDS + OBSERVE_SECONDS)
 
         self.assertIs(self.watcher.reports[-1].conservation.conserved, False)
 
@@ -342,19 +347,19 @@ class ObserverTests(SynchronousTestCase):
         """A one-off report also includes the conservation result."""
         self.assertIs(self.report().conservation.conserved, True)
 
-    def test_nobody_tells_of_the_stock(self) -> None:
+    def test_conservation_is_unknown_without_inventory(self) -> None:
         """The conservation result is unknown while the inventory does not respond."""
         self.observer.subscribe(self.watcher)
-        self.look()
+        self.wait_for_poll()
         del self.world.leaders["it0"]
-        self.look()
+        self.wait_for_poll()
         self.assertIsNone(self.watcher.reports[-1].conservation.conserved)
 
         self.world.leaders["it0"] = 4
-        self.ports.refusal = Refused("unavailable", "no")
-        self.pass_time(CONSERVATION_SECONDS + OBSERVE_SECONDS)
+        self.ports.refusal = ApiError("unavailable", "no")
+        self.pass_time(STOCK_CHECK_SECONDS + OBSERVE_SECONDS)
         self.assertIsNone(self.watcher.reports[-1].conservation.conserved)
 
         self.ports.refusal = None
-        self.pass_time(CONSERVATION_SECONDS + OBSERVE_SECONDS)
+        self.pass_time(STOCK_CHECK_SECONDS + OBSERVE_SECONDS)
         self.assertIs(self.watcher.reports[-1].conservation.conserved, True)

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.web.monitoring.groups import reasons_not_ready
 from cartnet.web.monitoring.report import ReplicaReport
-from tests.web.shopping import Shopping, asset_folder
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 READ_ONLY = "the database is read-only"
 
@@ -42,15 +42,15 @@ class ReasonTests(SynchronousTestCase):
 
     def test_readyz(self) -> None:
         """``/readyz`` answers 503 with the reason although every group has a leader."""
-        shopping = Shopping(asset_folder(Path(self.mktemp())))
-        self.addCleanup(shopping.stop)
-        report = shopping.watched.report().addCallback(  # type: ignore[attr-defined]
+        console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(console.stop)
+        report = console.observer.report().addCallback(  # type: ignore[attr-defined]
             msgspec.structs.replace, not_ready=(READ_ONLY,)
         )
-        self.patch(shopping.watched, "report", lambda: report)
+        self.patch(console.observer, "report", lambda: report)
 
-        answer = shopping.ask("GET", "/readyz")
+        response = console.request("GET", "/readyz")
 
-        self.assertEqual(answer.refusal, (503, "unavailable"))
-        self.assertEqual(answer.json["error"]["message"], READ_ONLY)
-        self.assertEqual(answer.json["error"]["details"]["reasons"], [READ_ONLY])
+        self.assertEqual(response.status_and_code, (503, "unavailable"))
+        self.assertEqual(response.json["error"]["message"], READ_ONLY)
+        self.assertEqual(response.json["error"]["details"]["reasons"], [READ_ONLY])

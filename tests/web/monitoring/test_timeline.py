@@ -5,15 +5,15 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import (
-    DONE_SECONDS_MAX,
+    ATTRIBUTION_SECONDS_MAX,
     TIMELINE_EVENTS_MAX,
     TIMELINE_SHOWN_FIRST,
 )
 from cartnet.base.versions import NEWEST
-from cartnet.replication.cluster.membership_view import Seats
+from cartnet.replication.cluster.membership_view import MembershipReport
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.replica.status import Status
-from cartnet.web.monitoring.groups import Groups
+from cartnet.web.monitoring.groups import GroupSummariser
 from cartnet.web.monitoring.report import Event
 from cartnet.web.monitoring.timeline import Timeline
 
@@ -26,18 +26,18 @@ class TimelineTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.now = 1000.0
         self.timeline = Timeline(lambda: self.now)
-        self.groups = Groups([GROUP])
+        self.groups = GroupSummariser([GROUP])
         self.statuses: dict[str, Status] = {}
         for name in GROUP.names:
             role = "leader" if name == "s1r0" else "follower"
             self.set(name, "alive", role=role, term=3, leader="s1r0")
-        self.look()
+        self.poll()
         self.position = self.timeline.position
 
-    def look(self, seconds: float = 0.25) -> None:
+    def poll(self, seconds: float = 0.25) -> None:
         self.now += seconds
         known = list(self.statuses.values())
-        self.timeline.look(known, self.groups.look(known, self.now))
+        self.timeline.observe(known, self.groups.summarise(known, self.now))
 
     def set(self, name: str, state: Any, **more: Any) -> None:
         address = GROUP.member(name).address
@@ -47,7 +47,7 @@ class TimelineTests(SynchronousTestCase):
     def become(self, name: str, state: Any, **more: Any) -> None:
         """Set a replica's state and poll."""
         self.set(name, state, **more)
-        self.look()
+        self.poll()
 
     def lead(self, leader: str | None, term: int) -> None:
         """Set the leader of all live replicas and poll."""
@@ -55,20 +55,20 @@ class TimelineTests(SynchronousTestCase):
             role = "leader" if name == leader else "follower"
             if status.state == "alive":
                 self.set(name, "alive", role=role, term=term, leader=leader)
-        self.look()
+        self.poll()
 
-    def news(self) -> list[Event]:
+    def new_events(self) -> list[Event]:
         """Return the events since the previous call."""
         position, self.position = self.position, self.timeline.position
         return list(self.timeline.since(position))
 
-    def said(self) -> list[tuple[str, str, str | None]]:
-        return [(event.kind, event.text, event.by) for event in self.news()]
+    def new_event_summaries(self) -> list[tuple[str, str, str | None]]:
+        return [(event.kind, event.text, event.by) for event in self.new_events()]
 
-    def test_first_look(self) -> None:
+    def test_first_poll(self) -> None:
         """The initial state produces no events."""
         self.assertEqual(self.timeline.since(0), ())
-        self.look()
+        self.poll()
         self.assertEqual(self.timeline.since(0), ())
 
     def test_failover(self) -> None:
@@ -79,7 +79,7 @@ class TimelineTests(SynchronousTestCase):
         self.lead(None, 3)
         self.lead("s1r1", 4)
 
-        events = self.news()
+        events = self.new_events()
 
         self.assertEqual(
             [(e.kind, e.replica, e.term, e.text) for e in events],
@@ -96,13 +96,13 @@ class TimelineTests(SynchronousTestCase):
     def test_database(self) -> None:
         """With term 0, leader changes are reported as database outages."""
         self.lead("s1r0", 0)
-        self.news()
+        self.new_events()
         self.lead(None, 0)
         self.lead("s1r0", 0)
         self.lead("s1r1", 0)
 
         self.assertEqual(
-            self.said(),
+            self.new_event_summaries(),
             [
                 ("unreachable", "the database does not answer", None),
                 ("recovered", "the database answers", None),
@@ -122,33 +122,42 @@ class TimelineTests(SynchronousTestCase):
         ):
             self.become("s1r1", state)
             self.become("s1r1", "alive")
-            self.assertEqual([text for _, text, _ in self.said()], [became, again])
+            self.assertEqual(
+                [text for _, text, _ in self.new_event_summaries()], [became, again]
+            )
 
-    def test_restart_between_looks(self) -> None:
+    def test_restart_between_polls(self) -> None:
         """A restart between two polls is detected from the uptime."""
         self.become("s1r1", "alive", uptime_seconds=0.2)
         self.become("s1r1", "alive", uptime_seconds=0.4)
 
-        self.assertEqual(self.said(), [("started", "s1r1 was started again", None)])
+        self.assertEqual(
+            self.new_event_summaries(), [("started", "s1r1 was started again", None)]
+        )
 
-    def test_led_again(self) -> None:
+    def test_re_election(self) -> None:
         """A re-election of the same leader produces one event."""
         self.lead("s1r0", 5)
         self.lead("s1r0", 5)
 
-        self.assertEqual(self.said(), [("leader", "s1r0 leads s1 in term 5", None)])
+        self.assertEqual(
+            self.new_event_summaries(), [("leader", "s1r0 leads s1 in term 5", None)]
+        )
 
     def test_leader_that_only_we_cannot_reach(self) -> None:
         """A leader that only the console cannot reach still counts as leader."""
         self.become("s1r0", "unreachable")
 
-        self.assertEqual(self.said(), [("unreachable", "s1r0 cannot be reached", None)])
+        self.assertEqual(
+            self.new_event_summaries(),
+            [("unreachable", "s1r0 cannot be reached", None)],
+        )
 
     def test_term_of_a_lone_candidate(self) -> None:
         """A candidate's higher term produces no event."""
         self.become("s1r2", "alive", role="candidate", term=9)
 
-        self.assertEqual(self.said(), [])
+        self.assertEqual(self.new_event_summaries(), [])
 
     def test_upgrade(self) -> None:
         """A new format version is reported once, even after a failover."""
@@ -170,11 +179,13 @@ class TimelineTests(SynchronousTestCase):
         """Each membership change is reported once, and the initial members are not."""
         steps = [("a", ""), ("ab", "b"), ("ab", "b"), ("ab", ""), ("bc", "")]
         for members, learners in steps:
-            seats = Seats(dict.fromkeys(members, "h:1"), tuple(learners), 3, 1, 0)
-            self.timeline.seated("s1", seats)
+            seats = MembershipReport(
+                dict.fromkeys(members, "h:1"), tuple(learners), 3, 1, 0
+            )
+            self.timeline.observe_members("s1", seats)
 
         self.assertEqual(
-            [event.text for event in self.news()],
+            [event.text for event in self.new_events()],
             [
                 "b was added to s1",
                 "b votes in s1 now",
@@ -197,37 +208,39 @@ class TimelineTests(SynchronousTestCase):
     # --- Operator actions ---
 
     def kill(self) -> None:
-        self.timeline.noted("died", "s1", "s1r1", "s1r1 was killed", "operator")
+        self.timeline.record_action("died", "s1", "s1r1", "s1r1 was killed", "operator")
 
     def test_done_then_seen(self) -> None:
         """An action and its later observation are merged into one event."""
         self.kill()
         self.become("s1r1", "dead")
 
-        self.assertEqual(self.said(), [("died", "s1r1 was killed", "operator")])
+        self.assertEqual(
+            self.new_event_summaries(), [("died", "s1r1 was killed", "operator")]
+        )
 
     def test_seen_then_done(self) -> None:
         """An observed event keeps its id when the action is recorded later."""
         self.become("s1r1", "dead")
-        (seen,) = self.news()
+        (seen,) = self.new_events()
         self.kill()
-        (done,) = self.news()
+        (done,) = self.new_events()
 
         self.assertEqual((seen.text, seen.by), ("s1r1 died", None))
         self.assertEqual((done.text, done.by), ("s1r1 was killed", "operator"))
         self.assertEqual((done.id, done.at, done.term), (seen.id, seen.at, seen.term))
         self.assertEqual(self.timeline.since(0), (done,))
 
-    def test_not_mine(self) -> None:
+    def test_unrelated_changes_have_no_user(self) -> None:
         """Changes to other replicas, or at other times, are not attributed to the
         operator.
         """
         self.become("s1r2", "dead")
         self.become("s1r1", "dead")
         self.become("s1r1", "alive")
-        self.look(DONE_SECONDS_MAX + 1)
+        self.poll(ATTRIBUTION_SECONDS_MAX + 1)
         self.kill()
-        self.look(DONE_SECONDS_MAX + 1)
+        self.poll(ATTRIBUTION_SECONDS_MAX + 1)
         self.become("s1r1", "dead")
 
         done = [event.by for event in self.timeline.since(0)]
@@ -239,10 +252,12 @@ class TimelineTests(SynchronousTestCase):
             self.become("s1r1", "dead")
             self.kill()
             self.become("s1r1", "alive")
-            self.timeline.noted("started", "s1", "s1r1", "s1r1 was started", "operator")
+            self.timeline.record_action(
+                "started", "s1", "s1r1", "s1r1 was started", "operator"
+            )
 
         self.assertEqual(
-            [text for _, text, _ in self.said()],
+            [text for _, text, _ in self.new_event_summaries()],
             ["s1r1 was killed", "s1r1 was started"] * 2,
         )
 
@@ -256,10 +271,10 @@ class TimelineTests(SynchronousTestCase):
                 if first:
                     self.become("s1r1", state)
                 known: Any = kind
-                self.timeline.noted(known, "s1", "s1r1", text, "operator")
+                self.timeline.record_action(known, "s1", "s1r1", text, "operator")
                 if not first:
                     self.become("s1r1", state)
-                self.assertEqual(self.said(), [(kind, text, "operator")])
+                self.assertEqual(self.new_event_summaries(), [(kind, text, "operator")])
 
     def test_transferred(self) -> None:
         """A leadership transfer and the resulting election produce one event."""
@@ -268,11 +283,11 @@ class TimelineTests(SynchronousTestCase):
             if first:
                 self.lead(leader, term)
             text = f"s1 was transferred to {leader}"
-            self.timeline.noted("transferred", "s1", leader, text, "operator")
+            self.timeline.record_action("transferred", "s1", leader, text, "operator")
             if not first:
                 self.lead(leader, term)
 
-            (event,) = self.news()
+            (event,) = self.new_events()
             self.assertEqual(
                 (event.kind, event.text, event.term, event.by),
                 ("leader", f"{text}, which leads s1 in term {term}", term, "operator"),

@@ -8,8 +8,8 @@ from pathlib import Path
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
-from cartnet.web.pages.static_files import Pages
-from tests.web.shopping import Shopping, asset_folder
+from cartnet.web.pages.static_files import StaticFiles
+from tests.web.http_harness import ConsoleHarness, asset_folder
 
 
 class PagesTests(SynchronousTestCase):
@@ -18,19 +18,19 @@ class PagesTests(SynchronousTestCase):
     def test_version(self) -> None:
         """Changing or renaming any asset changes the version hash."""
         folder = asset_folder(Path(self.mktemp()))
-        versions = [Pages(folder).version]
+        versions = [StaticFiles(folder).version]
         (folder / "js" / "a.js").write_text("other")
-        versions.append(Pages(folder).version)
+        versions.append(StaticFiles(folder).version)
         (folder / "js" / "a.js").rename(folder / "js" / "b.js")
-        versions.append(Pages(folder).version)
+        versions.append(StaticFiles(folder).version)
         (folder / "js" / ".b.js.swp").write_text("an editor's")
 
         self.assertEqual(len(set(versions)), 3)
-        self.assertEqual(Pages(folder).version, versions[-1])
+        self.assertEqual(StaticFiles(folder).version, versions[-1])
 
     def test_own_pages(self) -> None:
         """Every asset that the shipped pages refer to exists."""
-        pages = Pages(resource("web_console"))
+        pages = StaticFiles(resource("web_console"))
         for name in ("index.html", "operator.html", "404.html"):
             page = pages.page(name)
             assert page is not None, name
@@ -45,40 +45,44 @@ class ServedTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         folder = asset_folder(Path(self.mktemp()))
-        self.shopping = Shopping(folder)
+        self.shopping = ConsoleHarness(folder)
         self.addCleanup(self.shopping.stop)
-        self.ask = self.shopping.ask
-        self.version = Pages(folder).version
+        self.request = self.shopping.request
+        self.version = StaticFiles(folder).version
 
-    def test_nothing_there(self) -> None:
+    def test_not_found(self) -> None:
         """An unknown path gets an HTML 404 for browsers and JSON for API clients."""
         html = {"Accept": "text/html,application/xhtml+xml,*/*;q=0.8"}
         for path in ("/nope", "/operator/nope", "/404.html", "/%00"):
-            page = self.ask("GET", path, **html)
+            page = self.request("GET", path, **html)
             self.assertEqual((page.status, page.body[:9]), (404, b"<!doctype"), path)
             self.assertEqual(page.headers["content-type"], "text/html; charset=utf-8")
             self.assertEqual(page.headers["cache-control"], "no-store")
-            known = self.ask("GET", path, If_None_Match=page.headers["etag"], **html)
+            known = self.request(
+                "GET", path, If_None_Match=page.headers["etag"], **html
+            )
             self.assertEqual(known.status, 404)
-            program = self.ask("GET", path, Accept="*/*")
-            self.assertEqual(program.refusal, (404, "not_found"))
+            api_client = self.request("GET", path, Accept="*/*")
+            self.assertEqual(api_client.status_and_code, (404, "not_found"))
 
-        api = self.ask("GET", "/api/v1/nope", **html)
-        self.assertEqual(api.refusal, (404, "not_found"))
-        self.assertEqual(self.ask("PUT", "/", **html).refusal, (405, "bad_request"))
+        api = self.request("GET", "/api/v1/nope", **html)
+        self.assertEqual(api.status_and_code, (404, "not_found"))
+        self.assertEqual(
+            self.request("PUT", "/", **html).status_and_code, (405, "bad_request")
+        )
 
     def test_slash(self) -> None:
         """/operator/ redirects to /operator."""
-        moved = self.ask("GET", "/operator/")
+        moved = self.request("GET", "/operator/")
 
         self.assertEqual((moved.status, moved.headers["location"]), (308, "/operator"))
-        self.assertEqual(self.ask("GET", "/operator").status, 200)
+        self.assertEqual(self.request("GET", "/operator").status, 200)
 
     def test_pages(self) -> None:
         """Pages are revalidated every time, and get 304 if they are unchanged."""
-        page = self.ask("GET", "/")
-        again = self.ask("GET", "/", If_None_Match=page.headers["etag"])
-        weak = self.ask("GET", "/", If_None_Match='"x", W/' + page.headers["etag"])
+        page = self.request("GET", "/")
+        again = self.request("GET", "/", If_None_Match=page.headers["etag"])
+        weak = self.request("GET", "/", If_None_Match='"x", W/' + page.headers["etag"])
 
         self.assertEqual(page.headers["content-type"], "text/html; charset=utf-8")
         self.assertEqual(page.headers["cache-control"], "no-cache")
@@ -86,11 +90,11 @@ class ServedTests(SynchronousTestCase):
         for each in (again, weak):
             self.assertEqual((each.status, each.body), (304, b""))
             self.assertEqual(each.headers["etag"], page.headers["etag"])
-        self.assertEqual(self.ask("GET", "/operator").status, 200)
+        self.assertEqual(self.request("GET", "/operator").status, 200)
 
     def test_assets(self) -> None:
         """Assets are immutable, and other versions' assets are not found."""
-        asset = self.ask("GET", f"/static/{self.version}/js/a.js")
+        asset = self.request("GET", f"/static/{self.version}/js/a.js")
 
         self.assertEqual(asset.status, 200)
         self.assertEqual(
@@ -107,27 +111,29 @@ class ServedTests(SynchronousTestCase):
             f"/static/{self.version}/../index.html",
             f"/static/{self.version}/js%2F..%2Findex.html",
         ):
-            answer = self.ask("GET", path)
-            self.assertEqual(answer.refusal, (404, "not_found"), path)
-            self.assertEqual(answer.headers["cache-control"], "no-store")
+            response = self.request("GET", path)
+            self.assertEqual(response.status_and_code, (404, "not_found"), path)
+            self.assertEqual(response.headers["cache-control"], "no-store")
 
     def test_gzip(self) -> None:
         """Clients that accept gzip get it, with a separate ETag."""
         path = f"/static/{self.version}/js/a.js"
-        plain = self.ask("GET", path)
+        plain = self.request("GET", path)
         for accept in ("gzip", "br, gzip;q=0.5", "*"):
-            zipped = self.ask("GET", path, Accept_Encoding=accept)
+            zipped = self.request("GET", path, Accept_Encoding=accept)
             self.assertEqual(zipped.headers["content-encoding"], "gzip")
             self.assertEqual(gzip.decompress(zipped.body), plain.body)
             self.assertNotEqual(zipped.headers["etag"], plain.headers["etag"])
             self.assertEqual(zipped.headers["vary"], "Accept-Encoding")
         for accept in ("", "br", "gzip;q=0", "identity"):
-            answer = self.ask("GET", path, Accept_Encoding=accept)
-            self.assertNotIn("content-encoding", answer.headers, accept)
+            response = self.request("GET", path, Accept_Encoding=accept)
+            self.assertNotIn("content-encoding", response.headers, accept)
 
     def test_icon(self) -> None:
         """/favicon.ico serves the SVG icon."""
-        answer = self.ask("GET", "/favicon.ico")
+        response = self.request("GET", "/favicon.ico")
 
-        self.assertEqual(answer.status, 200)
-        self.assertEqual(answer.headers["content-type"], "image/svg+xml; charset=utf-8")
+        self.assertEqual(response.status, 200)
+        self.assertEqual(
+            response.headers["content-type"], "image/svg+xml; charset=utf-8"
+        )

@@ -25,11 +25,19 @@ from cartnet.base.limits import (
     WEBSOCKETS_PER_SESSION_MAX,
     WEBSOCKETS_UNREAD_BYTES_MAX,
 )
-from cartnet.replication.replica.interfaces import Watching
-from tests.replication.replica.listening import REQUEST_TIMEOUT, Source, refuse
+from cartnet.replication.replica.interfaces import WatchResult
+from tests.replication.replica.listener_harness import REQUEST_TIMEOUT, FakeFeed, refuse
 from tests.replication.rpc.garbage import lines_like
 from tests.replication.rpc.test_requests import SAMPLES
-from tests.web.visiting import BINARY, CLOSE, HOST, PING, PONG, Visiting, frame
+from tests.web.websocket_harness import (
+    BINARY,
+    CLOSE,
+    HOST,
+    PING,
+    PONG,
+    WebSocketHarness,
+    frame,
+)
 
 FILLER = b'{"filler":"' + b"x" * 60_000 + b'"}'
 COOKIE = "cartnet_session=s1.mine"
@@ -37,24 +45,24 @@ COOKIE = "cartnet_session=s1.mine"
 
 class SocketTestCase(SynchronousTestCase):
     def setUp(self) -> None:
-        self.visiting = Visiting()
+        self.visiting = WebSocketHarness()
         self.calls = self.visiting.calls
-        self.source = Source()
+        self.source = FakeFeed()
         for call in ("watch_inventory", "watch_cart", "watch_cluster"):
-            self.calls.answers[call] = lambda _: Watching(self.source.subscribe)
+            self.calls.answers[call] = lambda _: WatchResult(self.source.subscribe)
         self.calls.answers["whoami"] = lambda r: {"user": r.session}
 
 
 class HandshakeTests(SocketTestCase):
     """The admission of new WebSockets."""
 
-    def refusal(self, **headers: str | None) -> tuple[int, str]:
-        return self.visiting.knock(**headers).refusal()
+    def rejection(self, **headers: str | None) -> tuple[int, str]:
+        return self.visiting.start_handshake(**headers).status_and_code()
 
     def test_origins(self) -> None:
         """Only the console's own origin, or no origin, is accepted."""
         for origin in (f"http://{HOST}", f"HTTP://{HOST.upper()}", None):
-            self.visiting.visit(Origin=origin)
+            self.visiting.open(Origin=origin)
 
         for origin in (
             "null",
@@ -64,31 +72,34 @@ class HandshakeTests(SocketTestCase):
             f"http://{HOST}.evil.example",
             "file://",
         ):
-            self.assertEqual(self.refusal(Origin=origin), (403, "forbidden"), origin)
-        self.assertEqual(self.calls.asked, [])
+            self.assertEqual(self.rejection(Origin=origin), (403, "forbidden"), origin)
+        self.assertEqual(self.calls.requests, [])
 
     def test_no_websocket(self) -> None:
         """An invalid upgrade request gets an HTTP error with the usual headers."""
-        visitor = self.visiting.knock(Upgrade=None, Connection=None)
-        self.assertEqual(visitor.refusal(), (426, "bad_request"))
-        self.assertIn(b"\r\nUpgrade: websocket", visitor.answer)
+        client = self.visiting.start_handshake(Upgrade=None, Connection=None)
+        self.assertEqual(client.status_and_code(), (426, "bad_request"))
+        self.assertIn(b"\r\nUpgrade: websocket", client.handshake_response)
 
         for version in ("12", "99", "x", None):
-            refusal = self.refusal(Sec_WebSocket_Version=version)
-            self.assertEqual(refusal, (400, "bad_request"), version)
-        visitor = self.visiting.knock(Sec_WebSocket_Key="short")
-        self.assertEqual(visitor.refusal(), (400, "bad_request"))
-        self.assertIn(b"\r\nContent-Security-Policy: default-src", visitor.answer)
+            rejection = self.rejection(Sec_WebSocket_Version=version)
+            self.assertEqual(rejection, (400, "bad_request"), version)
+        client = self.visiting.start_handshake(Sec_WebSocket_Key="short")
+        self.assertEqual(client.status_and_code(), (400, "bad_request"))
+        self.assertIn(
+            b"\r\nContent-Security-Policy: default-src", client.handshake_response
+        )
 
     def test_cookie(self) -> None:
         """Requests without their own session use the cookie's."""
-        visitor = self.visiting.visit(Cookie=f"theme=dark; {COOKIE}; x=y")
+        client = self.visiting.open(Cookie=f"theme=dark; {COOKIE}; x=y")
 
-        visitor.ask(1, "whoami")
-        visitor.ask(2, "whoami", session="s2.other")
+        client.request(1, "whoami")
+        client.request(2, "whoami", session="s2.other")
 
         self.assertEqual(
-            [reply["ok"]["user"] for reply in visitor.heard()], ["s1.mine", "s2.other"]
+            [reply["ok"]["user"] for reply in client.received()],
+            ["s1.mine", "s2.other"],
         )
 
     def test_bad_cookies(self) -> None:
@@ -100,46 +111,45 @@ class HandshakeTests(SocketTestCase):
             secure_name,
             COOKIE + "x" * 300,
         ):
-            visitor = self.visiting.visit(Cookie=cookie)
-            visitor.ask(1, "whoami")
-            self.assertEqual(visitor.heard()[0]["ok"]["user"], None, cookie)
+            client = self.visiting.open(Cookie=cookie)
+            client.request(1, "whoami")
+            self.assertEqual(client.received()[0]["ok"]["user"], None, cookie)
 
     def test_sockets_of_a_session(self) -> None:
         """WebSockets are limited per session, and closing one frees a slot."""
-        mine = [
-            self.visiting.visit(Cookie=COOKIE)
-            for _ in range(WEBSOCKETS_PER_SESSION_MAX)
+        own = [
+            self.visiting.open(Cookie=COOKIE) for _ in range(WEBSOCKETS_PER_SESSION_MAX)
         ]
-        visitor = self.visiting.knock(Cookie=COOKIE)
-        self.assertEqual(visitor.refusal(), (429, "rate_limited"))
-        self.assertIn(b"\r\nRetry-After: ", visitor.answer)
-        self.visiting.visit(Cookie="cartnet_session=s1.other")
+        client = self.visiting.start_handshake(Cookie=COOKIE)
+        self.assertEqual(client.status_and_code(), (429, "rate_limited"))
+        self.assertIn(b"\r\nRetry-After: ", client.handshake_response)
+        self.visiting.open(Cookie="cartnet_session=s1.other")
 
-        mine[0].lose()
+        own[0].disconnect()
 
-        self.visiting.visit(Cookie=COOKIE)
+        self.visiting.open(Cookie=COOKIE)
 
     def test_sockets_of_an_address(self) -> None:
         """WebSockets are limited per address, except for loopback, and in total."""
         for _ in range(WEBSOCKETS_PER_ADDRESS_MAX):
-            self.visiting.visit()
-        self.assertEqual(self.refusal(), (429, "rate_limited"))
-        self.assertEqual(self.visiting.knock("192.0.2.2").status(), 101)
+            self.visiting.open()
+        self.assertEqual(self.rejection(), (429, "rate_limited"))
+        self.assertEqual(self.visiting.start_handshake("192.0.2.2").status(), 101)
 
         for _ in range(WEBSOCKETS_MAX - WEBSOCKETS_PER_ADDRESS_MAX):
-            visitor = self.visiting.knock("127.0.0.1")
-        self.assertEqual(visitor.refusal(), (503, "overloaded"))
-        self.assertIn(b"\r\nRetry-After: ", visitor.answer)
+            client = self.visiting.start_handshake("127.0.0.1")
+        self.assertEqual(client.status_and_code(), (503, "overloaded"))
+        self.assertIn(b"\r\nRetry-After: ", client.handshake_response)
 
-    def test_refused_and_not_gone(self) -> None:
+    def test_rejected_client_is_dropped(self) -> None:
         """A rejected client that stays connected is dropped and no longer counted."""
-        visitor = self.visiting.knock(Sec_WebSocket_Key="short")
+        client = self.visiting.start_handshake(Sec_WebSocket_Key="short")
         self.assertEqual(self.visiting.sockets.count, 1)
 
         self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
 
-        self.assertTrue(visitor.transport.aborted)
-        visitor.lose()
+        self.assertTrue(client.transport.aborted)
+        client.disconnect()
         self.assertEqual(self.visiting.sockets.count, 0)
         self.assertEqual(self.visiting.load.websockets, 0)
 
@@ -149,43 +159,43 @@ class MessageTests(SocketTestCase):
 
     def test_answers_in_any_order(self) -> None:
         """Requests run concurrently, and responses are sent as they finish."""
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
 
-        visitor.ask(1, "get_cart")
-        visitor.ask("x", "whoami")
-        visitor.ask(3, "ping")
+        client.request(1, "get_cart")
+        client.request("x", "whoami")
+        client.request(3, "ping")
 
-        self.assertEqual(visitor.codes(), [("x", "ok"), (3, "ok")])
+        self.assertEqual(client.codes(), [("x", "ok"), (3, "ok")])
         self.calls.waiting[0].callback({"version": 1})
-        self.assertEqual(visitor.heard(), [{"id": 1, "ok": {"version": 1}}])
+        self.assertEqual(client.received(), [{"id": 1, "ok": {"version": 1}}])
 
     def test_bad_messages_do_no_harm(self) -> None:
         """Each invalid message gets one error, and the socket stays open."""
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
         for line in lines_like(SAMPLES, count=2_000):
             try:
                 line.decode()
             except UnicodeDecodeError:
                 continue
-            visitor.say(line)
+            client.send_frame(line)
         self.visiting.pass_time(REQUEST_TIMEOUT + 1)
-        visitor.say(b"")
-        visitor.say(b"[1]")
+        client.send_frame(b"")
+        client.send_frame(b"[1]")
 
-        self.assertEqual(visitor.codes()[-2:], [(None, "bad_request")] * 2)
-        visitor.ask("last", "ping")
-        self.assertEqual(visitor.codes(), [("last", "ok")])
+        self.assertEqual(client.codes()[-2:], [(None, "bad_request")] * 2)
+        client.request("last", "ping")
+        self.assertEqual(client.codes(), [("last", "ok")])
 
     def test_garbage(self) -> None:
         """Random bytes cause no exception and leave no socket behind."""
         random = Random(4)
         for _ in range(100):
-            visitor = self.visiting.visit()
+            client = self.visiting.open()
             for _ in range(random.randrange(1, 8)):
-                visitor.say_bytes(self.garbage(random))
+                client.send_bytes(self.garbage(random))
             self.visiting.pass_time(CLOSE_SECONDS_MAX + 0.5)
-            visitor.heard()
-            visitor.lose()
+            client.received()
+            client.disconnect()
         self.assertEqual(self.visiting.sockets.count, 0)
         failures = [e for e in self.visiting.events if "log_failure" in e]
         self.assertEqual(failures, [])
@@ -202,25 +212,29 @@ class MessageTests(SocketTestCase):
         code.
         """
         large = b" " * (WEBSOCKET_FRAME_BYTES_MAX + 1)
-        ask = b'{"id":1,"call":"whoami"}'
+        request = b'{"id":1,"call":"whoami"}'
         for name, data, code in (
-            ("binary", frame(ask, BINARY), 1003),
-            ("unmasked", frame(ask, masked=False), 1002),
+            ("binary", frame(request, BINARY), 1003),
+            ("unmasked", frame(request, masked=False), 1002),
             ("no UTF-8", frame(b'"\xff"'), 1007),
             ("large", frame(large), 1009),
             ("large in parts", frame(large[:-2], fin=False) + frame(b"  ", 0), 1009),
-            ("a reserved bit", bytes([frame(ask)[0] | 0x40]) + frame(ask)[1:], 1002),
-            ("a reserved opcode", frame(ask, 3), 1002),
-            ("a part of nothing", frame(ask, 0), 1002),
+            (
+                "a reserved bit",
+                bytes([frame(request)[0] | 0x40]) + frame(request)[1:],
+                1002,
+            ),
+            ("a reserved opcode", frame(request, 3), 1002),
+            ("a part of nothing", frame(request, 0), 1002),
         ):
-            visitor = self.visiting.visit()
-            visitor.say_bytes(data)
-            visitor.ask(2, "whoami")
+            client = self.visiting.open()
+            client.send_bytes(data)
+            client.request(2, "whoami")
             self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
 
-            self.assertEqual((visitor.farewell(), visitor.is_gone), (code, True), name)
-            visitor.lose()
-        self.assertEqual(self.calls.asked, [])
+            self.assertEqual((client.close_code(), client.is_gone), (code, True), name)
+            client.disconnect()
+        self.assertEqual(self.calls.requests, [])
         self.assertEqual(self.visiting.sockets.count, 0)
 
     def test_log_of_frames(self) -> None:
@@ -229,10 +243,10 @@ class MessageTests(SocketTestCase):
         globalLogPublisher.addObserver(others.append)  # type: ignore[arg-type]
         self.addCleanup(globalLogPublisher.removeObserver, others.append)
         for _ in range(3):
-            visitor = self.visiting.visit()
-            visitor.say_bytes(frame(b"{}", masked=False))
+            client = self.visiting.open()
+            client.send_bytes(frame(b"{}", masked=False))
             self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
-            visitor.lose()
+            client.disconnect()
 
         (line,) = self.visiting.warnings()
         self.assertIn("turned 192.0.2.1 away: ", line)
@@ -241,74 +255,74 @@ class MessageTests(SocketTestCase):
 
     def test_largest_message(self) -> None:
         """A message of the maximum size is accepted, in one frame or several."""
-        ask = b'{"id":1,"call":"whoami"}'.ljust(WEBSOCKET_FRAME_BYTES_MAX)
-        visitor = self.visiting.visit()
+        request = b'{"id":1,"call":"whoami"}'.ljust(WEBSOCKET_FRAME_BYTES_MAX)
+        client = self.visiting.open()
 
-        visitor.say(ask)
-        visitor.say(ask[:9], fin=False)
-        visitor.say(b"are you there?", PING)
-        visitor.say(ask[9:], 0)
+        client.send_frame(request)
+        client.send_frame(request[:9], fin=False)
+        client.send_frame(b"are you there?", PING)
+        client.send_frame(request[9:], 0)
 
-        self.assertIn((PONG, b"are you there?"), visitor.frames())
-        self.assertEqual(len(self.calls.asked), 2)
+        self.assertIn((PONG, b"are you there?"), client.frames())
+        self.assertEqual(len(self.calls.requests), 2)
 
     def test_large_answers(self) -> None:
         """A large response arrives complete, split into frames of limited size."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
 
-        visitor.ask(1, "get_inventory")
+        client.request(1, "get_inventory")
 
-        frames = visitor.frames()
+        frames = client.frames()
         sizes = [len(payload) for _, payload in frames]
         self.assertLessEqual(max(sizes), WEBSOCKET_FRAME_BYTES_MAX)
         whole = msgspec.json.decode(b"".join(payload for _, payload in frames))
         self.assertEqual(whole, {"id": 1, "ok": {"items": items}})
-        visitor.ask(2, "whoami")
-        self.assertEqual(visitor.codes(), [(2, "ok")])
+        client.request(2, "whoami")
+        self.assertEqual(client.codes(), [(2, "ok")])
 
     def test_too_much_in_flight(self) -> None:
         """A request over the in-flight limit gets ``overloaded`` and can be retried."""
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
-            visitor.ask(number, "get_cart")
-        visitor.ask("more", "get_cart")
-        self.assertEqual(visitor.codes(), [("more", "overloaded")])
+            client.request(number, "get_cart")
+        client.request("more", "get_cart")
+        self.assertEqual(client.codes(), [("more", "overloaded")])
 
         self.calls.waiting[0].callback({})
-        visitor.ask("again", "get_cart")
+        client.request("again", "get_cart")
 
-        self.assertEqual(visitor.codes(), [(0, "ok")])
+        self.assertEqual(client.codes(), [(0, "ok")])
 
     def test_too_many_watches(self) -> None:
         """A watch over the limit gets ``overloaded``."""
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
         for number in range(WATCHES_PER_WEBSOCKET_MAX + 1):
-            visitor.ask(number, "watch_inventory")
+            client.request(number, "watch_inventory")
 
-        self.assertEqual(visitor.codes()[-1], (number, "overloaded"))
+        self.assertEqual(client.codes()[-1], (number, "overloaded"))
         self.assertEqual(len(self.source.subscriptions), WATCHES_PER_WEBSOCKET_MAX)
 
-    def test_honest_timeout(self) -> None:
+    def test_timeout(self) -> None:
         """A request that takes too long gets ``timeout`` and no later response."""
-        visitor = self.visiting.visit()
-        visitor.ask(1, "checkout")
+        client = self.visiting.open()
+        client.request(1, "checkout")
         self.visiting.pass_time(REQUEST_TIMEOUT + 1)
 
-        self.assertEqual(visitor.codes(), [(1, "timeout")])
+        self.assertEqual(client.codes(), [(1, "timeout")])
         self.calls.waiting[0].callback({})
-        self.assertEqual(visitor.codes(), [])
+        self.assertEqual(client.codes(), [])
 
     def test_watch_and_cancel(self) -> None:
         """A watch's events come with its id until it is cancelled."""
-        visitor = self.visiting.visit()
-        visitor.ask(1, "watch_inventory")
+        client = self.visiting.open()
+        client.request(1, "watch_inventory")
         self.source.subscriptions[0].sink.send(b'{"revision":2}')
-        visitor.ask(2, "cancel", args={"id": 1})
+        client.request(2, "cancel", args={"id": 1})
 
         self.assertEqual(
-            visitor.heard(),
+            client.received(),
             [
                 {"id": 1, "ok": {}},
                 {"id": 1, "event": {"revision": 1}},
@@ -318,17 +332,17 @@ class MessageTests(SocketTestCase):
         )
         self.assertEqual(self.source.subscriptions, [])
 
-    def test_errors_are_told(self) -> None:
+    def test_errors(self) -> None:
         """API errors are passed on, and unexpected ones are logged and sent as
         ``internal``.
         """
         self.calls.answers["whoami"] = refuse("unauthenticated")
-        visitor = self.visiting.visit()
-        visitor.ask(1, "whoami")
-        visitor.ask(2, "get_cart")
+        client = self.visiting.open()
+        client.request(1, "whoami")
+        client.request(2, "get_cart")
         self.calls.waiting[0].errback(ZeroDivisionError("a secret"))
 
-        self.assertEqual(visitor.codes(), [(1, "unauthenticated"), (2, "internal")])
+        self.assertEqual(client.codes(), [(1, "unauthenticated"), (2, "internal")])
         broken = [e for e in self.visiting.events if "log_failure" in e]
         self.assertEqual(len(broken), 1)
 
@@ -347,106 +361,106 @@ class SessionTests(SocketTestCase):
 
     def test_login(self) -> None:
         """After a login, later requests use the new session."""
-        visitor = self.visiting.visit(Cookie=COOKIE)
-        visitor.ask(1, "login")
-        visitor.ask(2, "whoami")
+        client = self.visiting.open(Cookie=COOKIE)
+        client.request(1, "login")
+        client.request(2, "whoami")
 
-        self.assertEqual(visitor.heard()[-1]["ok"]["user"], "s1.new")
+        self.assertEqual(client.received()[-1]["ok"]["user"], "s1.new")
 
     def test_logout_elsewhere(self) -> None:
         """A logout closes the sockets that have the session, and no others."""
-        mine, my_other = (self.visiting.visit(Cookie=COOKIE) for _ in range(2))
-        other = self.visiting.visit(Cookie="cartnet_session=s1.other")
-        later = self.visiting.visit()
-        later.ask(1, "login")
+        own, own_second = (self.visiting.open(Cookie=COOKIE) for _ in range(2))
+        other = self.visiting.open(Cookie="cartnet_session=s1.other")
+        later = self.visiting.open()
+        later.request(1, "login")
 
         self.calls.log_out("s1.mine")
         self.calls.log_out("s1.new")
 
-        for visitor in (mine, my_other, later):
-            self.assertEqual(visitor.farewell(), 4401)
-        self.assertEqual(other.farewell(), None)
-        other.ask(1, "whoami")
+        for client in (own, own_second, later):
+            self.assertEqual(client.close_code(), 4401)
+        self.assertEqual(other.close_code(), None)
+        other.request(1, "whoami")
         self.assertEqual(other.codes(), [(1, "ok")])
 
     def test_logout_here(self) -> None:
         """The socket that logs out stays open without its session's watches."""
-        mine, other = (self.visiting.visit(Cookie=COOKIE) for _ in range(2))
-        mine.ask(1, "watch_cart")
-        mine.ask(2, "watch_inventory")
-        mine.heard()
+        own, other = (self.visiting.open(Cookie=COOKIE) for _ in range(2))
+        own.request(1, "watch_cart")
+        own.request(2, "watch_inventory")
+        own.received()
 
-        mine.ask(3, "logout")
-        mine.ask(4, "whoami")
+        own.request(3, "logout")
+        own.request(4, "whoami")
 
-        self.assertEqual(mine.codes(), [(1, "unauthenticated"), (3, "ok"), (4, "ok")])
+        self.assertEqual(own.codes(), [(1, "unauthenticated"), (3, "ok"), (4, "ok")])
         self.assertEqual(len(self.source.subscriptions), 1)
-        self.assertEqual(self.calls.asked[-1][0].session, None)
-        self.assertEqual(other.farewell(), 4401)
+        self.assertEqual(self.calls.requests[-1][0].session, None)
+        self.assertEqual(other.close_code(), 4401)
 
     def test_watch_of_another_session(self) -> None:
         """A watch ends when the session that started it is logged out."""
-        visitor = self.visiting.visit(Cookie=COOKIE)
-        visitor.ask(1, "watch_cart", session="s1.other")
-        visitor.heard()
+        client = self.visiting.open(Cookie=COOKIE)
+        client.request(1, "watch_cart", session="s1.other")
+        client.received()
 
         self.calls.log_out("s1.other")
 
-        self.assertEqual(visitor.codes(), [(1, "unauthenticated")])
-        self.assertEqual(visitor.farewell(), None)
+        self.assertEqual(client.codes(), [(1, "unauthenticated")])
+        self.assertEqual(client.close_code(), None)
 
 
-class PaceTests(SocketTestCase):
+class BackpressureTests(SocketTestCase):
     """Clients that are slow to read, or silent."""
 
     def test_slow_reader(self) -> None:
         """Watches and requests pause until the client has read its pending output."""
-        visitor = self.visiting.visit()
-        visitor.ask(1, "watch_inventory")
-        visitor.heard()
+        client = self.visiting.open()
+        client.request(1, "watch_inventory")
+        client.received()
         sink = self.source.subscriptions[0].sink
         self.assertTrue(sink.writable)
 
-        visitor.stop_reading()
-        visitor.ask(2, "whoami")
-        visitor.ask(3, "whoami")
+        client.stop_reading()
+        client.request(2, "whoami")
+        client.request(3, "whoami")
 
         self.assertFalse(sink.writable)
-        self.assertFalse(visitor.is_read)
-        self.assertEqual(self.calls.asked[1:], [])
-        visitor.read_on()
+        self.assertFalse(client.is_read)
+        self.assertEqual(self.calls.requests[1:], [])
+        client.resume_reading()
         self.assertTrue(sink.writable)
         self.assertEqual(self.source.woken, 1)
-        self.assertTrue(visitor.is_read)
-        self.assertEqual(visitor.codes(), [(2, "ok"), (3, "ok")])
+        self.assertTrue(client.is_read)
+        self.assertEqual(client.codes(), [(2, "ok"), (3, "ok")])
 
     def test_slow_again(self) -> None:
         """Queued requests stop again as soon as the client stops reading."""
-        visitor = self.visiting.visit()
-        visitor.stop_reading()
+        client = self.visiting.open()
+        client.stop_reading()
         for number in range(3):
-            visitor.ask(number, "whoami")
+            client.request(number, "whoami")
 
         def answer_and_stop(_: Any) -> dict[str, Any]:
-            visitor.stop_reading()
+            client.stop_reading()
             return {}
 
         self.calls.answers["whoami"] = answer_and_stop
-        visitor.read_on()
-        self.assertEqual(visitor.codes(), [(0, "ok")])
-        self.assertFalse(visitor.is_read)
+        client.resume_reading()
+        self.assertEqual(client.codes(), [(0, "ok")])
+        self.assertFalse(client.is_read)
         self.calls.answers["whoami"] = lambda _: {}
-        visitor.read_on()
-        self.assertEqual(visitor.codes(), [(1, "ok"), (2, "ok")])
-        self.assertTrue(visitor.is_read)
+        client.resume_reading()
+        self.assertEqual(client.codes(), [(1, "ok"), (2, "ok")])
+        self.assertTrue(client.is_read)
 
     def test_large_answers_wait(self) -> None:
         """A burst of calls with large responses is dispatched a few at a time."""
-        visitor = self.visiting.visit()
+        client = self.visiting.open()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
-            visitor.ask(number, "get_inventory")
+            client.request(number, "get_inventory")
         self.assertLess(len(self.calls.waiting), REQUESTS_PER_WEBSOCKET_MAX)
-        self.assertFalse(visitor.is_read)
+        self.assertFalse(client.is_read)
 
         at = 0
         while at < len(self.calls.waiting):
@@ -454,131 +468,131 @@ class PaceTests(SocketTestCase):
             at += 1
 
         every = [(number, "ok") for number in range(REQUESTS_PER_WEBSOCKET_MAX)]
-        self.assertEqual(visitor.codes(), every)
-        self.assertTrue(visitor.is_read)
+        self.assertEqual(client.codes(), every)
+        self.assertTrue(client.is_read)
 
     def test_unread_answers(self) -> None:
         """Only the client with too much unread output is dropped."""
-        visitor, other = self.visiting.visit(), self.visiting.visit()
+        client, other = self.visiting.open(), self.visiting.open()
         large = {"items": "x" * 1_000_000}
         count = SEND_BUFFER_BYTES_MAX // 1_000_000
         for number in range(count + 1):
-            visitor.ask(number, "get_cart")
-        visitor.stop_reading()
+            client.request(number, "get_cart")
+        client.stop_reading()
 
         for waiting in self.calls.waiting[:-1]:
             waiting.callback(large)
-        self.assertFalse(visitor.transport.aborted)
+        self.assertFalse(client.transport.aborted)
         self.calls.waiting[-1].callback(large)
 
-        self.assertTrue(visitor.transport.aborted)
+        self.assertTrue(client.transport.aborted)
         self.assertIn("does not read its answers", self.visiting.warnings()[0])
         self.assertEqual(self.visiting.sockets.unread_bytes, 0)
-        other.ask(1, "whoami")
+        other.request(1, "whoami")
         self.assertEqual(other.codes(), [(1, "ok")])
 
-    def test_all_that_is_unread(self) -> None:
+    def test_total_unread_limit(self) -> None:
         """The total unread output is limited, and a client that catches up frees its
         share.
         """
         megabytes = WEBSOCKETS_UNREAD_BYTES_MAX // 1_000_000
         large = {"items": "x" * 1_000_000}
-        visitors = [self.visiting.visit() for _ in range(megabytes // 4 + 1)]
-        for visitor in visitors:
+        clients = [self.visiting.open() for _ in range(megabytes // 4 + 1)]
+        for client in clients:
             for number in range(4):
-                visitor.ask(number, "get_cart")
-            visitor.stop_reading()
+                client.request(number, "get_cart")
+            client.stop_reading()
         for waiting in self.calls.waiting[:megabytes]:
             waiting.callback(large)
-        self.assertFalse(any(visitor.is_gone for visitor in visitors))
+        self.assertFalse(any(client.is_gone for client in clients))
 
-        reads = visitors.pop(0)
-        reads.read_on()
-        reads.ask("watch", "watch_inventory")
+        reader = clients.pop(0)
+        reader.resume_reading()
+        reader.request("watch", "watch_inventory")
         for waiting in self.calls.waiting[megabytes:]:
             waiting.callback(large)
-        self.assertFalse(any(visitor.is_gone for visitor in visitors))
-        reads.stop_reading()
+        self.assertFalse(any(client.is_gone for client in clients))
+        reader.stop_reading()
         sink = self.source.subscriptions[0].sink
         for _ in range(4_000_000 // len(FILLER) + 1):
             sink.send(FILLER)
 
-        self.assertTrue(reads.is_gone)
-        self.assertFalse(any(visitor.is_gone for visitor in visitors))
+        self.assertTrue(reader.is_gone)
+        self.assertFalse(any(client.is_gone for client in clients))
 
     def test_pings_of_a_slow_reader(self) -> None:
         """A client that is not reading gets one pong for all its pings."""
-        visitor = self.visiting.visit()
-        visitor.stop_reading()
+        client = self.visiting.open()
+        client.stop_reading()
         for number in range(3):
-            visitor.say(b"%d" % number, PING)
-        self.assertEqual(visitor.frames(), [])
+            client.send_frame(b"%d" % number, PING)
+        self.assertEqual(client.frames(), [])
 
-        visitor.read_on()
+        client.resume_reading()
 
-        self.assertEqual(visitor.frames(), [(PONG, b"2")])
+        self.assertEqual(client.frames(), [(PONG, b"2")])
 
     def test_unfinished_message(self) -> None:
         """A message that stays incomplete for too long drops the connection."""
-        visitor, fit = self.visiting.visit(), self.visiting.visit()
-        for each in (visitor, fit):
-            each.say(b'{"id": 1,', fin=False)
-        fit.say(b' "call": "whoami"}', opcode=0)
+        client, finisher = self.visiting.open(), self.visiting.open()
+        for each in (client, finisher):
+            each.send_frame(b'{"id": 1,', fin=False)
+        finisher.send_frame(b' "call": "whoami"}', opcode=0)
         for _ in range(round(UNFINISHED_LINE_SECONDS_MAX) + 1):
-            visitor.say(b"", opcode=0, fin=False)
+            client.send_frame(b"", opcode=0, fin=False)
             self.visiting.pass_time(1)
 
-        self.assertTrue(visitor.transport.aborted)
-        self.assertFalse(fit.is_gone)
-        self.assertEqual(fit.codes(), [(1, "ok")])
+        self.assertTrue(client.transport.aborted)
+        self.assertFalse(finisher.is_gone)
+        self.assertEqual(finisher.codes(), [(1, "ok")])
 
     def test_unfinished_and_unread(self) -> None:
         """The message timeout excludes time when the server was not reading."""
-        visitor = self.visiting.visit()
-        visitor.stop_reading()
-        visitor.ask(1, "whoami")
-        visitor.say(b'{"id": 2,', fin=False)
+        client = self.visiting.open()
+        client.stop_reading()
+        client.request(1, "whoami")
+        client.send_frame(b'{"id": 2,', fin=False)
         self.visiting.pass_time(UNFINISHED_LINE_SECONDS_MAX + 1)
-        visitor.read_on()
+        client.resume_reading()
         self.visiting.pass_time(1)
-        visitor.say(b' "call": "whoami"}', opcode=0)
+        client.send_frame(b' "call": "whoami"}', opcode=0)
 
-        self.assertEqual(visitor.codes(), [(1, "ok"), (2, "ok")])
+        self.assertEqual(client.codes(), [(1, "ok"), (2, "ok")])
 
     def test_silence(self) -> None:
         """A silent client is pinged, and dropped if it does not respond."""
-        visitor, dead = self.visiting.visit(), self.visiting.visit()
+        client, dead = self.visiting.open(), self.visiting.open()
         self.visiting.pass_time(WEBSOCKET_PING_SECONDS + 1)
-        self.assertEqual(visitor.frames(), [(PING, b"")])
-        visitor.say(b"", PONG)
+        self.assertEqual(client.frames(), [(PING, b"")])
+        client.send_frame(b"", PONG)
 
         self.visiting.pass_time(WEBSOCKET_PONG_SECONDS_MAX)
 
-        self.assertFalse(visitor.is_gone)
+        self.assertFalse(client.is_gone)
         self.assertTrue(dead.transport.aborted)
 
     def test_idleness(self) -> None:
         """An idle client is closed, unless it has a watch."""
-        idle, watching = self.visiting.visit(), self.visiting.visit()
-        watching.ask(1, "watch_inventory")
+        idle, watching = self.visiting.open(), self.visiting.open()
+        watching.request(1, "watch_inventory")
         for _ in range(round(IDLE_SECONDS_MAX / 10) + 1):
             self.visiting.pass_time(10)
-            idle.say(b"", PONG)
-            watching.say(b"", PONG)
+            idle.send_frame(b"", PONG)
+            watching.send_frame(b"", PONG)
 
-        self.assertEqual(idle.farewell(), 4408)
+        self.assertEqual(idle.close_code(), 4408)
         self.assertFalse(watching.is_gone)
 
-    def test_farewell(self) -> None:
+    def test_close_handshake(self) -> None:
         """A close frame ends the connection even if the client is not reading."""
-        visitor = self.visiting.visit()
-        visitor.stop_reading()
-        visitor.say(b"\x03\xe8", CLOSE)
-        self.assertTrue(visitor.transport.disconnecting)
+        client = self.visiting.open()
+        client.stop_reading()
+        client.send_frame(b"\x03\xe8", CLOSE)
+        self.assertTrue(client.transport.disconnecting)
 
         self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
 
-        self.assertTrue(visitor.transport.aborted)
+        self.assertTrue(client.transport.aborted)
 
 
 class StopTests(SocketTestCase):
@@ -589,41 +603,43 @@ class StopTests(SocketTestCase):
 
     def test_stop(self) -> None:
         """Shutdown finishes the requests in flight, then closes with 1001."""
-        visitor, other = self.visiting.visit(), self.visiting.visit()
-        visitor.ask(1, "get_cart")
+        client, other = self.visiting.open(), self.visiting.open()
+        client.request(1, "get_cart")
         stopped = self.stop()
         self.assertNoResult(stopped)
-        self.assertEqual(self.visiting.knock().refusal(), (503, "unavailable"))
-        visitor.ask(2, "get_cart")
-        self.assertEqual(visitor.codes(), [(2, "unavailable")])
+        self.assertEqual(
+            self.visiting.start_handshake().status_and_code(), (503, "unavailable")
+        )
+        client.request(2, "get_cart")
+        self.assertEqual(client.codes(), [(2, "unavailable")])
 
         self.calls.waiting[0].callback({})
 
-        self.assertEqual(visitor.codes(), [(1, "ok")])
-        self.assertEqual((visitor.farewell(), other.farewell()), (1001, 1001))
-        visitor.lose()
-        other.say(b"\x03\xe9", CLOSE)
-        other.lose()
+        self.assertEqual(client.codes(), [(1, "ok")])
+        self.assertEqual((client.close_code(), other.close_code()), (1001, 1001))
+        client.disconnect()
+        other.send_frame(b"\x03\xe9", CLOSE)
+        other.disconnect()
         self.visiting.pass_time(CLOSE_SECONDS_MAX)
         self.successResultOf(stopped)
 
     def test_stop_is_bounded(self) -> None:
         """Neither a hung call nor an unresponsive client can block shutdown."""
-        visitor = self.visiting.visit()
-        visitor.ask(1, "get_cart")
+        client = self.visiting.open()
+        client.request(1, "get_cart")
         stopped = self.stop()
 
         self.visiting.pass_time(4.75)
 
         self.successResultOf(stopped)
-        self.assertTrue(visitor.transport.aborted)
+        self.assertTrue(client.transport.aborted)
 
     def test_lost(self) -> None:
         """A lost connection leaves nothing behind."""
-        visitor = self.visiting.visit()
-        visitor.ask(1, "watch_inventory")
-        visitor.ask(2, "get_cart")
-        visitor.lose()
+        client = self.visiting.open()
+        client.request(1, "watch_inventory")
+        client.request(2, "get_cart")
+        client.disconnect()
 
         self.calls.waiting[0].callback({})
 

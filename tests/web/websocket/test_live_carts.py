@@ -7,16 +7,16 @@ from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.errors import Refused
-from cartnet.replication.replica.interfaces import Subscription, Watching
-from cartnet.shop.api.request_context import Asked
-from cartnet.web.websocket.live_carts import Carts
+from cartnet.base.errors import ApiError
+from cartnet.replication.replica.interfaces import Subscription, WatchResult
+from cartnet.shop.api.request_context import RequestContext
+from cartnet.web.websocket.live_carts import LiveCarts
 from tests.replication.client.scripted import error, ok
 from tests.shop.api.balancer_fixture import (
     ITEMS,
     REQUEST_TIMEOUT,
-    Balancing,
-    Visitor,
+    BalancerFixture,
+    FakeCaller,
     request_for,
 )
 
@@ -49,8 +49,8 @@ class Browser:
         assert not self.ended
         self.events.append(msgspec.json.decode(event))
 
-    def end(self, refused: Refused) -> None:
-        self.ended.append(refused.code)
+    def end(self, error: ApiError) -> None:
+        self.ended.append(error.code)
 
     @property
     def versions(self) -> list[int]:
@@ -61,14 +61,16 @@ class CartsTests(SynchronousTestCase):
     """Live carts, with a scripted shard."""
 
     def setUp(self) -> None:
-        self.balancing = Balancing()
+        self.balancing = BalancerFixture()
         self.clock = self.balancing.world.clock
         self.shard = self.balancing.shard
         self.shard.answer = lambda request: ok()
-        self.carts = Carts(
-            self.balancing.router, self.balancing.catalogue, self.balancing.seams.clock
+        self.carts = LiveCarts(
+            self.balancing.router,
+            self.balancing.catalogue,
+            self.balancing.environment.clock,
         )
-        self.balancing.stock()
+        self.balancing.fill_catalogue()
 
     def tearDown(self) -> None:
         self.carts.stop()
@@ -76,33 +78,33 @@ class CartsTests(SynchronousTestCase):
         self.clock.run_for(0.1)
         self.assertEqual(self.clock.getDelayedCalls(), ())
 
-    def begin(self, session: str | None = "s1.token") -> Deferred[Watching]:
+    def begin(self, session: str | None = "s1.token") -> Deferred[WatchResult]:
         request = request_for("watch_cart", session=session)
         deadline = self.clock.seconds() + REQUEST_TIMEOUT
-        asked = Asked(request, Visitor(), None, deadline)
-        return Deferred.fromCoroutine(self.carts.watch(asked))
+        context = RequestContext(request, FakeCaller(), None, deadline)
+        return Deferred.fromCoroutine(self.carts.watch(context))
 
     def watch(self, cart: dict[str, Any] = CART) -> Browser:
         """Start a watch, and subscribe once the first cart arrives."""
         browser = Browser()
 
-        def subscribe(watching: Watching) -> None:
+        def subscribe(watching: WatchResult) -> None:
             browser.subscription = watching.subscribe(browser)
 
-        begun = self.begin().addCallback(subscribe)
+        started = self.begin().addCallback(subscribe)
         self.clock.run_for(0.1)
-        self.assertNoResult(begun)
+        self.assertNoResult(started)
         self.push(**cart)
-        self.successResultOf(begun)
+        self.successResultOf(started)
         return browser
 
     def push(self, **event: Any) -> None:
         self.shard.push(**event)
         self.clock.run_for(0.1)
 
-    def refused(self, begun: Deferred[Watching]) -> str:
-        failure: Failure = self.failureResultOf(begun, Refused)
-        assert isinstance(failure.value, Refused)
+    def error_code(self, started: Deferred[WatchResult]) -> str:
+        failure: Failure = self.failureResultOf(started, ApiError)
+        assert isinstance(failure.value, ApiError)
         return failure.value.code
 
     def test_priced(self) -> None:
@@ -112,10 +114,12 @@ class CartsTests(SynchronousTestCase):
 
         empty = {"version": 4, "items": [], "total": 0, "pending": "o1"}
         self.assertEqual(browser.events, [PRICED, empty])
-        (asked,) = self.shard.asked_for
-        self.assertEqual((asked["call"], asked["session"]), ("watch_cart", "s1.token"))
+        (request,) = self.shard.requests
+        self.assertEqual(
+            (request["call"], request["session"]), ("watch_cart", "s1.token")
+        )
 
-    def test_not_taken_back(self) -> None:
+    def test_older_version_is_not_sent(self) -> None:
         """An older cart version from a lagging replica is not sent."""
         browser = self.watch()
 
@@ -203,8 +207,8 @@ class CartsTests(SynchronousTestCase):
     def test_end_of_the_session(self) -> None:
         """The watch ends with ``unauthenticated`` when its session ends."""
         browser = self.watch()
-        request_id = self.shard.asked_for[-1]["id"]
-        self.shard.conversations[-1].reply(request_id, error("unauthenticated"))
+        request_id = self.shard.requests[-1]["id"]
+        self.shard.connections[-1].reply(request_id, error("unauthenticated"))
         self.clock.run_for(5)
 
         self.assertEqual(browser.ended, ["unauthenticated"])
@@ -217,37 +221,37 @@ class CartsTests(SynchronousTestCase):
             ("s9.token", "unauthenticated"),
             ("it.token", "forbidden"),
         ):
-            self.assertEqual(self.refused(self.begin(session)), code)
-        self.assertEqual(self.shard.asked_for, [])
+            self.assertEqual(self.error_code(self.begin(session)), code)
+        self.assertEqual(self.shard.requests, [])
 
-    def test_session_that_is_none(self) -> None:
+    def test_unknown_session(self) -> None:
         """A session that the shard does not know is rejected."""
         self.shard.answer = lambda request: error("unauthenticated")
-        begun = self.begin()
+        started = self.begin()
         self.clock.run_for(0.2)
 
-        self.assertEqual(self.refused(begun), "unauthenticated")
+        self.assertEqual(self.error_code(started), "unauthenticated")
 
     def test_shard_is_out(self) -> None:
         """If the shard does not respond in time, the watch fails and is not retried."""
         self.shard.hangs = True
-        begun = self.begin()
+        started = self.begin()
         self.clock.run_for(REQUEST_TIMEOUT + 0.1)
-        self.assertEqual(self.refused(begun), "unavailable")
+        self.assertEqual(self.error_code(started), "unavailable")
 
         self.shard.hangs = False
         self.clock.run_for(10)
 
         self.assertEqual(self.shard.calls.count("watch_cart"), 1)
 
-    def test_unwanted(self) -> None:
+    def test_watch_without_subscriber_is_cancelled(self) -> None:
         """A watch that gets no subscriber is cancelled automatically."""
-        begun = self.begin()
+        started = self.begin()
         self.clock.run_for(0.1)
 
         self.push(**CART)
 
-        self.successResultOf(begun)
+        self.successResultOf(started)
         self.assertEqual(self.shard.calls, ["watch_cart", "cancel"])
 
     def test_cancel(self) -> None:

@@ -27,16 +27,16 @@ from typing_extensions import override
 
 from cartnet.base.limits import WEBSOCKET_FRAME_BYTES_MAX
 from cartnet.base.resources import resource
-from cartnet.replication.replica.interfaces import Watching
-from cartnet.shop.catalogue.cache import Catalogue, InventoryEvent
-from cartnet.shop.catalogue.cache_feed import CatalogueFeed
+from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent
+from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.machines.results import Item
-from cartnet.web.http.site import Site
-from cartnet.web.monitoring.load import Load
-from cartnet.web.monitoring.metrics import Meters
-from cartnet.web.websocket.server import WebSockets
-from tests.replication.replica.listening import REQUEST_TIMEOUT, logger, seams
-from tests.web.visiting import Calls
+from cartnet.web.http.site import ConsoleSite
+from cartnet.web.monitoring.load import LoadMeter
+from cartnet.web.monitoring.metrics import ConsoleMetrics
+from cartnet.web.websocket.server import WebSocketServer
+from tests.replication.replica.listener_harness import REQUEST_TIMEOUT, logger, seams
+from tests.web.websocket_harness import ScriptedDispatcher
 
 reactor: Any = global_reactor
 SECONDS_MAX = 30
@@ -50,7 +50,7 @@ class Browser(WebSocketClientProtocol):
 
     def __init__(self) -> None:
         super().__init__()
-        self.heard: list[dict[str, Any]] = []
+        self.responses: list[dict[str, Any]] = []
         self.table: dict[str, Any] = {}
         self.revision = -1
         self.events = 0
@@ -67,7 +67,7 @@ class Browser(WebSocketClientProtocol):
         message = msgspec.json.decode(payload)
         event = message.get("event")
         if event is None:
-            self.heard.append(message)
+            self.responses.append(message)
             return
         self.events += 1
         assert event["full"] or event["revision"] >= self.revision
@@ -82,7 +82,7 @@ class Browser(WebSocketClientProtocol):
     def onClose(self, wasClean: bool, code: int, reason: str) -> None:
         self.closed.callback((wasClean, code))
 
-    def ask(self, request_id: int, call: str, **more: Any) -> None:
+    def request(self, request_id: int, call: str, **more: Any) -> None:
         line = msgspec.json.encode({"id": request_id, "call": call, **more})
         self.sendMessage(line)
 
@@ -91,12 +91,12 @@ class FirstLine(LineOnlyReceiver):
     """Waits for the first line received."""
 
     def __init__(self) -> None:
-        self.heard: Deferred[bytes] = Deferred()
+        self.line: Deferred[bytes] = Deferred()
 
     @override
     def lineReceived(self, line: bytes) -> None:
-        if not self.heard.called:
-            self.heard.callback(line)
+        if not self.line.called:
+            self.line.callback(line)
 
 
 class TcpTestCase(TestCase):
@@ -109,19 +109,19 @@ class TcpTestCase(TestCase):
 
     @override
     def setUp(self) -> None:
-        self.calls = Calls()
-        self.sockets = WebSockets(
+        self.calls = ScriptedDispatcher()
+        self.sockets = WebSocketServer(
             cast("Any", self.calls),
             seams(reactor),
             REQUEST_TIMEOUT,
-            Load(reactor),
+            LoadMeter(reactor),
             logger([]),
         )
-        self.site = Site(
+        self.site = ConsoleSite(
             cast("Any", self.calls),
             self.sockets.resource,
             cast("Any", None),
-            Meters(),
+            ConsoleMetrics(),
             seams(reactor),
             logger([]),
             resource("web_console"),
@@ -182,12 +182,12 @@ class TcpTests(TcpTestCase):
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
         browser = await self.browse()
 
-        browser.ask(1, "ping")
-        browser.ask(2, "get_inventory")
-        await self.until(lambda: len(browser.heard) == 2)
+        browser.request(1, "ping")
+        browser.request(2, "get_inventory")
+        await self.until(lambda: len(browser.responses) == 2)
 
-        self.assertEqual(browser.heard[0], {"id": 1, "ok": {}})
-        self.assertEqual(browser.heard[1], {"id": 2, "ok": {"items": items}})
+        self.assertEqual(browser.responses[0], {"id": 1, "ok": {}})
+        self.assertEqual(browser.responses[1], {"id": 2, "ok": {"items": items}})
         self.assertEqual(browser.frame_bytes_max, WEBSOCKET_FRAME_BYTES_MAX)
 
     async def test_closes(self) -> None:
@@ -214,10 +214,12 @@ class TcpTests(TcpTestCase):
             (b"Origin", b"403"),
             (b"Upgrade", b"400"),
         ):
-            answer = await self.opening({**good, name: b"a=\xff\xe9"})
-            self.assertEqual(answer.split()[1], status, name)
+            status_line = await self.handshake_status_line(
+                {**good, name: b"a=\xff\xe9"}
+            )
+            self.assertEqual(status_line.split()[1], status, name)
 
-    async def opening(self, headers: dict[bytes, bytes]) -> bytes:
+    async def handshake_status_line(self, headers: dict[bytes, bytes]) -> bytes:
         """Send an upgrade request with these headers; return the status line."""
         raw: Any = await self.endpoint().connect(Factory.forProtocol(FirstLine))
         sent = b"".join(b"%s: %s\r\n" % each for each in headers.items())
@@ -230,7 +232,7 @@ class TcpTests(TcpTestCase):
     async def test_stop(self) -> None:
         """Shutdown finishes the request in flight, then closes with 1001."""
         browser = await self.browse()
-        browser.ask(1, "get_cart")
+        browser.request(1, "get_cart")
         await self.until(lambda: bool(self.calls.waiting))
         stopped = Deferred.fromCoroutine(self.stop())
         await deferLater(reactor, 0)
@@ -239,21 +241,21 @@ class TcpTests(TcpTestCase):
         await stopped
 
         self.assertEqual((await browser.closed)[1], 1001)
-        self.assertEqual(browser.heard, [{"id": 1, "ok": {"version": 1}}])
+        self.assertEqual(browser.responses, [{"id": 1, "ok": {"version": 1}}])
         self.assertEqual(self.sockets.count, 0)
 
     async def test_slow_reader(self) -> None:
         """A client that stops reading slows no others, and catches up later."""
-        catalogue = Catalogue(cast("Any", None))
-        feed = CatalogueFeed(catalogue, reactor)
+        catalogue = CatalogueCache(cast("Any", None))
+        feed = CachedCatalogueFeed(catalogue, reactor)
         self.addCleanup(feed.stop)
-        self.calls.answers["watch_inventory"] = lambda _: Watching(
+        self.calls.answers["watch_inventory"] = lambda _: WatchResult(
             lambda sink: feed.subscribe(sink, None)
         )
         change(catalogue, 1)
         *others, slow = [await self.browse() for _ in range(6)]
         for browser in (*others, slow):
-            browser.ask(1, "watch_inventory")
+            browser.request(1, "watch_inventory")
         await self.until(lambda: all(each.events for each in self.browsers))
 
         slow.transport.socket.setsockopt(SOL_SOCKET, SO_RCVBUF, 64 * 1024)
@@ -307,17 +309,17 @@ class TlsTests(TcpTestCase):
         self.calls.answers["whoami"] = lambda request: {"user": request.session}
         browser = await self.browse()
 
-        browser.ask(1, "whoami")
-        browser.ask(2, "get_inventory")
-        await self.until(lambda: len(browser.heard) == 2)
+        browser.request(1, "whoami")
+        browser.request(2, "get_inventory")
+        await self.until(lambda: len(browser.responses) == 2)
 
-        self.assertEqual(browser.heard[0], {"id": 1, "ok": {"user": "secure"}})
-        self.assertEqual(browser.heard[1], {"id": 2, "ok": {"items": items}})
+        self.assertEqual(browser.responses[0], {"id": 1, "ok": {"user": "secure"}})
+        self.assertEqual(browser.responses[1], {"id": 2, "ok": {"items": items}})
         browser.sendClose(1000)
         self.assertEqual((await browser.closed), (True, 1000))
 
 
-def change(catalogue: Catalogue, revision: int) -> None:
+def change(catalogue: CatalogueCache, revision: int) -> None:
     """Change the stock of many items."""
     items = tuple(
         Item(f"item-{number}", f"Item {number}", 100, revision)

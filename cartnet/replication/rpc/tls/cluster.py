@@ -26,8 +26,8 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.limits import TLS_TRIED_AGAIN_SECONDS
-from cartnet.replication.rpc.handshake import HelloRefused
+from cartnet.base.limits import TLS_RETRY_SECONDS
+from cartnet.replication.rpc.handshake import HandshakeError
 from cartnet.replication.rpc.tls.negotiation import (
     CertificateRejected,
     describe_failure,
@@ -47,9 +47,9 @@ if TYPE_CHECKING:
         IStreamServerEndpoint,
     )
 
-    from cartnet.base.environment import Edge, Network
+    from cartnet.base.environment import Network, ServerTls
     from cartnet.config.configuration import Tls
-    from cartnet.replication.cluster.membership_view import Book
+    from cartnet.replication.cluster.membership_view import MembershipView
 
 
 class Credentials:
@@ -66,7 +66,7 @@ class Credentials:
         files = for_replica(tls, name)
         self._paths = (files.certificate, files.key, files.authority)
         self._contents = contents(self._paths)
-        _refuse_open(files.key)
+        _check_key_permissions(files.key)
         self._load()
 
     def _load(self) -> None:
@@ -99,11 +99,11 @@ class Credentials:
             with suppress(OSError, ValueError, TypeError):
                 self._load()
 
-    def of_dialler(self, name: str) -> Any:
+    def client_options(self, name: str) -> Any:
         """Return the TLS options for connecting to the holder of ``name``."""
         return self._connection_creator(name)
 
-    def of_port(self) -> Any:
+    def server_options(self) -> Any:
         """Return the TLS options for the port. Client certificates are optional."""
         return self._connection_creator(None)
 
@@ -138,7 +138,7 @@ class _ConnectionCreator:
         return SSL.Connection(self._context)
 
 
-def _refuse_open(key: Path) -> None:
+def _check_key_permissions(key: Path) -> None:
     """Reject a key that other users can read. Root may grant its group access."""
     found = key.stat()
     if found.st_mode & (0o037 if found.st_uid == 0 else 0o077):
@@ -156,34 +156,34 @@ class SecureNetwork:
         self,
         network: Network,
         credentials: Credentials,
-        book: Book,
+        book: MembershipView,
         clock: IReactorTime,
     ) -> None:
         self._network = network
         self._credentials = credentials
         self._book = book
         self._clock = clock
-        self._clear_until: dict[str, float] = {}
+        self._plain_until: dict[str, float] = {}
 
     def client(self, address: str) -> IStreamClientEndpoint:
         endpoint, name = self._network.client(address), self._book.name_at(address)
-        clear = self._clock.seconds() < self._clear_until.get(address, 0.0)
-        if name is None or clear:
+        use_plain = self._clock.seconds() < self._plain_until.get(address, 0.0)
+        if name is None or use_plain:
             return endpoint
-        refused = None
+        on_no_tls = None
         if not self._credentials.required:
-            refused = partial(self._speaks_no_tls, address)
-        return _Endpoint(endpoint, self._credentials.of_dialler(name), refused)
+            on_no_tls = partial(self._fall_back_to_plain, address)
+        return _TlsEndpoint(endpoint, self._credentials.client_options(name), on_no_tls)
 
     def server(self, address: str) -> IStreamServerEndpoint:
         return self._network.server(address)
 
-    def _speaks_no_tls(self, address: str) -> None:
-        self._clear_until[address] = self._clock.seconds() + TLS_TRIED_AGAIN_SECONDS
+    def _fall_back_to_plain(self, address: str) -> None:
+        self._plain_until[address] = self._clock.seconds() + TLS_RETRY_SECONDS
 
 
 @implementer(IStreamClientEndpoint)
-class _Endpoint:
+class _TlsEndpoint:
     """A client endpoint that wraps its connections in TLS.
 
     :param on_no_tls: called if the remote side does not complete the TLS handshake.
@@ -194,25 +194,25 @@ class _Endpoint:
         self,
         endpoint: IStreamClientEndpoint,
         options: Any,
-        refused: Callable[[], None] | None,
+        on_no_tls: Callable[[], None] | None,
     ) -> None:
         self._endpoint = endpoint
         self._options = options
-        self._refused = refused
+        self._on_no_tls = on_no_tls
 
     def connect(
         self,
         protocolFactory: IProtocolFactory,  # noqa: N803 # Twisted's name
     ) -> Deferred[Any]:
-        factory = _Trial(protocolFactory, self._refused)
+        factory = _FallbackFactory(protocolFactory, self._on_no_tls)
         secure = TLSMemoryBIOFactory(self._options, True, factory)
-        secure.protocol = _Encrypting
+        secure.protocol = _ClosingTlsTransport
         secure.noisy = False
         connecting: Deferred[Any] = self._endpoint.connect(secure)
         return connecting.addCallback(lambda tls: tls.wrappedProtocol.wrappedProtocol)
 
 
-class _Encrypting(BufferingTLSTransport):
+class _ClosingTlsTransport(BufferingTLSTransport):
     """Closes the socket when the other side ends TLS, even while writes are paused.
 
     Twisted would resume the producer instead, drop all that it writes, and never tell
@@ -227,46 +227,46 @@ class _Encrypting(BufferingTLSTransport):
             stream.unregisterProducer()
 
 
-class _Trial(WrappingFactory):
+class _FallbackFactory(WrappingFactory):
     noisy = False
 
     def __init__(
-        self, factory: IProtocolFactory, refused: Callable[[], None] | None
+        self, factory: IProtocolFactory, on_no_tls: Callable[[], None] | None
     ) -> None:
         super().__init__(factory)
-        self.refused = refused
+        self.on_no_tls = on_no_tls
 
     @override
     def buildProtocol(self, addr: Any) -> Any:
         protocol = self.wrappedFactory.buildProtocol(addr)
         assert protocol is not None, "who dials wants the connection"
-        return _Connection(cast(Any, self), protocol)
+        return _FallbackConnection(cast(Any, self), protocol)
 
 
 @implementer(IHandshakeListener)
-class _Connection(ProtocolWrapper):
+class _FallbackConnection(ProtocolWrapper):
     """Reports a failed TLS handshake, and triggers the fallback to plain TCP."""
 
     factory: Any
-    _taken = False
+    _handshake_done = False
 
     def handshakeCompleted(self) -> None:  # noqa: N802 # Twisted's name
-        self._taken = True
+        self._handshake_done = True
 
     @override
     def connectionLost(self, reason: Failure | None = None) -> None:
         error = None if reason is None else reason.value
-        falls_back = not self._taken and self.factory.refused is not None
+        falls_back = not self._handshake_done and self.factory.on_no_tls is not None
         if falls_back:
-            self.factory.refused()
-        why = describe_failure(error)
+            self.factory.on_no_tls()
+        description = describe_failure(error)
         # While TLS is only offered, a peer without it is normal. A bad certificate is
         # not: it will keep the peer out once TLS is required.
-        if why and (not falls_back or isinstance(error, CertificateRejected)):
-            reason = Failure(HelloRefused(f"TLS: {why}"))
+        if description and (not falls_back or isinstance(error, CertificateRejected)):
+            reason = Failure(HandshakeError(f"TLS: {description}"))
         super().connectionLost(reason)
 
 
 if TYPE_CHECKING:
-    _edge: type[Edge] = Credentials
+    _edge: type[ServerTls] = Credentials
     _network: type[Network] = SecureNetwork

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final, Literal
 from twisted.application.internet import TimerService
 
 from cartnet.base.limits import CERTIFICATE_DAYS_MIN
-from cartnet.replication.cluster.endpoint_strings import listening, tls_files
+from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
 
 if TYPE_CHECKING:
@@ -19,8 +19,8 @@ if TYPE_CHECKING:
 
     from twisted.logger import Logger
 
-    from cartnet.base.environment import Seams
-    from cartnet.config.placement import Plan
+    from cartnet.base.environment import Environment
+    from cartnet.config.placement import ProcessPlan
 
 DAY_SECONDS: Final = 86_400
 
@@ -54,7 +54,7 @@ class Expiry:
         return self.expires_at.timestamp() - now < WARNING_DAYS[self.kind] * DAY_SECONDS
 
 
-def certificate_expiries(plan: Plan) -> list[Expiry]:
+def certificate_expiries(plan: ProcessPlan) -> list[Expiry]:
     """Return the expiry of each certificate that a process uses, from its files.
 
     A file that cannot be read is left out; the log says what is wrong with it.
@@ -72,18 +72,18 @@ def certificate_expiries(plan: Plan) -> list[Expiry]:
     return list(dict.fromkeys(found))
 
 
-def _names(plan: Plan) -> tuple[str, ...]:
+def _names(plan: ProcessPlan) -> tuple[str, ...]:
     """The names whose certificates a process shows to the cluster."""
     return plan.replicas or ("console",)
 
 
-def _chains(plan: Plan) -> Iterator[tuple[Kind, str, list[Path]]]:
+def _chains(plan: ProcessPlan) -> Iterator[tuple[Kind, str, list[Path]]]:
     if (tls := plan.configuration.tls) is not None:
         for name in _names(plan):
             yield "replica", name, [for_replica(tls, name).certificate]
     ports: dict[Kind, str | None] = {"console": plan.console, "admin": plan.admin}
     for kind, endpoint in ports.items():
-        if endpoint is not None and listening(endpoint).kind == "ssl":
+        if endpoint is not None and parse_endpoint(endpoint).kind == "ssl":
             files = tls_files(endpoint)
             yield kind, files.certificate.name, [files.certificate, files.chain]
 
@@ -95,18 +95,20 @@ def _authorities(file: Path) -> Iterator[Expiry]:
         yield Expiry("authority", name, each.not_valid_after_utc)
 
 
-def expiry_warnings(plan: Plan, seams: Seams, logger: Logger) -> TimerService:
+def expiry_warnings(
+    plan: ProcessPlan, environment: Environment, logger: Logger
+) -> TimerService:
     """Make a service that warns daily of certificates that are unusable or expiring."""
 
     def check() -> None:
         _warn_of_unusable_files(plan, logger)
-        now = seams.wall()
+        now = environment.wall()
         for expiry in certificate_expiries(plan):
             if expiry.is_near(now):
                 logger.warn("{warning}", warning=_warning(expiry, now))
 
     service = TimerService(DAY_SECONDS, check)
-    service.clock = seams.clock
+    service.clock = environment.clock
     return service
 
 
@@ -125,7 +127,7 @@ def _warning(expiry: Expiry, now: float) -> str:
             return f"the certificate of the {port} port {when}: renew {expiry.name}"
 
 
-def _warn_of_unusable_files(plan: Plan, logger: Logger) -> None:
+def _warn_of_unusable_files(plan: ProcessPlan, logger: Logger) -> None:
     """Report renewed files that a replica ignores, and could not start with."""
     if (tls := plan.configuration.tls) is None:
         return

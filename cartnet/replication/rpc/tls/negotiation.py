@@ -9,7 +9,7 @@ from OpenSSL import SSL
 from OpenSSL.crypto import X509StoreFlags
 from twisted.internet.interfaces import IProtocolNegotiationFactory
 
-from cartnet.base.quoting import one_line
+from cartnet.base.escapes import one_line
 from cartnet.replication.rpc.tls.peer_identity import dns_names
 
 if TYPE_CHECKING:

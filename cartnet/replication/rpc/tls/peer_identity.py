@@ -12,13 +12,13 @@ TLS_FIRST_BYTE: Final = 0x16
 """The first byte of a TLS connection (RFC 8446, 5.1). No JSON line starts with it."""
 
 
-def names_in(transport: Any) -> frozenset[str] | None:
+def peer_dns_names(transport: Any) -> frozenset[str] | None:
     """Return the DNS names in the peer's certificate, or None without TLS."""
     certificate = getattr(transport, "getPeerCertificate", None)
     if certificate is None:
         return None
-    shown = certificate()
-    return frozenset() if shown is None else dns_names(shown)
+    presented = certificate()
+    return frozenset() if presented is None else dns_names(presented)
 
 
 def dns_names(certificate: X509) -> frozenset[str]:
@@ -34,7 +34,7 @@ def dns_names(certificate: X509) -> frozenset[str]:
     )
 
 
-def is_replicas(name: str) -> bool:
+def is_replica_name(name: str) -> bool:
     """Return whether a name has the form of a replica's name.
 
     A replica must present its own certificate. Consoles and tools may use any of their

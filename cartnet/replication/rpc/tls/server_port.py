@@ -13,7 +13,7 @@ from twisted.protocols.policies import WrappingFactory
 from twisted.protocols.tls import BufferingTLSTransport, TLSMemoryBIOFactory
 from typing_extensions import override
 
-from cartnet.base.logs.rate_limit import Ration
+from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.cluster.endpoint_strings import tls_files
 from cartnet.replication.rpc.tls.negotiation import (
     describe_failure,
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
 
-class Renewing(WrappingFactory):
+class ReloadingTlsFactory(WrappingFactory):
     """Listens with TLS, and reloads the certificate when its files change.
 
     It poses as the reactor of an ``ssl:`` endpoint, to capture the TLS options that
@@ -50,14 +50,14 @@ class Renewing(WrappingFactory):
         self._files = tls_files(text)
         self._contents = contents(self._files)
         self._port: Any = None
-        self._ration = Ration(self._logger, reactor)
+        self._rate_limit = LogRateLimit(self._logger, reactor)
 
     def listenSSL(  # noqa: N802 # Twisted's name
         self,
         port: int,
         factory: IProtocolFactory,
         contextFactory: Any,  # noqa: N803 # Twisted's name
-        **where: Any,
+        **options: Any,
     ) -> Any:
         """Use these TLS options from now on. Only the first call binds the port."""
         # Twisted reads only the first certificate of certKey.
@@ -67,7 +67,7 @@ class Renewing(WrappingFactory):
         # This raises if the key does not belong to the certificate.
         negotiate_leniently(contextFactory.getContext())
         self._secure = TLSMemoryBIOFactory(contextFactory, False, factory)
-        self._port = self._port or self._reactor.listenTCP(port, self, **where)
+        self._port = self._port or self._reactor.listenTCP(port, self, **options)
         return self._port
 
     @override
@@ -78,7 +78,9 @@ class Renewing(WrappingFactory):
         protocol = self.wrappedFactory.buildProtocol(addr)
         if protocol is None:
             return None
-        return _Connection(self._secure, protocol, partial(self._failed, addr.host))
+        return _ReportingTlsTransport(
+            self._secure, protocol, partial(self._log_failure, addr.host)
+        )
 
     async def _renew(self) -> None:
         try:
@@ -90,8 +92,8 @@ class Renewing(WrappingFactory):
                 error=error,
             )
 
-    def _failed(self, host: str, reason: str) -> None:
-        if self._ration.admits():
+    def _log_failure(self, host: str, reason: str) -> None:
+        if self._rate_limit.allow():
             self._logger.warn(
                 "TLS with {host} failed on the {name} port: {reason}",
                 host=host,
@@ -100,7 +102,7 @@ class Renewing(WrappingFactory):
             )
 
 
-class _Connection(BufferingTLSTransport):
+class _ReportingTlsTransport(BufferingTLSTransport):
     """A server's TLS connection that reports why it failed.
 
     A client that just disconnects, like a load balancer's probe, is not reported.
@@ -110,15 +112,15 @@ class _Connection(BufferingTLSTransport):
         self,
         factory: TLSMemoryBIOFactory,
         protocol: IProtocol,
-        failed: Callable[[str], None],
+        on_failure: Callable[[str], None],
     ) -> None:
         super().__init__(factory, protocol)
-        self._failed = failed
+        self._on_failure = on_failure
 
     @override
     def connectionLost(self, reason: Failure = connectionDone) -> None:
         # Twisted keeps the TLS error here; ``reason`` only says that TCP has closed.
         error = None if self._reason is None else self._reason.value
-        if (why := describe_failure(error)) is not None:
-            self._failed(why)
+        if (description := describe_failure(error)) is not None:
+            self._on_failure(description)
         super().connectionLost(reason)

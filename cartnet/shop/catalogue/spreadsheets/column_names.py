@@ -29,7 +29,7 @@ Field = Literal[
 
 FIELDS: Final[tuple[Field, ...]] = get_args(Field)
 
-_NAMES: Final = {
+_TITLES_BY_ROLE: Final = {
     "id": "id|product id|item id|item number|listing id",
     "sku": "variant sku|sku|article number|article no|article nr|item no|item code"
     "|product code|product number|part number|internal reference|custom label"
@@ -133,33 +133,33 @@ _TITLE_CHARACTERS_MAX: Final = 200
 """Only this much of a title is compared, since no known title is longer."""
 
 _BRACKETS: Final = re.compile(r"[(\[][^()\[\]]*[)\]]")
-_SIGNS: Final = re.compile(r"[\W_]+")
+_PUNCTUATION: Final = re.compile(r"[\W_]+")
 _CURRENCY: Final = re.compile(r" (in )?(eur|euro|chf|usd|gbp|pln|sek|dkk|nok|czk|huf)$")
 _ANY_CURRENCY: Final = re.compile(rf" (in )?({'|'.join(sorted(CODES)).lower()})$")
 
 
-def plain(title: str) -> str:
+def normalise_title(title: str) -> str:
     """Normalise a column title for comparison."""
     letters = unicodedata.normalize("NFKD", title[:_TITLE_CHARACTERS_MAX].casefold())
     kept = "".join(each for each in letters if not unicodedata.combining(each))
-    return _SIGNS.sub(" ", kept).strip()
+    return _PUNCTUATION.sub(" ", kept).strip()
 
 
-def _bare(title: str) -> str:
+def _normalise_without_brackets(title: str) -> str:
     """Normalise a column title, dropping any text in brackets."""
-    return plain(_BRACKETS.sub(" ", unicodedata.normalize("NFKC", title)))
+    return normalise_title(_BRACKETS.sub(" ", unicodedata.normalize("NFKC", title)))
 
 
 _ROLES: Final = {
-    plain(name): (role, rank)
-    for role, names in _NAMES.items()
+    normalise_title(name): (role, rank)
+    for role, names in _TITLES_BY_ROLE.items()
     for rank, name in enumerate(names.split("|"))
 }
 
 
 def role_of(title: str) -> tuple[str, int] | None:
     """Return the role of a column title and its rank in that role's list, or None."""
-    whole, bare = plain(title), _bare(title)
+    whole, bare = normalise_title(title), _normalise_without_brackets(title)
     for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
         if name in _ROLES:
             return _ROLES[name]
@@ -170,11 +170,11 @@ def role_of(title: str) -> tuple[str, int] | None:
     return ("stock", 99) if whole.startswith("current quantity ") else None
 
 
-def is_known(title: object) -> bool:
+def is_known_title(title: object) -> bool:
     """Return whether a cell holds a known column title."""
     return isinstance(title, str) and role_of(title) is not None
 
 
 def spellings(titles: list[str]) -> set[str]:
     """Return the normalised titles, both with and without their bracketed parts."""
-    return {*map(plain, titles), *map(_bare, titles)}
+    return {*map(normalise_title, titles), *map(_normalise_without_brackets, titles)}

@@ -26,7 +26,7 @@ _ALSO_WORDS: Final = frozenset("ALL BOB CUP GEL MAD MOP PEN RUB TOP TRY".split()
 They count only when written in capitals within otherwise mixed-case text.
 """
 
-_SIGNS: Final = {
+_SYMBOLS: Final = {
     "€": "EUR",
     "EURO": "EUR",
     "£": "GBP EGP FKP GIP LBP SDG SHP SSP SYP",
@@ -54,9 +54,9 @@ def currency_in(text: str) -> str | None:
         stands_out = token == code and has_lower_case
         if code in CODES and (code not in _ALSO_WORDS or stands_out):
             return code
-    return next((token for token in tokens if token.upper() in _SIGNS), None)
+    return next((token for token in tokens if token.upper() in _SYMBOLS), None)
 
 
 def can_mean(label: str | None, currency: str | None) -> bool:
     """Return whether a result of :func:`currency_in` can stand for an ISO code."""
-    return label is not None and currency in _SIGNS.get(label.upper(), label).split()
+    return label is not None and currency in _SYMBOLS.get(label.upper(), label).split()

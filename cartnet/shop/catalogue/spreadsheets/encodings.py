@@ -8,10 +8,10 @@ from typing import Final
 
 from charset_normalizer import from_bytes
 
-from cartnet.base.limits import IMPORT_GUESSED_BYTES_MAX
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.base.limits import IMPORT_ENCODING_SAMPLE_BYTES
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 
-_MARKS: Final = (
+_BYTE_ORDER_MARKS: Final = (
     (codecs.BOM_UTF8, "utf-8"),
     (codecs.BOM_UTF32_LE, "utf-32-le"),
     (codecs.BOM_UTF32_BE, "utf-32-be"),
@@ -20,7 +20,7 @@ _MARKS: Final = (
 )
 """Byte order marks. UTF-32 comes first, because its mark starts with UTF-16's."""
 
-_NAMES: Final = {
+_DISPLAY_NAMES: Final = {
     "utf-8": "UTF-8",
     "utf-16-le": "UTF-16",
     "utf-16-be": "UTF-16",
@@ -49,7 +49,7 @@ _WESTERN_WORDS: Final = re.compile(
 _TURKISH_WORDS: Final = re.compile(
     rf"(?!.*[^\W\d_\x00-\x7f]{{4}})[\x00-\x7f{_TURKISH}]*", re.DOTALL
 )
-_LIKELY: Final = (
+_COMMON_ENCODINGS: Final = (
     ("cp1252", _WESTERN_WORDS),
     ("mac_roman", _WESTERN_WORDS),
     ("cp850", _WESTERN_WORDS),
@@ -61,46 +61,46 @@ A price list has too few non-ASCII letters for statistical detection. But decodi
 with the wrong code page gives characters that these languages do not use.
 """
 
-_OTHERS: Final = [
+_OTHER_ENCODINGS: Final = [
     *("cp1250", "cp1251", "cp1253", "cp1255", "cp1256", "cp1257", "cp1258", "cp874"),
     *("cp932", "gb18030", "big5", "cp949", "cp1252"),
 ]
 
 
-def text_of(data: bytes) -> tuple[str, str]:
+def decode_text(data: bytes) -> tuple[str, str]:
     """Decode a file, and return its text and the display name of its encoding.
 
     :raises UnreadableFile: if the file is not text.
     """
-    for mark, encoding in _MARKS:
+    for mark, encoding in _BYTE_ORDER_MARKS:
         if data.startswith(mark):
-            return _decoded(data[len(mark) :], encoding)
-    if (wide := _wide(data)) is not None:
-        return _decoded(data, wide)
+            return _decode(data[len(mark) :], encoding)
+    if (utf16 := _detect_utf16(data)) is not None:
+        return _decode(data, utf16)
     data = data.replace(b"\0", b"")
     try:
-        return data.decode(), _NAMES["utf-8"]
+        return data.decode(), _DISPLAY_NAMES["utf-8"]
     except UnicodeDecodeError:
-        return _decoded(data, _guessed(data))
+        return _decode(data, _guess_encoding(data))
 
 
-def _decoded(data: bytes, encoding: str) -> tuple[str, str]:
-    name = _NAMES.get(encoding, encoding.upper())
+def _decode(data: bytes, encoding: str) -> tuple[str, str]:
+    name = _DISPLAY_NAMES.get(encoding, encoding.upper())
     if re.fullmatch(r"cp125\d", encoding):
         name = f"Windows-{encoding[2:]}"
     try:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
-        raise Unreadable(
+        raise UnreadableFile(
             f"its text is not the {name} that it seems to be, from byte"
             f" {error.start + 1} on: save it again as UTF-8"
         ) from None
     return text.removeprefix("\ufeff").replace("\0", ""), name
 
 
-def _wide(data: bytes) -> str | None:
+def _detect_utf16(data: bytes) -> str | None:
     """Detect UTF-16 without a byte order mark, from its alternating zero bytes."""
-    head = data[:IMPORT_GUESSED_BYTES_MAX]
+    head = data[:IMPORT_ENCODING_SAMPLE_BYTES]
     pairs = len(head) // 2
     if pairs and head[1::2].count(0) > 0.6 * pairs > 10 * head[::2].count(0):
         return "utf-16-le"
@@ -109,19 +109,19 @@ def _wide(data: bytes) -> str | None:
     return None
 
 
-def _guessed(data: bytes) -> str:
+def _guess_encoding(data: bytes) -> str:
     """Guess a legacy encoding from the lines that contain non-ASCII bytes."""
-    telling = b""
+    sample = b""
     for line in data.splitlines(keepends=True):
-        if not line.isascii() and len(telling) < IMPORT_GUESSED_BYTES_MAX:
-            telling += line
-    for encoding, words in _LIKELY:
+        if not line.isascii() and len(sample) < IMPORT_ENCODING_SAMPLE_BYTES:
+            sample += line
+    for encoding, words in _COMMON_ENCODINGS:
         try:
-            if words.fullmatch(telling.decode(encoding)):
+            if words.fullmatch(sample.decode(encoding)):
                 return encoding
         except UnicodeDecodeError:
             continue
-    found = from_bytes(telling, cp_isolation=_OTHERS).best()
-    if found is None:
-        raise Unreadable("it is neither text nor a workbook")
-    return found.encoding
+    best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()
+    if best is None:
+        raise UnreadableFile("it is neither text nor a workbook")
+    return best.encoding

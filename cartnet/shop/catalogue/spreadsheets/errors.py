@@ -3,5 +3,5 @@
 from __future__ import annotations
 
 
-class Unreadable(Exception):
+class UnreadableFile(Exception):
     """The file cannot be read as a catalogue. The message explains why to the user."""

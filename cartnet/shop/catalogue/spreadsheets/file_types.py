@@ -13,13 +13,13 @@ from cartnet.base.limits import (
     IMPORT_CELL_CHARACTERS_MAX,
     IMPORT_COLUMNS_MAX,
     IMPORT_FILE_BYTES_MAX,
-    IMPORT_HEAD_ROWS_MAX,
+    IMPORT_HEADER_ROWS_MAX,
     IMPORT_ROWS_MAX,
 )
-from cartnet.shop.catalogue.spreadsheets.column_names import is_known
-from cartnet.shop.catalogue.spreadsheets.encodings import text_of
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
-from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, sheets_of
+from cartnet.shop.catalogue.spreadsheets.column_names import is_known_title
+from cartnet.shop.catalogue.spreadsheets.encodings import decode_text
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, read_workbook
 
 Cell = str | Decimal
 """A cell is a Decimal only if the file itself stores it as a number."""
@@ -30,7 +30,7 @@ SEPARATORS: Final = {",": "commas", ";": "semicolons", "\t": "tabs", "|": "bars"
 
 
 @dataclass(frozen=True)
-class Table:
+class Sheet:
     """One table: a CSV file, or a sheet of a workbook.
 
     :ivar format: a description of the format, for the report.
@@ -43,49 +43,51 @@ class Table:
     rows: Iterator[tuple[int, Row]]
 
 
-def tables_of(data: bytes) -> Iterator[Table]:
+def read_sheets(data: bytes) -> Iterator[Sheet]:
     """Yield each sheet of a workbook, or the single table of a CSV file.
 
     :raises UnreadableFile: if the file cannot be read. Iterating over the rows may
         raise it too.
     """
     if len(data) > IMPORT_FILE_BYTES_MAX:
-        raise Unreadable(f"expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB")
+        raise UnreadableFile(f"expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB")
     if not data.strip(b"\0 \r\n\t"):
-        raise Unreadable("it is empty")
+        raise UnreadableFile("it is empty")
     if is_workbook(data):
-        for name, rows in sheets_of(data):
-            yield Table(f"workbook, sheet {name}", None, _bounded(rows))
+        for name, rows in read_workbook(data):
+            yield Sheet(f"workbook, sheet {name}", None, _check_limits(rows))
         return
-    text, encoding = text_of(data)
+    text, encoding = decode_text(data)
     if text.lstrip()[:1] == "<":
-        raise Unreadable("it is a web page, not a table: save it as CSV or a workbook")
+        raise UnreadableFile(
+            "it is a web page, not a table: save it as CSV or a workbook"
+        )
     first, _, rest = text.partition("\n")
     skipped = 0
     if first.strip().lower().startswith("sep=") and len(first.strip()) <= 5:
         # A first line such as "sep=;" sets the separator, as it does in Excel.
         separator, text, skipped = first.strip("\r\n ")[4:] or "\t", rest, 1
     else:
-        separator = _separator(text)
+        separator = _detect_separator(text)
     kind = SEPARATORS.get(separator, repr(separator))
-    rows = enumerate(_records(text, separator), 1 + skipped)
-    yield Table(f"CSV with {kind}", encoding, _bounded(rows))
+    rows = enumerate(_read_csv(text, separator), 1 + skipped)
+    yield Sheet(f"CSV with {kind}", encoding, _check_limits(rows))
 
 
-def _separator(text: str) -> str:
+def _detect_separator(text: str) -> str:
     """Pick the separator that gives the most known titles, or else the most cells."""
-    best, most = ",", (0, 0)
+    best, best_score = ",", (0, 0)
     head = io.StringIO(text[:IMPORT_CELL_CHARACTERS_MAX], newline="")
-    lines = [line for _, line in zip(range(IMPORT_HEAD_ROWS_MAX), head, strict=False)]
+    lines = [line for _, line in zip(range(IMPORT_HEADER_ROWS_MAX), head, strict=False)]
     for separator in SEPARATORS:
         for cells in csv.reader(lines, delimiter=separator, skipinitialspace=True):
-            found = (sum(map(is_known, cells)), len(cells))
-            if found > most:
-                best, most = separator, found
+            score = (sum(map(is_known_title, cells)), len(cells))
+            if score > best_score:
+                best, best_score = separator, score
     return best
 
 
-def _records(text: str, separator: str) -> Iterator[list[str]]:
+def _read_csv(text: str, separator: str) -> Iterator[list[str]]:
     lines = io.StringIO(text, newline="")
     reader = csv.reader(lines, delimiter=separator, skipinitialspace=True, strict=True)
     number = 0
@@ -94,32 +96,32 @@ def _records(text: str, separator: str) -> Iterator[list[str]]:
         try:
             cells = next(reader, None)
         except csv.Error as error:
-            raise Unreadable(f"row {number}: {_why(error)}") from None
+            raise UnreadableFile(f"row {number}: {_explain_csv_error(error)}") from None
         if cells is None:
             return
         yield cells
 
 
-def _why(error: csv.Error) -> str:
-    said = str(error)
-    if "unexpected end" in said or "field larger" in said:
+def _explain_csv_error(error: csv.Error) -> str:
+    message = str(error)
+    if "unexpected end" in message or "field larger" in message:
         return "a quotation mark opens a cell that does not end"
-    if "expected after" in said:
+    if "expected after" in message:
         return 'a quotation mark within a quoted cell has to be doubled: "5"" pipe"'
-    return said
+    return message
 
 
-def _bounded(rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
+def _check_limits(rows: Iterator[tuple[int, Row]]) -> Iterator[tuple[int, Row]]:
     for number, row in rows:
         if number > IMPORT_ROWS_MAX:
-            raise Unreadable(f"expected at most {IMPORT_ROWS_MAX} rows")
+            raise UnreadableFile(f"expected at most {IMPORT_ROWS_MAX} rows")
         if len(row) > IMPORT_COLUMNS_MAX:
-            raise Unreadable(
+            raise UnreadableFile(
                 f"row {number}: expected at most {IMPORT_COLUMNS_MAX} columns"
             )
         for cell in row:
             if isinstance(cell, str) and len(cell) > IMPORT_CELL_CHARACTERS_MAX:
-                raise Unreadable(
+                raise UnreadableFile(
                     f"row {number}: expected at most {IMPORT_CELL_CHARACTERS_MAX}"
                     " characters in a cell"
                 )

@@ -9,17 +9,17 @@ from decimal import Decimal
 from itertools import chain, islice
 from typing import Final
 
-from cartnet.base.limits import IMPORT_HEAD_ROWS_MAX
+from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.column_names import (
     FIELD_OF,
     FIELDS,
     Field,
-    plain,
+    normalise_title,
     role_of,
     spellings,
 )
 from cartnet.shop.catalogue.spreadsheets.currencies import can_mean, currency_in
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.file_types import Row
 from cartnet.shop.catalogue.spreadsheets.platforms import Platform, recognise
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
@@ -31,12 +31,12 @@ _PLATFORM_RANK: Final = 1_000
 
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
-_NAMED: Final = ("id", "sku", "handle", "name")
+_IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
 """A header needs one of these roles, so that each row's item can be identified."""
 
 
 @dataclass(frozen=True)
-class Head:
+class Header:
     """The header row, and the meaning of its columns.
 
     :ivar cells: all cells of the row.
@@ -49,7 +49,7 @@ class Head:
 
     row: int
     cells: Row
-    places: Mapping[str, int]
+    positions: Mapping[str, int]
     titles: Mapping[str, str]
     left_out: tuple[str, ...]
     platform: Platform
@@ -61,12 +61,12 @@ class Head:
         return self.platform.name
 
     @property
-    def is_own(self) -> bool:
+    def is_own_export(self) -> bool:
         """Whether cartnet exported the file, so that its cells are taken literally."""
         return self.source == "cartnet"
 
 
-def columns_of(text: str) -> dict[Field, str]:
+def parse_column_map(text: str) -> dict[Field, str]:
     """Parse a column mapping such as ``name=Titel,price=VK``.
 
     An empty title means that the field is not imported.
@@ -75,135 +75,147 @@ def columns_of(text: str) -> dict[Field, str]:
     """
     found = list(_FIELD.finditer(text))
     if not found or found[0].start() != 0:
-        raise Unreadable(
+        raise UnreadableFile(
             f"columns: expected such as name=Titel,price=VK, not {quoted(text)};"
             f" there are: {', '.join(FIELDS)}"
         )
     ends = [*(each.start() for each in found[1:]), len(text)]
-    wanted: dict[Field, str] = {}
+    column_map: dict[Field, str] = {}
     for each, end in zip(found, ends, strict=True):
         name = next(name for name in FIELDS if name == each[1])
-        wanted[name] = text[each.end() : end].strip()
-    return wanted
+        column_map[name] = text[each.end() : end].strip()
+    return column_map
 
 
-def find_head(
-    rows: Iterator[tuple[int, Row]], wanted: Mapping[Field, str], currency: str | None
-) -> tuple[Head | None, Iterator[tuple[int, Row]]]:
+def find_header(
+    rows: Iterator[tuple[int, Row]],
+    column_map: Mapping[Field, str],
+    currency: str | None,
+) -> tuple[Header | None, Iterator[tuple[int, Row]]]:
     """Find the header among the first rows, and return it with the rows below it.
 
     :param column_map: the titles that the user has chosen for some fields.
     :param currency: the shop's ISO 4217 code, which selects among price columns.
     :raises UnreadableFile: if a column in ``column_map`` does not exist.
     """
-    top = list(islice(rows, IMPORT_HEAD_ROWS_MAX))
-    best, most = None, 1
+    top = list(islice(rows, IMPORT_HEADER_ROWS_MAX))
+    best, most_columns = None, 1
     for number, row in top:
-        head = _head(number, row, wanted, currency)
-        if len(head.places) > most and any(name in head.places for name in _NAMED):
-            best, most = head, len(head.places)
+        header = _parse_header(number, row, column_map, currency)
+        if len(header.positions) > most_columns and any(
+            name in header.positions for name in _IDENTIFYING_ROLES
+        ):
+            best, most_columns = header, len(header.positions)
     if best is None:
         return None, chain(top, rows)
-    for name, title in wanted.items():
+    for name, title in column_map.items():
         used = (each for role, each in best.titles.items() if FIELD_OF[role] == name)
-        if title and not any(_same(title, each) for each in used):
-            there = ", ".join([*best.titles.values(), *best.left_out])
-            raise Unreadable(f"there is no column {quoted(title)}; there are: {there}")
+        if title and not any(_is_same_title(title, each) for each in used):
+            available = ", ".join([*best.titles.values(), *best.left_out])
+            raise UnreadableFile(
+                f"there is no column {quoted(title)}; there are: {available}"
+            )
     return best, chain((each for each in top if each[0] > best.row), rows)
 
 
-def _head(
-    number: int, row: Row, wanted: Mapping[Field, str], currency: str | None
-) -> Head:
-    titles = ["" if isinstance(cell, Decimal) else _title(cell) for cell in row]
+def _parse_header(
+    number: int, row: Row, column_map: Mapping[Field, str], currency: str | None
+) -> Header:
+    titles = ["" if isinstance(cell, Decimal) else _clean_title(cell) for cell in row]
     roles = [role_of(title) for title in titles]
     # Ignoring the visibility columns does not change where the file comes from.
-    overrides = dict(wanted)
+    overrides = dict(column_map)
     overrides.pop("hidden", None)
     platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
-    for place, title in enumerate(titles):
+    for position, title in enumerate(titles):
         for role, pattern in platform.columns.items():
-            known = roles[place]
+            known = roles[position]
             is_new = known is None or known[0] != role
-            if is_new and re.fullmatch(pattern, plain(title)):
-                roles[place] = role, _PLATFORM_RANK
-    candidates = _candidates(titles, roles, wanted)
-    places = {
-        role: _price_place(ranks, titles, currency) if role == "price" else _best(ranks)
+            if is_new and re.fullmatch(pattern, normalise_title(title)):
+                roles[position] = role, _PLATFORM_RANK
+    candidates = _candidates(titles, roles, column_map)
+    positions = {
+        role: _price_position(ranks, titles, currency)
+        if role == "price"
+        else _best_position(ranks)
         for role, ranks in candidates.items()
     }
-    _tidy(places, titles, platform)
-    used = set(places.values())
+    _apply_platform_rules(positions, titles, platform)
+    used = set(positions.values())
     unused = (title for at, title in enumerate(titles) if title and at not in used)
-    return Head(
+    return Header(
         number,
         tuple(row),
-        places,
-        {role: titles[place] for role, place in places.items()},
+        positions,
+        {role: titles[position] for role, position in positions.items()},
         tuple(title[:_TITLE_CHARACTERS_SHOWN] for title in unused),
         platform,
-        tuple(titles[place] for place in candidates.get("price", ())),
+        tuple(titles[position] for position in candidates.get("price", ())),
     )
 
 
 def _candidates(
-    titles: list[str], roles: list[tuple[str, int] | None], wanted: Mapping[Field, str]
+    titles: list[str],
+    roles: list[tuple[str, int] | None],
+    column_map: Mapping[Field, str],
 ) -> dict[str, dict[int, int]]:
     """Return, for each role, the rank of every candidate column by its position."""
     candidates: dict[str, dict[int, int]] = {}
-    for place, (title, known) in enumerate(zip(titles, roles, strict=True)):
+    for position, (title, known) in enumerate(zip(titles, roles, strict=True)):
         found = known
         # A currency column also applies to a price column that the owner has named.
-        if found and found[0] != "currency" and FIELD_OF[found[0]] in wanted:
+        if found and found[0] != "currency" and FIELD_OF[found[0]] in column_map:
             found = None
-        for name, each in wanted.items():
-            if _same(each, title):
+        for name, each in column_map.items():
+            if _is_same_title(each, title):
                 # Naming a column such as Visible must not invert its meaning.
                 keeps_role = known and name == FIELD_OF[known[0]] == "hidden"
                 found = known if keeps_role else (name, 0)
         if found is not None:
-            candidates.setdefault(found[0], {})[place] = found[1]
+            candidates.setdefault(found[0], {})[position] = found[1]
     return candidates
 
 
-def _best(ranks: Mapping[int, int]) -> int:
+def _best_position(ranks: Mapping[int, int]) -> int:
     """Return the position with the lowest rank, or the last one if there is a tie."""
-    return min(ranks, key=lambda place: (ranks[place], -place))
+    return min(ranks, key=lambda position: (ranks[position], -position))
 
 
-def _price_place(
+def _price_position(
     ranks: Mapping[int, int], titles: list[str], currency: str | None
 ) -> int:
     """Choose the price column, preferring one in the shop's currency."""
-    labels = {place: currency_in(titles[place]) for place in ranks}
+    labels = {position: currency_in(titles[position]) for position in ranks}
     matching = {at: ranks[at] for at in ranks if can_mean(labels[at], currency)}
     lowest = min(ranks.values())
     # "Price" beats "List price EUR" and "Price USD", but not "Price EUR".
     unlabelled = {at: lowest for at in ranks if ranks[at] == lowest and not labels[at]}
     if lowest in matching.values():
-        return _best(matching)
-    return _best(unlabelled or matching or ranks)
+        return _best_position(matching)
+    return _best_position(unlabelled or matching or ranks)
 
 
-def _tidy(places: dict[str, int], titles: list[str], platform: Platform) -> None:
+def _apply_platform_rules(
+    positions: dict[str, int], titles: list[str], platform: Platform
+) -> None:
     """Drop or reassign the columns that mean something else on this platform."""
-    own = {titles[at].lower() for at in places.values()}
-    if platform.prefers_id and {"id", "name", "price"} <= own:
-        places.pop("sku", None)
-    kind = places.pop("type", None)
+    used_titles = {titles[at].lower() for at in positions.values()}
+    if platform.prefers_id and {"id", "name", "price"} <= used_titles:
+        positions.pop("sku", None)
+    kind = positions.pop("type", None)
     if kind is not None and platform.type_role is not None:
-        places[platform.type_role] = kind
+        positions[platform.type_role] = kind
     if platform.parent_link != "reference":
-        places.pop("parent", None)
-    if "group" not in own:
-        places.pop("group", None)
-    if "price" not in places:
-        places.pop("currency", None)
+        positions.pop("parent", None)
+    if "group" not in used_titles:
+        positions.pop("group", None)
+    if "price" not in positions:
+        positions.pop("currency", None)
 
 
-def _title(cell: str) -> str:
+def _clean_title(cell: str) -> str:
     return one_line(cell.replace("\ufeff", ""))
 
 
-def _same(wanted: str, title: str) -> bool:
-    return bool(wanted) and wanted.casefold() == title.casefold()
+def _is_same_title(chosen: str, title: str) -> bool:
+    return bool(chosen) and chosen.casefold() == title.casefold()

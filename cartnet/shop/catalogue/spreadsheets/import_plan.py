@@ -9,15 +9,16 @@ from urllib.parse import urlsplit
 
 import msgspec
 
+from cartnet.base.currencies import format_amount
 from cartnet.base.limits import (
     IMPORT_PART_BYTES_MAX,
-    IMPORT_PART_SIGNS_MAX,
+    IMPORT_PART_DELIMITERS_MAX,
     IMPORT_SHOWN_ITEMS_MAX,
     STAGED_ITEMS_MAX,
 )
-from cartnet.config.shop import rate_of
+from cartnet.config.shop import parse_tax_rate
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
-from cartnet.shop.catalogue.spreadsheets.reader import Reading
+from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
 from cartnet.shop.catalogue.spreadsheets.report import (
     Notice,
     Outcome,
@@ -26,16 +27,15 @@ from cartnet.shop.catalogue.spreadsheets.report import (
 )
 from cartnet.shop.machines.inventory_commands import StagedItem
 from cartnet.shop.machines.results import DescribedItem, Imported
-from cartnet.shop.pricing.currencies import written
 
 _FIELDS: Final = tuple(name for name in StagedItem.__struct_fields__ if name != "item")
-_SIGNS: Final = b'",[]{}'
+_JSON_PUNCTUATION: Final = b'",[]{}'
 
 _encode = msgspec.json.Encoder().encode
 
 
 @dataclass
-class Plan:
+class ImportPlan:
     """The changes that importing a file would make.
 
     :ivar items: the items to send, or none if the file has errors.
@@ -45,52 +45,52 @@ class Plan:
         replaces them.
     """
 
-    reading: Reading
+    parsed: ParsedFile
     items: list[StagedItem]
     outcomes: list[Outcome]
     unstocked: list[str]
     is_first: bool = False
 
-    def parts(self) -> Iterator[tuple[StagedItem, ...]]:
+    def batches(self) -> Iterator[tuple[StagedItem, ...]]:
         """Yield the items in batches that each fit within the limits of one request."""
-        part: list[StagedItem] = []
-        length = signs = 0
+        batch: list[StagedItem] = []
+        length = punctuation = 0
         for item in self.items:
             line = _encode(item)
-            item_signs = sum(line.count(sign) for sign in _SIGNS)
+            item_punctuation = sum(line.count(sign) for sign in _JSON_PUNCTUATION)
             full = length + len(line) > IMPORT_PART_BYTES_MAX
-            full |= signs + item_signs > IMPORT_PART_SIGNS_MAX
-            if part and (full or len(part) == STAGED_ITEMS_MAX):
-                yield tuple(part)
-                part, length, signs = [], 0, 0
-            part.append(item)
+            full |= punctuation + item_punctuation > IMPORT_PART_DELIMITERS_MAX
+            if batch and (full or len(batch) == STAGED_ITEMS_MAX):
+                yield tuple(batch)
+                batch, length, punctuation = [], 0, 0
+            batch.append(item)
             length += len(line) + 1
-            signs += item_signs + 1
-        if part:
-            yield tuple(part)
+            punctuation += item_punctuation + 1
+        if batch:
+            yield tuple(batch)
 
     def report(
         self, name: str, outcome: Imported | None = None, *, imported: bool = False
     ) -> Report:
         """Build the report for the file ``name``, after a real import or a dry run."""
-        reading = self.reading
-        notices = reading.notices
+        parsed = self.parsed
+        notices = parsed.notices
         if self.unstocked:
-            notices = [*notices, _empty(self.unstocked)]
+            notices = [*notices, _no_stock_notice(self.unstocked)]
         hosts = {urlsplit(item.picture).netloc for item in self.items if item.picture}
         if hosts := hosts - {""}:
-            notices = [*notices, _elsewhere(sorted(hosts))]
+            notices = [*notices, _external_pictures_notice(sorted(hosts))]
         report = Report(
             name,
-            reading.table.format,
-            reading.table.encoding,
-            reading.head.source,
-            reading.columns,
-            reading.head.left_out,
-            tuple(reading.left_out.first),
-            reading.left_out.count,
-            tuple(reading.errors.first),
-            reading.errors.count,
+            parsed.sheet.format,
+            parsed.sheet.encoding,
+            parsed.header.source,
+            parsed.columns,
+            parsed.header.left_out,
+            tuple(parsed.left_out.first),
+            parsed.left_out.count,
+            tuple(parsed.errors.first),
+            parsed.errors.count,
             tuple(notices),
         )
         if outcome is None:
@@ -106,22 +106,25 @@ class Plan:
         )
 
 
-def plan(
-    reading: Reading, known: Iterable[DescribedItem], stock: int | None, decimals: int
-) -> Plan:
+def plan_import(
+    parsed: ParsedFile,
+    existing: Iterable[DescribedItem],
+    stock: int | None,
+    decimals: int,
+) -> ImportPlan:
     """Compare a file with the existing items, adding any errors to ``parsed``.
 
     :param stock: the default stock for new items that have none in the file.
     """
-    before = {item.id: item for item in known}
-    planned = Plan(reading, [], [], [], _are_demo(before))
-    for row, item in reading.items.items():
+    before = {item.id: item for item in existing}
+    planned = ImportPlan(parsed, [], [], [], _are_demo(before))
+    for row, item in parsed.items.items():
         old = before.get(item.item)
         if old is None:
             if not item.name or item.price is None:
-                lacking = "price" if item.name else "name"
-                new = f"{item.item} is new, and needs a {lacking}"
-                reading.error(row, "item", new)
+                missing = "price" if item.name else "name"
+                new = f"{item.item} is new, and needs a {missing}"
+                parsed.add_error(row, "item", new)
                 continue
             if item.stock is None:
                 item = msgspec.structs.replace(item, stock=stock or 0)
@@ -130,7 +133,7 @@ def plan(
         else:
             # Send only the fields that differ. The others, such as the stock, may
             # change before the import is applied, and must not be overwritten.
-            changes = {name: getattr(item, name) for name in _differing(old, item)}
+            changes = {name: getattr(item, name) for name in _changed_fields(old, item)}
             item = StagedItem(item.item, **changes)
             if not changes:
                 planned.items.append(item)  # Mention it, so that it is not removed.
@@ -138,58 +141,58 @@ def plan(
         planned.items.append(item)
         if len(planned.outcomes) < IMPORT_SHOWN_ITEMS_MAX:
             planned.outcomes.append(_outcome(old, item, decimals))
-    if reading.errors.count:
+    if parsed.errors.count:
         planned.items.clear()
     planned.is_first &= all(item.item not in before for item in planned.items)
     return planned
 
 
-def _are_demo(known: Mapping[str, DescribedItem]) -> bool:
+def _are_demo(existing: Mapping[str, DescribedItem]) -> bool:
     """Return whether these are exactly the demo items, ignoring their stock."""
-    found = {(item.id, item.name, item.price) for item in known.values()}
+    found = {(item.id, item.name, item.price) for item in existing.values()}
     return found == {(item.id, item.name, item.price) for item in INITIAL_ITEMS}
 
 
-def _differing(old: DescribedItem, new: StagedItem) -> Iterator[str]:
+def _changed_fields(old: DescribedItem, new: StagedItem) -> Iterator[str]:
     """Yield the names of the fields that differ, treating empty as missing."""
     for name in _FIELDS:
-        wanted, there = getattr(new, name), getattr(old, name)
-        if wanted is None or (wanted or None) == (there or None):
+        wanted, current = getattr(new, name), getattr(old, name)
+        if wanted is None or (wanted or None) == (current or None):
             continue
         if (
             name != "tax"
-            or not there
+            or not current
             or not wanted
-            or rate_of(there) != rate_of(wanted)
+            or parse_tax_rate(current) != parse_tax_rate(wanted)
         ):
             yield name
 
 
 def _outcome(old: DescribedItem | None, new: StagedItem, decimals: int) -> Outcome:
-    def now(name: str) -> object:
+    def final_value(name: str) -> object:
         given = getattr(new, name)
         return given if given is not None or old is None else getattr(old, name)
 
-    price = now("price")
+    price = final_value("price")
     assert isinstance(price, int), "a new one has a price"
     return Outcome(
         new.item,
-        str(now("name")),
-        written(price, decimals),
-        int(str(now("stock"))),
+        str(final_value("name")),
+        format_amount(price, decimals),
+        int(str(final_value("stock"))),
         "changed" if old is not None else "added",
-        hidden=bool(now("hidden")),
+        hidden=bool(final_value("hidden")),
     )
 
 
-def _elsewhere(hosts: list[str]) -> Notice:
+def _external_pictures_notice(hosts: list[str]) -> Notice:
     return Notice(
         f"pictures will be loaded from {', '.join(hosts)}, and go when that does:"
         " upload them to keep them"
     )
 
 
-def _empty(items: list[str]) -> Notice:
+def _no_stock_notice(items: list[str]) -> Notice:
     return Notice(
         f"new, and with a stock of 0, since the file names none: {abbreviate(items)}",
         {"stock": "N"},

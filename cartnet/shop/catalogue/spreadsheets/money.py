@@ -9,11 +9,11 @@ from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
 from typing import Final, Literal
 
+from cartnet.base.currencies import format_amount
 from cartnet.base.limits import PRICE_MAX
 from cartnet.shop.catalogue.spreadsheets.text import quoted
-from cartnet.shop.pricing.currencies import written
 
-Whole = Literal["whole", "cents"]
+IntegerUnit = Literal["whole", "cents"]
 """The meaning of an integer in a price column: 50 is either 50.00 or 0.50."""
 
 _SPACES: Final = re.compile(r"(?<=\d)[\s'’`´_٬](?=\d{3}(?!\d))")
@@ -21,16 +21,16 @@ _FIGURE: Final = re.compile(r"\d(?:[\d.,]*\d)?|[.,]\d+")
 _GROUPS: Final = re.compile(r"\d{1,3}([.,])(?:\d{2,3}\1)*\d{3}|\d+")
 """Digits grouped by thousands, including the Indian style 1,00,000."""
 
-_MARKS: Final = frozenset(
+_CURRENCY_WORDS: Final = frozenset(
     "kr kč zł fr sfr rs rp ft lei лв руб р din rm tl r nt hk a us c s eur euro".split()
 )
 _DIGITS_MAX: Final = 18
-_SHORTENED: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d+", re.IGNORECASE)
+_SCIENTIFIC: Final = re.compile(r"\d+([.,]\d+)?E[+-]?\d+", re.IGNORECASE)
 """Scientific notation, which a spreadsheet uses when a column is too narrow."""
 
 
 @dataclass(frozen=True)
-class Number:
+class ParsedNumber:
     """A number parsed from a cell.
 
     :ivar is_money: whether it has a separator, a fraction or a currency.
@@ -42,12 +42,12 @@ class Number:
 
     value: Decimal
     is_money: bool = False
-    is_sure: bool = False
+    is_unambiguous: bool = False
     decimal: str = ""
     thousands: str = ""
 
 
-def number_of(cell: str | Decimal, decimals: int = 2) -> Number:
+def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
     """Parse a number. A single separator before exactly three digits marks thousands.
 
     :param decimals: the decimal places of the shop's currency. If that is 3, such a
@@ -57,37 +57,39 @@ def number_of(cell: str | Decimal, decimals: int = 2) -> Number:
     if isinstance(cell, Decimal):
         if not cell.is_finite() or abs(cell) >= 10**_DIGITS_MAX:
             raise ValueError(f"{quoted(cell)} is too large")
-        broken = cell != cell.to_integral_value()
-        return Number(cell, is_money=broken, is_sure=broken)
-    text = _in_ascii(cell)
+        has_fraction = cell != cell.to_integral_value()
+        return ParsedNumber(cell, is_money=has_fraction, is_unambiguous=has_fraction)
+    text = _to_ascii(cell)
     bare = _SPACES.sub("", text)
-    if _SHORTENED.fullmatch(bare):
+    if _SCIENTIFIC.fullmatch(bare):
         exact = Decimal(bare.replace(",", "."))
         _, digits, exponent = exact.as_tuple()
         is_whole = int(exponent) in range(-_DIGITS_MAX, 1 - decimals)
         if is_whole and len(digits) <= _DIGITS_MAX:
-            return Number(exact, is_money=True, is_sure=True)
+            return ParsedNumber(exact, is_money=True, is_unambiguous=True)
         raise ValueError(
             f"{quoted(cell)} was shortened by a spreadsheet: give its column the format"
             " Number, and save it again"
         )
-    found = _FIGURE.search(bare)
-    if found is None or not _is_currency(bare[: found.start()], bare[found.end() :]):
+    match = _FIGURE.search(bare)
+    if match is None or not _is_currency(bare[: match.start()], bare[match.end() :]):
         raise ValueError(f"{quoted(cell)} is no number")
-    figure = found[0]
+    figure = match[0]
     if len(figure) > _DIGITS_MAX:
         raise ValueError(f"{quoted(cell)} is too large")
     grouped = bare != text
-    number, decimal, thousands = _separated(cell, figure, decimals, grouped=grouped)
-    if re.search(r"[-−(]\s*$", bare[: found.start()]) and number:
+    number, decimal, thousands = _parse_figure(cell, figure, decimals, grouped=grouped)
+    if re.search(r"[-−(]\s*$", bare[: match.start()]) and number:
         number = -number
     has_currency = len(bare) != len(figure)
     is_money = grouped or has_currency or not figure.isdigit()
-    is_sure = has_currency or (decimal != "" and len(figure.rpartition(decimal)[2]) > 1)
-    return Number(number, is_money, is_sure, decimal, thousands)
+    is_unambiguous = has_currency or (
+        decimal != "" and len(figure.rpartition(decimal)[2]) > 1
+    )
+    return ParsedNumber(number, is_money, is_unambiguous, decimal, thousands)
 
 
-def _separated(
+def _parse_figure(
     cell: str, figure: str, decimals: int, *, grouped: bool
 ) -> tuple[Decimal, str, str]:
     """Return a figure's value, its decimal separator and its thousands separator."""
@@ -115,7 +117,7 @@ def _separated(
     return Decimal(f"{digits or 0}.{fraction or 0}"), last, thousands
 
 
-def _in_ascii(text: str) -> str:
+def _to_ascii(text: str) -> str:
     """Convert the digits and separators of other scripts to ASCII."""
     text = unicodedata.normalize("NFKC", text).strip()
     if text.isascii():
@@ -134,13 +136,13 @@ def _is_currency(before: str, after: str) -> bool:
     words = re.findall(r"[^\W\d_]+", f"{before} {after}")
     signs = re.sub(r"[\w\s.]", "", f"{before}{after}")
     return all(
-        word.casefold() in _MARKS or (len(word) == 3 and word.isupper())
+        word.casefold() in _CURRENCY_WORDS or (len(word) == 3 and word.isupper())
         for word in words
     ) and all(unicodedata.category(each) == "Sc" or each in "-−()+" for each in signs)
 
 
 @dataclass(frozen=True)
-class Prices:
+class PriceColumn:
     """A parsed column of prices.
 
     :ivar amounts: the prices in minor units, by row.
@@ -153,30 +155,30 @@ class Prices:
 
     amounts: Mapping[int, int]
     errors: Mapping[int, str]
-    are_sure: bool
+    are_unambiguous: bool
     are_cents: bool
     rounded: int | None
     mixed: int | None
 
 
-def prices_of(
-    cells: Mapping[int, str | Decimal], decimals: int, wanted: Whole | None
-) -> Prices:
+def parse_prices(
+    cells: Mapping[int, str | Decimal], decimals: int, unit: IntegerUnit | None
+) -> PriceColumn:
     """Parse a column of prices, given by row.
 
     :param unit: the meaning of integers. If it is None, they are minor units unless
         some cell has a separator or a currency.
     """
-    numbers: dict[int, Number] = {}
+    numbers: dict[int, ParsedNumber] = {}
     errors: dict[int, str] = {}
     for row, cell in cells.items():
         try:
-            numbers[row] = number_of(cell, decimals)
+            numbers[row] = parse_number(cell, decimals)
         except ValueError as error:
             errors[row] = str(error)
     is_money = any(number.is_money for number in numbers.values())
-    are_sure = any(number.is_sure for number in numbers.values())
-    are_cents = wanted == "cents" or (wanted is None and not is_money)
+    are_unambiguous = any(number.is_unambiguous for number in numbers.values())
+    are_cents = unit == "cents" or (unit is None and not is_money)
     places = 0 if are_cents else decimals
     points = {number.decimal for number in numbers.values()} - {""}
     amounts: dict[int, int] = {}
@@ -188,7 +190,9 @@ def prices_of(
             # Round the results of formulas, which have more decimals than are
             # displayed.
             if places < 2 or number.value * 100 % 1 == 0:
-                errors[row] = f"{quoted(cells[row])} is no {_price(places, are_cents)}"
+                errors[row] = (
+                    f"{quoted(cells[row])} is no {_describe_price(places, are_cents)}"
+                )
                 continue
             rounded = rounded or row
         if number.thousands in points:
@@ -197,14 +201,14 @@ def prices_of(
             errors[row] = f"{quoted(cells[row])} is below zero"
             continue
         if amount > PRICE_MAX:
-            most = written(PRICE_MAX, decimals)
-            errors[row] = f"{quoted(cells[row])} is more than {most}"
+            maximum = format_amount(PRICE_MAX, decimals)
+            errors[row] = f"{quoted(cells[row])} is more than {maximum}"
             continue
         amounts[row] = int(amount)
-    return Prices(amounts, errors, are_sure, are_cents, rounded, mixed)
+    return PriceColumn(amounts, errors, are_unambiguous, are_cents, rounded, mixed)
 
 
-def _price(decimals: int, are_cents: bool) -> str:
+def _describe_price(decimals: int, are_cents: bool) -> str:
     if are_cents:
         return "whole number of the smallest unit"
     return f"price with {decimals} decimals, as this shop has them"

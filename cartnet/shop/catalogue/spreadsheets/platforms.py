@@ -1,8 +1,9 @@
 """The shop platforms whose exports are recognised, each described as data.
 
 Column names are written as
-:func:`cartnet.shop.catalogue.spreadsheets.column_names.plain` returns them. The roles
-of columns are those of :mod:`cartnet.shop.catalogue.spreadsheets.column_names`.
+:func:`cartnet.shop.catalogue.spreadsheets.column_names.normalise_title` returns them.
+The roles of columns are those of
+:mod:`cartnet.shop.catalogue.spreadsheets.column_names`.
 """
 
 from __future__ import annotations

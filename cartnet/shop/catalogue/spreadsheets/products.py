@@ -12,10 +12,10 @@ from typing import Final
 
 from cartnet.base.limits import ITEM_ID_CHARACTERS_MAX, ITEM_NAME_CHARACTERS_MAX
 from cartnet.shop.catalogue.spreadsheets.file_types import Cell, Row
-from cartnet.shop.catalogue.spreadsheets.headers import Head
-from cartnet.shop.catalogue.spreadsheets.text import one_line, typed
+from cartnet.shop.catalogue.spreadsheets.headers import Header
+from cartnet.shop.catalogue.spreadsheets.text import one_line, unescape_cell
 
-_PLAIN: Final = frozenset({"default title", "default", "regular"})
+_DEFAULT_OPTIONS: Final = frozenset({"default title", "default", "regular"})
 """The placeholder options that platforms give to products without variants."""
 
 _TOTALS: Final = frozenset(
@@ -29,7 +29,7 @@ _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
 
 
 @dataclass
-class Product:
+class ProductRow:
     """One row, completed with the values that it inherits from its parent row.
 
     :ivar texts: the text of each cell, by column role.
@@ -41,117 +41,119 @@ class Product:
     """
 
     row: int
-    said: dict[str, str]
+    texts: dict[str, str]
     price: Cell
     stock: Cell
     id: str = ""
     name: str = ""
     group: str = ""
     option: str = ""
-    why_not: str = ""
-    wrong: str = ""
+    skip_reason: str = ""
+    error: str = ""
     has_own_name: bool = False
 
     @property
     def reference_keys(self) -> list[str]:
         """The texts by which a WooCommerce variation can name this row as parent."""
-        number = self.said.get("id", "").removesuffix(".0")
-        return [key for key in (f"id:{number}", self.said.get("sku")) if key]
+        number = self.texts.get("id", "").removesuffix(".0")
+        return [key for key in (f"id:{number}", self.texts.get("sku")) if key]
 
 
-def kind_of(product: Product) -> str:
+def kind_of(product: ProductRow) -> str:
     """Return the kind of a row in lower case, such as ``variation``."""
-    return product.said.get("kind", "").split(",")[0].strip().lower()
+    return product.texts.get("kind", "").split(",")[0].strip().lower()
 
 
-class Products:
+class ProductParser:
     """Parses rows in order, remembering parent rows for the variants that follow."""
 
-    def __init__(self, head: Head) -> None:
-        self._head = head
-        self._heads: dict[str, dict[str, str]] = {}
+    def __init__(self, header: Header) -> None:
+        self._header = header
+        self._parents: dict[str, dict[str, str]] = {}
         self._groups: dict[str, str] = {}
 
-    def of(self, rows: Iterable[tuple[int, Row]]) -> Iterator[Product]:
+    def parse(self, rows: Iterable[tuple[int, Row]]) -> Iterator[ProductRow]:
         """Yield a product for each non-empty row, even a skipped or invalid one."""
-        columns = self._head.cells
+        columns = self._header.cells
         for number, row in rows:
-            if not any(_text(cell, exact=False) for cell in row):
+            if not any(_cell_text(cell, exact=False) for cell in row):
                 continue
-            product = _product(self._head, number, row)
+            product = _parse_row(self._header, number, row)
             if len(row) > len(columns) and any(row[len(columns) :]):
-                product.wrong = (
+                product.error = (
                     f"it has {len(row)} cells, and there are {len(columns)} columns: a"
                     " separator within a cell needs quotation marks around the cell"
                 )
             elif _filled_cells(product) == 1:
-                product.why_not = "nothing stands there but one cell"
+                product.skip_reason = "nothing stands there but one cell"
             elif _is_total(product):
-                product.why_not = "it is a total"
+                product.skip_reason = "it is a total"
             elif tuple(row) == tuple(columns):
-                product.why_not = "the names of the columns stand there again"
-            elif not self._head.is_own:
+                product.skip_reason = "the names of the columns stand there again"
+            elif not self._header.is_own_export:
                 self._complete(product)
             yield product
 
-    def _complete(self, product: Product) -> None:
+    def _complete(self, product: ProductRow) -> None:
         """Fill in the values that come from the parent row or from other columns."""
-        said, heads = product.said, self._heads
+        texts, parents = product.texts, self._parents
         options = [
-            one_line(said[name])
+            one_line(texts[name])
             for name in ("option", "option 1", "option 2", "option 3")
-            if said.get(name) and said[name].casefold() not in _PLAIN
+            if texts.get(name) and texts[name].casefold() not in _DEFAULT_OPTIONS
         ]
-        family = said.get("handle", "")
-        platform = self._head.platform
+        family = texts.get("handle", "")
+        platform = self._header.platform
         key = _ROW_ABOVE if platform.omits_repeated_cells else family
-        if key and key in heads and not said.get("name"):
+        if key and key in parents and not texts.get("name"):
             if product.price == "" and not options:
-                product.why_not = "it only adds a picture to the product above"
+                product.skip_reason = "it only adds a picture to the product above"
                 return
             # This row's picture is an extra one of the product, not of the variant.
-            said["picture"] = heads[key].get("picture") or said.get("picture", "")
-            said.update(_inherited(said, heads[key]))
-            product.name = one_line(said.get("name", ""))
+            texts["picture"] = parents[key].get("picture") or texts.get("picture", "")
+            texts.update(_inherited(texts, parents[key]))
+            product.name = one_line(texts.get("name", ""))
         elif key:
-            heads[key] = said
+            parents[key] = texts
         if kind_of(product) in platform.parent_kinds:
-            product.why_not = "it only heads its variants"
+            product.skip_reason = "it only heads its variants"
         if platform.parent_link == "reference":
-            options = self._woocommerce(product) or options
-            family = said.get("parent", "")
+            options = self._link_woocommerce_variation(product) or options
+            family = texts.get("parent", "")
         base = product.name
         if not product.id:
-            product.id = _made_of([family or base, *options])
-        if options and "group" not in self._head.places:
+            product.id = _derive_id([family or base, *options])
+        if options and "group" not in self._header.positions:
             product.option = " / ".join(options)
-            whole = f"{base} - {product.option}"
-            if base and len(whole) <= ITEM_NAME_CHARACTERS_MAX:
-                product.name = whole
+            full_name = f"{base} - {product.option}"
+            if base and len(full_name) <= ITEM_NAME_CHARACTERS_MAX:
+                product.name = full_name
             # Two products may have the same name, but must not share a page.
-            own = self._groups.setdefault(base, family) == family
-            product.group = base if own else f"{base} ({family})"
-        needs_price = "price" in self._head.places and not platform.allows_empty_price
-        if product.price == "" and needs_price and not product.why_not:
-            product.why_not = "it has no price"
+            is_first_of_name = self._groups.setdefault(base, family) == family
+            product.group = base if is_first_of_name else f"{base} ({family})"
+        needs_price = (
+            "price" in self._header.positions and not platform.allows_empty_price
+        )
+        if product.price == "" and needs_price and not product.skip_reason:
+            product.skip_reason = "it has no price"
 
-    def _woocommerce(self, product: Product) -> list[str]:
+    def _link_woocommerce_variation(self, product: ProductRow) -> list[str]:
         """Inherit from a WooCommerce variation's parent, and return its options."""
-        said = product.said
+        texts = product.texts
         if kind_of(product) != "variation":
-            self._heads.update(dict.fromkeys(product.reference_keys, said))
+            self._parents.update(dict.fromkeys(product.reference_keys, texts))
             return []
-        parent = self._heads.get(said.get("parent", ""))
+        parent = self._parents.get(texts.get("parent", ""))
         if parent is None:
             return []
         variation = product.name
-        said.update(_inherited(said, parent))
+        texts.update(_inherited(texts, parent))
         product.name = one_line(parent.get("name", ""))
         option = variation.removeprefix(product.name).strip(" -–,")
-        return [option or said.get("id", "")]
+        return [option or texts.get("id", "")]
 
 
-def without_points(products: Iterable[Product]) -> Product | None:
+def strip_float_suffixes(products: Iterable[ProductRow]) -> ProductRow | None:
     """Change ids such as 40.0 to 40, if all numeric ids end in ``.0``.
 
     That only happens when a program has written them as floats. Return the first
@@ -165,66 +167,71 @@ def without_points(products: Iterable[Product]) -> Product | None:
     return next(iter(numbers), None)
 
 
-def _product(head: Head, number: int, row: Row) -> Product:
-    found = {role: row[at] for role, at in head.places.items() if at < len(row)}
-    said = {role: _text(cell, exact=head.is_own) for role, cell in found.items()}
-    return Product(
+def _parse_row(header: Header, number: int, row: Row) -> ProductRow:
+    cells = {role: row[at] for role, at in header.positions.items() if at < len(row)}
+    texts = {
+        role: _cell_text(cell, exact=header.is_own_export)
+        for role, cell in cells.items()
+    }
+    return ProductRow(
         number,
-        said,
-        _number(found.get("price", "")),
-        _number(found.get("stock", "")),
-        (said.get("sku") or said.get("id", "")).strip(" \t\n\xa0"),
-        said.get("name", "") if head.is_own else one_line(said.get("name", "")),
-        said.get("group", ""),
-        said.get("option", ""),
-        has_own_name=bool(said.get("name")),
+        texts,
+        _number_cell(cells.get("price", "")),
+        _number_cell(cells.get("stock", "")),
+        (texts.get("sku") or texts.get("id", "")).strip(" \t\n\xa0"),
+        texts.get("name", "")
+        if header.is_own_export
+        else one_line(texts.get("name", "")),
+        texts.get("group", ""),
+        texts.get("option", ""),
+        has_own_name=bool(texts.get("name")),
     )
 
 
-def _filled_cells(product: Product) -> int:
+def _filled_cells(product: ProductRow) -> int:
     """Count the filled cells, except for a currency, which every row may repeat."""
-    return sum(bool(text) for role, text in product.said.items() if role != "currency")
+    return sum(bool(text) for role, text in product.texts.items() if role != "currency")
 
 
-def _is_total(product: Product) -> bool:
+def _is_total(product: ProductRow) -> bool:
     """Return whether a row is a total of the other rows."""
-    names = [product.said.get(name, "") for name in ("id", "sku", "handle", "name")]
+    names = [product.texts.get(name, "") for name in ("id", "sku", "handle", "name")]
     return "".join(names).casefold().rstrip(":") in _TOTALS
 
 
-def _number(cell: Cell) -> Cell:
-    return typed(cell).strip() if isinstance(cell, str) else cell
+def _number_cell(cell: Cell) -> Cell:
+    return unescape_cell(cell).strip() if isinstance(cell, str) else cell
 
 
-def _text(cell: Cell, *, exact: bool) -> str:
+def _cell_text(cell: Cell, *, exact: bool) -> str:
     if isinstance(cell, Decimal):
         return format(cell, "f")
-    text = typed(cell).replace("\r\n", "\n")
+    text = unescape_cell(cell).replace("\r\n", "\n")
     return text if exact else unicodedata.normalize("NFC", text.strip())
 
 
-def _inherited(said: Mapping[str, str], parent: Mapping[str, str]) -> dict[str, str]:
-    own = (
+def _inherited(texts: Mapping[str, str], parent: Mapping[str, str]) -> dict[str, str]:
+    not_inherited = (
         *("id", "sku", "price", "stock", "own picture"),
         *("option", "option 1", "option 2", "option 3"),
     )
     return {
         name: text
         for name, text in parent.items()
-        if name not in own and not said.get(name)
+        if name not in not_inherited and not texts.get(name)
     }
 
 
-def _made_of(parts: list[str]) -> str:
+def _derive_id(parts: list[str]) -> str:
     """Derive a stable item id from some texts. Empty texts give an empty id."""
     letters = (
         # Keep combining marks, which are the vowels of many scripts.
         each if each.isalnum() or unicodedata.category(each)[0] == "M" else "-"
         for each in "-".join(parts).casefold()
     )
-    made = re.sub("-+", "-", "".join(letters)).strip("-")
-    if len(made) <= ITEM_ID_CHARACTERS_MAX:
-        return made
+    slug = re.sub("-+", "-", "".join(letters)).strip("-")
+    if len(slug) <= ITEM_ID_CHARACTERS_MAX:
+        return slug
     # Append a hash, since two long ids could be the same after truncation.
-    digits = sha256(made.encode()).hexdigest()[:_HASH_DIGITS]
-    return f"{made[: ITEM_ID_CHARACTERS_MAX - _HASH_DIGITS - 1]}-{digits}"
+    digits = sha256(slug.encode()).hexdigest()[:_HASH_DIGITS]
+    return f"{slug[: ITEM_ID_CHARACTERS_MAX - _HASH_DIGITS - 1]}-{digits}"

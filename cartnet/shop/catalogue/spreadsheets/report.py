@@ -106,7 +106,7 @@ def abbreviate(ids: Sequence[str]) -> str:
     return f"{shown} and {more} more" if more > 0 else shown
 
 
-def lines_of(report: Report) -> Iterator[str]:
+def format_report(report: Report) -> Iterator[str]:
     """Yield the lines of a report for the terminal."""
     counts = {
         "new": report.added,

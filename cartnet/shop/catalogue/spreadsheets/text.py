@@ -7,9 +7,9 @@ import unicodedata
 from html import unescape
 from typing import Final
 
-from cartnet.base.limits import SHOWN_CHARACTERS_MAX
+from cartnet.base.limits import QUOTED_CHARACTERS_MAX
 
-_SIGNS: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
+_FORMULA_STARTS: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
 """Characters that start a formula. Japanese Excel also accepts the full-width ones."""
 
 _NUMBER: Final = re.compile(r"(?=.*\d)[\d\s.,:/()'%eE+-]+", re.DOTALL)
@@ -20,29 +20,31 @@ _TAG: Final = re.compile(
     r"|font|style|script|section|hr|blockquote|pre|sup|sub|small|meta)\b[^<>]*|!--[^<>]*)>",
     re.IGNORECASE,
 )
-_UNSEEN: Final = re.compile(r"<(style|script)\b[^<>]*>[^<]*</\1\s*>", re.IGNORECASE)
+_INVISIBLE_ELEMENT: Final = re.compile(
+    r"<(style|script)\b[^<>]*>[^<]*</\1\s*>", re.IGNORECASE
+)
 _NEW_LINE: Final = re.compile(
     r"<(?:br|/?(?:p|div|ul|ol|h[1-6]|table|tr|section|blockquote|pre|hr))\b", re.I
 )
-_POINT: Final = re.compile(r"<li\b", re.IGNORECASE)
+_LIST_ITEM: Final = re.compile(r"<li\b", re.IGNORECASE)
 
 
-def kept(text: str) -> str:
+def escape_cell(text: str) -> str:
     """Escape a text so that a spreadsheet does not interpret it.
 
     A leading apostrophe does that in every spreadsheet, and leaves the text readable.
     """
-    return f"'{text}" if _is_taken_otherwise(text) else text
+    return f"'{text}" if _needs_escaping(text) else text
 
 
-def typed(cell: str) -> str:
+def unescape_cell(cell: str) -> str:
     """Remove the apostrophe that :func:`escape_cell` or a spreadsheet has added."""
-    if cell.startswith("'") and _is_taken_otherwise(cell[1:]):
+    if cell.startswith("'") and _needs_escaping(cell[1:]):
         return cell[1:]
     return cell
 
 
-def _is_taken_otherwise(text: str) -> bool:
+def _needs_escaping(text: str) -> bool:
     """Return whether a spreadsheet would read a text as a formula, number or date.
 
     Leading apostrophes are ignored, so that a text that starts with its own is escaped
@@ -55,25 +57,26 @@ def _is_taken_otherwise(text: str) -> bool:
         if not each.isspace() and unicodedata.category(each) != "Cf"
     )
     return bool(
-        {text[:1], next(visible, "")} & _SIGNS or _NUMBER.fullmatch(text) is not None
+        {text[:1], next(visible, "")} & _FORMULA_STARTS
+        or _NUMBER.fullmatch(text) is not None
     )
 
 
-def without_tags(text: str) -> str:
+def strip_html(text: str) -> str:
     """Convert an HTML description to the plain text that a browser would show."""
     if _TAG.search(text) is None:
         return unescape(text) if "&" in text else text
-    text = _UNSEEN.sub(" ", text)
+    text = _INVISIBLE_ELEMENT.sub(" ", text)
 
-    def shown(tag: re.Match[str]) -> str:
-        if _POINT.match(tag[0]):
+    def replace_tag(tag: re.Match[str]) -> str:
+        if _LIST_ITEM.match(tag[0]):
             return "\n- "
         return "\n" if _NEW_LINE.match(tag[0]) else ""
 
     # Line breaks in HTML source are just spaces.
-    lines = _TAG.sub(shown, re.sub(r"\s+", " ", text)).splitlines()
-    tidy = "\n".join(" ".join(unescape(line).split()) for line in lines)
-    return re.sub(r"\n{3,}", "\n\n", tidy).strip()
+    lines = _TAG.sub(replace_tag, re.sub(r"\s+", " ", text)).splitlines()
+    joined = "\n".join(" ".join(unescape(line).split()) for line in lines)
+    return re.sub(r"\n{3,}", "\n\n", joined).strip()
 
 
 def one_line(text: str) -> str:
@@ -91,5 +94,5 @@ def printable(text: str) -> str:
 def quoted(value: object) -> str:
     """Quote a cell's value for a message, on one line and truncated if it is long."""
     text = str(value)
-    shown = printable(text[:SHOWN_CHARACTERS_MAX])
-    return f'"{shown}..."' if len(text) > SHOWN_CHARACTERS_MAX else f'"{shown}"'
+    shown = printable(text[:QUOTED_CHARACTERS_MAX])
+    return f'"{shown}..."' if len(text) > QUOTED_CHARACTERS_MAX else f'"{shown}"'

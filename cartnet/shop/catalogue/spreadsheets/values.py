@@ -8,36 +8,36 @@ from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote
 
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, PICTURE_CHARACTERS_MAX
-from cartnet.shop.api.arguments import FORMS, described
-from cartnet.shop.api.field_types import has_form
-from cartnet.shop.catalogue.spreadsheets.money import number_of
-from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted, without_tags
+from cartnet.shop.api.arguments import FIELD_TYPES, describe_type
+from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.catalogue.spreadsheets.money import parse_number
+from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted, strip_html
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.shop.catalogue.spreadsheets.headers import Head
-    from cartnet.shop.catalogue.spreadsheets.products import Product
+    from cartnet.shop.catalogue.spreadsheets.headers import Header
+    from cartnet.shop.catalogue.spreadsheets.products import ProductRow
 
 
-_ADDRESS: Final = re.compile(r"https?://[^\s,|]+(?:,(?!\s|http)[^\s,|]+)*", re.I)
+_URL: Final = re.compile(r"https?://[^\s,|]+(?:,(?!\s|http)[^\s,|]+)*", re.I)
 _UPLOADED: Final = re.compile(r"[0-9a-f]{32}\.[a-z]+")
-_SHORTENED: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
+_SCIENTIFIC: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
 """A long item id that a spreadsheet has turned into scientific notation."""
 
 _CONTROLS: Final = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")
 
-_EMPTIED: Final = frozenset(
+_CLEARABLE_FIELDS: Final = frozenset(
     ("description", "category", "picture", "tax", "group", "option")
 )
 """The fields that an empty cell clears, in a file that cartnet exported."""
 
 
-class Wrong(ValueError):
+class InvalidCell(ValueError):
     """A cell has an invalid value. The message explains why to the user.
 
     :ivar field: the item's field, as a key of
-        :data:`~cartnet.shop.api.arguments.FORMS`.
+        :data:`~cartnet.shop.api.arguments.FIELD_TYPES`.
     """
 
     def __init__(self, field: str, reason: str) -> None:
@@ -45,112 +45,118 @@ class Wrong(ValueError):
         self.field = field
 
 
-class Values:
+class FieldParser:
     """Converts rows to item fields.
 
     :ivar adjustments: for each kind of automatic correction, the first row that needed
         it.
     """
 
-    def __init__(self, head: Head) -> None:
-        self._head = head
-        self.changed: dict[str, int] = {}
+    def __init__(self, header: Header) -> None:
+        self._header = header
+        self.adjustments: dict[str, int] = {}
 
-    def of(self, product: Product) -> dict[str, Any]:
+    def parse(self, product: ProductRow) -> dict[str, Any]:
         """Return a row's item fields, except for its price and visibility.
 
         :raises InvalidCell: if a value is invalid.
         """
-        said = product.said
-        found: dict[str, Any] = {
+        texts = product.texts
+        fields: dict[str, Any] = {
             "item": product.id,
             "name": product.name,
             "stock": self._stock(product),
             "description": self._description(product),
-            "category": self._category(said),
+            "category": self._category(texts),
             "picture": self._picture(product),
-            "tax": _tax(said.get("tax", "")),
+            "tax": _tax(texts.get("tax", "")),
             "group": product.group,
             "option": product.option,
         }
-        kept = _EMPTIED.intersection(self._head.places) if self._head.is_own else ()
+        clearable = (
+            _CLEARABLE_FIELDS.intersection(self._header.positions)
+            if self._header.is_own_export
+            else ()
+        )
         values = {
             name: value
-            for name, value in found.items()
-            if value not in (None, "") or name == "item" or name in kept
+            for name, value in fields.items()
+            if value not in (None, "") or name == "item" or name in clearable
         }
         for name, value in values.items():
-            if not has_form(value, FORMS[name]):
-                right = described(FORMS[name])
-                raise Wrong(name, f"it must be {right}, not {quoted(value)}")
-        if _SHORTENED.fullmatch(product.id):
-            raise Wrong(
+            if not is_valid(value, FIELD_TYPES[name]):
+                expected = describe_type(FIELD_TYPES[name])
+                raise InvalidCell(name, f"it must be {expected}, not {quoted(value)}")
+        if _SCIENTIFIC.fullmatch(product.id):
+            raise InvalidCell(
                 "item",
                 f"{quoted(product.id)} is what a spreadsheet has made of a longer"
                 " number: give the column the format Text, and the number once more",
             )
         return values
 
-    def _stock(self, product: Product) -> int | None:
+    def _stock(self, product: ProductRow) -> int | None:
         if product.stock == "":
             return None
         try:
-            stock = number_of(product.stock, decimals=0).value
+            stock = parse_number(product.stock, decimals=0).value
         except ValueError as error:
-            raise Wrong("stock", str(error)) from None
+            raise InvalidCell("stock", str(error)) from None
         if stock != stock.to_integral_value():
-            raise Wrong("stock", f"{quoted(product.stock)} is no whole number")
+            raise InvalidCell("stock", f"{quoted(product.stock)} is no whole number")
         if stock < 0:
-            self._note("A stock below zero was taken for 0", product)
+            self._note_adjustment("A stock below zero was taken for 0", product)
         return max(0, int(stock))
 
-    def _description(self, product: Product) -> str:
-        said = product.said
-        text = said.get("description") or said.get("short", "")
-        if self._head.is_own:
+    def _description(self, product: ProductRow) -> str:
+        texts = product.texts
+        text = texts.get("description") or texts.get("short", "")
+        if self._header.is_own_export:
             return text
-        if self._head.source == "WooCommerce":
+        if self._header.source == "WooCommerce":
             text = text.replace("\\n", "\n")
-        text = without_tags(text)
+        text = strip_html(text)
         if len(text) > DESCRIPTION_CHARACTERS_MAX:
-            self._note(
+            self._note_adjustment(
                 f"Descriptions were cut after {DESCRIPTION_CHARACTERS_MAX} characters",
                 product,
             )
             text = f"{text[: DESCRIPTION_CHARACTERS_MAX - 1].rstrip()}\u2026"
         return _CONTROLS.sub(" ", text)
 
-    def _category(self, said: Mapping[str, str]) -> str:
+    def _category(self, texts: Mapping[str, str]) -> str:
         """Return the most specific category, since an item can have only one."""
-        text = said.get("category", "")
-        if not self._head.platform.has_category_lists:
-            return text if self._head.is_own else one_line(text)
-        if self._head.source == "Shopify":
-            text = said.get("type") or text
-        several = [one_line(each) for each in re.split(r"(?<!\\),", text)]
-        text = several[-1 if self._head.source == "PrestaShop" else 0]
+        text = texts.get("category", "")
+        if not self._header.platform.has_category_lists:
+            return text if self._header.is_own_export else one_line(text)
+        if self._header.source == "Shopify":
+            text = texts.get("type") or text
+        categories = [one_line(each) for each in re.split(r"(?<!\\),", text)]
+        text = categories[-1 if self._header.source == "PrestaShop" else 0]
         text = text.replace("\\,", ",").rpartition(">")[2].strip()
-        return text or one_line(said.get("tags", "").partition(",")[0])
+        return text or one_line(texts.get("tags", "").partition(",")[0])
 
-    def _picture(self, product: Product) -> str:
+    def _picture(self, product: ProductRow) -> str:
         """Return the first picture, since an item can have only one."""
-        text = product.said.get("own picture") or product.said.get("picture", "")
-        if not text or self._head.is_own or _UPLOADED.fullmatch(text):
+        text = product.texts.get("own picture") or product.texts.get("picture", "")
+        if not text or self._header.is_own_export or _UPLOADED.fullmatch(text):
             return text
-        found = _ADDRESS.match(text)
-        address = "" if found is None else quote(found[0], safe="%/:=&?~#+!$,;'@()*[]")
-        if not 0 < len(address) <= PICTURE_CHARACTERS_MAX:
-            self._note(
+        match = _URL.match(text)
+        url = "" if match is None else quote(match[0], safe="%/:=&?~#+!$,;'@()*[]")
+        if not 0 < len(url) <= PICTURE_CHARACTERS_MAX:
+            self._note_adjustment(
                 "Pictures were left out that have no address beginning with https://",
                 product,
             )
             return ""
-        if address.lower().startswith("http:"):
-            self._note("Browsers do not show pictures from http:// addresses", product)
-        return address
+        if url.lower().startswith("http:"):
+            self._note_adjustment(
+                "Browsers do not show pictures from http:// addresses", product
+            )
+        return url
 
-    def _note(self, change: str, product: Product) -> None:
-        self.changed.setdefault(change, product.row)
+    def _note_adjustment(self, adjustment: str, product: ProductRow) -> None:
+        self.adjustments.setdefault(adjustment, product.row)
 
 
 def _tax(text: str) -> str:

@@ -8,8 +8,8 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final, assert_never
 
-from cartnet.shop.catalogue.spreadsheets.headers import Head
-from cartnet.shop.catalogue.spreadsheets.products import Product, kind_of
+from cartnet.shop.catalogue.spreadsheets.headers import Header
+from cartnet.shop.catalogue.spreadsheets.products import ProductRow, kind_of
 from cartnet.shop.catalogue.spreadsheets.report import Notice, Remark, abbreviate
 from cartnet.shop.catalogue.spreadsheets.text import quoted
 
@@ -39,7 +39,7 @@ class Visibility:
     """
 
     def __init__(
-        self, head: Head, rows: Sequence[Product], items: Sequence[Product]
+        self, header: Header, rows: Sequence[ProductRow], items: Sequence[ProductRow]
     ) -> None:
         """
         :param rows: all rows, including parents that do not become items.
@@ -47,13 +47,13 @@ class Visibility:
         """
         self.hidden: dict[int, bool] = {}
         self.errors: list[Remark] = []
-        self._head = head
-        self._platform = head.platform
+        self._header = header
+        self._platform = header.platform
         self._unknown_word = ""
         self._own_flags: dict[int, bool | None] = {}
         self._noted: dict[str, list[str]] = defaultdict(list)
-        parents: dict[int, list[Product]] = defaultdict(list)
-        for variant, parent in _links(head, rows):
+        parents: dict[int, list[ProductRow]] = defaultdict(list)
+        for variant, parent in _links(header, rows):
             parents[variant.row].append(parent)
         for item in items:
             hidden = self._decide(item, parents[item.row])
@@ -66,7 +66,7 @@ class Visibility:
             for text, ids in self._noted.items()
         ]
 
-    def _decide(self, item: Product, parents: list[Product]) -> bool | None:
+    def _decide(self, item: ProductRow, parents: list[ProductRow]) -> bool | None:
         own = self._own_flag(item)
         if self._platform.parent_link == "list":
             # A Magento variant is a product in its own right. It depends on a parent
@@ -84,21 +84,23 @@ class Visibility:
         if hidden:
             return True
         if any(self._is_unlisted(each, item) for each in (item, *parents)):
-            text = f"Listed here, although {self._head.source} sells them only by link"
+            text = (
+                f"Listed here, although {self._header.source} sells them only by link"
+            )
             self._noted[text].append(item.id)
         if kind_of(item) == "variation" and not parents:
             text = "Check whether these should be for sale, as no parent row was found"
             self._noted[text].append(item.id)
         return hidden
 
-    def _own_flag(self, product: Product) -> bool | None:
+    def _own_flag(self, product: ProductRow) -> bool | None:
         """Return whether a row's own cells hide it, or None if they are empty."""
         if product.row not in self._own_flags:
             flags = [self._hides(product, role) for role in ("hidden", *_SHOWING_ROLES)]
             self._own_flags[product.row] = _any_of(flags)
         return self._own_flags[product.row]
 
-    def _hides(self, product: Product, role: str) -> bool | None:
+    def _hides(self, product: ProductRow, role: str) -> bool | None:
         word = _word(product, role)
         if not word:
             return None
@@ -110,19 +112,19 @@ class Visibility:
         elif word in _SHOWN:
             return False
         reason = (
-            f"expected yes or no, not {quoted(product.said[role])};"
+            f"expected yes or no, not {quoted(product.texts[role])};"
             " --columns hidden= ignores the visibility columns"
         )
-        self.errors.append(Remark(product.row, self._head.titles[role], reason))
+        self.errors.append(Remark(product.row, self._header.titles[role], reason))
         return None
 
-    def _is_unlisted(self, product: Product, item: Product) -> bool:
+    def _is_unlisted(self, product: ProductRow, item: ProductRow) -> bool:
         """Return whether shoppers cannot find ``product``: ``item`` or its parent."""
         word = _word(product, "listing")
         if word and word not in (*self._platform.listed, *self._platform.unlisted):
             # Magento translates these words, so an unknown one is not an error.
-            title = self._head.titles["listing"]
-            self._unknown_word = self._unknown_word or quoted(product.said["listing"])
+            title = self._header.titles["listing"]
+            self._unknown_word = self._unknown_word or quoted(product.texts["listing"])
             text = (
                 f"Unknown words in {title}, such as {self._unknown_word}, are ignored"
             )
@@ -130,9 +132,9 @@ class Visibility:
         return word in self._platform.unlisted
 
 
-def _word(product: Product, role: str) -> str:
+def _word(product: ProductRow, role: str) -> str:
     """Return a cell in lower case, with ``1.00`` as ``1``."""
-    text = unicodedata.normalize("NFKC", product.said.get(role, ""))
+    text = unicodedata.normalize("NFKC", product.texts.get(role, ""))
     return re.sub(r"[.,]0+$", "", text.casefold())
 
 
@@ -142,9 +144,11 @@ def _any_of(flags: list[bool | None]) -> bool | None:
     return any(known) if known else None
 
 
-def _links(head: Head, rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+def _links(
+    header: Header, rows: Sequence[ProductRow]
+) -> Iterator[tuple[ProductRow, ProductRow]]:
     """Return pairs of a variant and its parent."""
-    match head.platform.parent_link:
+    match header.platform.parent_link:
         case "handle":
             return _links_by_handle(rows)
         case "position":
@@ -157,17 +161,21 @@ def _links(head: Head, rows: Sequence[Product]) -> Iterator[tuple[Product, Produ
             assert_never(other)
 
 
-def _links_by_handle(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
-    first: dict[str, Product] = {}
+def _links_by_handle(
+    rows: Sequence[ProductRow],
+) -> Iterator[tuple[ProductRow, ProductRow]]:
+    first: dict[str, ProductRow] = {}
     for row in rows:
-        if handle := row.said.get("handle"):
+        if handle := row.texts.get("handle"):
             parent = first.setdefault(handle, row)
             # These files repeat a product's visibility or leave it blank.
-            if not any(row.said.get(role) for role in ("hidden", *_SHOWING_ROLES)):
+            if not any(row.texts.get(role) for role in ("hidden", *_SHOWING_ROLES)):
                 yield row, parent
 
 
-def _links_by_position(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+def _links_by_position(
+    rows: Sequence[ProductRow],
+) -> Iterator[tuple[ProductRow, ProductRow]]:
     parent = None
     for row in rows:
         kind = kind_of(row)
@@ -177,7 +185,9 @@ def _links_by_position(rows: Sequence[Product]) -> Iterator[tuple[Product, Produ
             yield row, parent
 
 
-def _links_by_reference(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
+def _links_by_reference(
+    rows: Sequence[ProductRow],
+) -> Iterator[tuple[ProductRow, ProductRow]]:
     parents = {
         key: row
         for row in rows
@@ -185,17 +195,19 @@ def _links_by_reference(rows: Sequence[Product]) -> Iterator[tuple[Product, Prod
         for key in row.reference_keys
     }
     for row in rows:
-        parent = parents.get(row.said.get("parent", ""))
+        parent = parents.get(row.texts.get("parent", ""))
         if parent is not None and kind_of(row) == "variation":
             yield row, parent
 
 
-def _links_by_list(rows: Sequence[Product]) -> Iterator[tuple[Product, Product]]:
-    by_sku = {row.said.get("sku"): row for row in rows if not row.why_not}
+def _links_by_list(
+    rows: Sequence[ProductRow],
+) -> Iterator[tuple[ProductRow, ProductRow]]:
+    by_sku = {row.texts.get("sku"): row for row in rows if not row.skip_reason}
     for parent in rows:
-        skus = _VARIANT_SKU.findall(parent.said.get("variants", ""))
+        skus = _VARIANT_SKU.findall(parent.texts.get("variants", ""))
         # A grouped product lists its members with quantities: ``A=1.0000,B=2.0000``.
-        members = parent.said.get("members", "").split(",")
+        members = parent.texts.get("members", "").split(",")
         for sku in (*skus, *(each.partition("=")[0] for each in members if each)):
             if (variant := by_sku.get(sku.strip())) is not None:
                 yield variant, parent

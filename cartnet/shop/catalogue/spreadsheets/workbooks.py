@@ -15,14 +15,16 @@ from typing import Any, Final
 import python_calamine
 
 from cartnet.base.limits import IMPORT_UNZIPPED_BYTES_MAX, IMPORT_WORKBOOK_CELLS_MAX
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 
 _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"
 
-_PLACE: Final = re.compile(rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>')
+_CELL_REFERENCE: Final = re.compile(
+    rb'<c [^<>]*\br="([A-Z]{1,3})([0-9]{1,7})"[^<>]*(?<!/)>'
+)
 """Matches the reference of a cell that has content, and not just formatting."""
-_DIGITS: Final = ".15g"
+_FLOAT_FORMAT: Final = ".15g"
 """Excel shows 15 significant digits, but stores 8.59 as 8.5899999999999999."""
 
 _MIB: Final = 1024**2
@@ -38,7 +40,7 @@ def is_workbook(data: bytes) -> bool:
     return data.startswith((_ZIP, _OLE))
 
 
-def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
+def read_workbook(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]]]]:
     """Yield each sheet's name, and its rows with their numbers counting from 1.
 
     :raises UnreadableFile: if the workbook cannot be opened.
@@ -53,9 +55,11 @@ def sheets_of(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[Any]]
                     _check_cells(sheet.end[0] + 1, sheet.end[1] + 1)
                     yield name, _rows(sheet)
     except python_calamine.PasswordError:
-        raise Unreadable("it is protected by a password: save it without one") from None
+        raise UnreadableFile(
+            "it is protected by a password: save it without one"
+        ) from None
     except python_calamine.CalamineError as error:
-        raise Unreadable(
+        raise UnreadableFile(
             f"it is no workbook of Excel or LibreOffice that can be read ({error});"
             " it may be damaged or span too many cells: save its table as CSV"
         ) from None
@@ -73,7 +77,7 @@ def _cell(value: object) -> str | Decimal:
         case int():
             return Decimal(value)
         case float():
-            return Decimal(format(value, _DIGITS))
+            return Decimal(format(value, _FLOAT_FORMAT))
         case datetime.datetime() | datetime.date() | datetime.time():
             return value.isoformat()
         case _:
@@ -94,34 +98,34 @@ def _check_size(data: bytes) -> None:
             if sum(part.file_size for part in parts.infolist()) > (
                 IMPORT_UNZIPPED_BYTES_MAX
             ):
-                raise Unreadable(
+                raise UnreadableFile(
                     f"it unfolds to more than {IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB"
                 )
             for name in parts.namelist():
                 if name.startswith("xl/worksheets/") and name.endswith(".xml"):
                     _check_span(parts.read(name))
     except _DAMAGED:
-        raise Unreadable("it is a damaged workbook: save it again") from None
+        raise UnreadableFile("it is a damaged workbook: save it again") from None
 
 
 def _check_span(sheet: bytes) -> None:
     rows, column = 0, b""
-    for place in _PLACE.finditer(sheet):
-        rows = max(rows, int(place[2]))
-        if (len(place[1]), place[1]) > (len(column), column):
-            column = place[1]
-    _check_cells(rows, _number(column))
+    for reference in _CELL_REFERENCE.finditer(sheet):
+        rows = max(rows, int(reference[2]))
+        if (len(reference[1]), reference[1]) > (len(column), column):
+            column = reference[1]
+    _check_cells(rows, _column_number(column))
 
 
 def _check_cells(rows: int, columns: int) -> None:
     if rows * columns > IMPORT_WORKBOOK_CELLS_MAX:
-        raise Unreadable(
+        raise UnreadableFile(
             f"a sheet reaches over {rows} rows and {columns} columns: delete what"
             " stands far from its table, or save the table as CSV"
         )
 
 
-def _number(column: bytes) -> int:
+def _column_number(column: bytes) -> int:
     """Convert column letters such as AB to a column number."""
     number = 0
     for letter in column:

@@ -7,10 +7,10 @@ import io
 from collections.abc import Iterable
 from typing import Final
 
+from cartnet.base.currencies import format_amount
 from cartnet.shop.catalogue.spreadsheets.column_names import FIELDS
-from cartnet.shop.catalogue.spreadsheets.text import kept
+from cartnet.shop.catalogue.spreadsheets.text import escape_cell
 from cartnet.shop.machines.results import DescribedItem
-from cartnet.shop.pricing.currencies import written
 
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
@@ -19,7 +19,7 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 """Spreadsheets need this to recognise UTF-8."""
 
 
-def rows_of(
+def export_csv(
     items: Iterable[DescribedItem],
     decimals: int,
     separator: str = ",",
@@ -40,9 +40,9 @@ def rows_of(
 
 def _cell(item: DescribedItem, name: str, decimals: int, decimal: str) -> str:
     if name == "price":
-        return written(item.price, decimals, decimal)
+        return format_amount(item.price, decimals, decimal)
     if name == "stock":
         return str(item.stock)
     if name == "hidden":
         return "yes" if item.hidden else "no"
-    return kept(getattr(item, name) or "")
+    return escape_cell(getattr(item, name) or "")

@@ -5,45 +5,49 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, cast
 
 from cartnet.replication.raft.quorum import majority
-from cartnet.verification.simulator.checks.members import Members, voters_of
+from cartnet.verification.simulator.checks.members import MembershipChecker, voters_of
 
 if TYPE_CHECKING:
     from cartnet.replication.raft.leader import Leader
-    from cartnet.replication.raft.messages import Roster
+    from cartnet.replication.raft.messages import ClusterConfiguration
     from cartnet.replication.raft.raft import Raft
-    from cartnet.verification.simulator.checks.files import Files
-    from cartnet.verification.simulator.checks.truth import Truth
+    from cartnet.verification.simulator.checks.committed_log import CommittedLog
+    from cartnet.verification.simulator.checks.files import FileChecker
     from cartnet.verification.workload.findings import Tally
 
 
-class Consensus:
+class ConsensusChecker:
     """Checks the Raft state of one group's replicas."""
 
-    def __init__(self, truth: Truth, files: Files, tally: Tally) -> None:
-        self._truth = truth
+    def __init__(
+        self, committed_log: CommittedLog, files: FileChecker, tally: Tally
+    ) -> None:
+        self._committed_log = committed_log
         self._files = files
         self._tally = tally
-        self._members = Members(truth, tally)
+        self._members = MembershipChecker(committed_log, tally)
         self._leaders: dict[int, str] = {}
         # For each index, the term of the first replica seen to have committed it. The
         # entry was committed in that term or an earlier one.
         self._committed_in: dict[int, int] = {}
-        self._seen: dict[str, _Seen] = {}
+        self._seen: dict[str, _ObservedState] = {}
 
-    def stepped(self, name: str, raft: Raft) -> None:
+    def on_step(self, name: str, raft: Raft) -> None:
         """Check a replica's Raft state after one of its steps.
 
         :raises GuaranteeViolation: an invariant does not hold.
         """
         seen = self._seen.get(name)
         if seen is None or seen.raft is not raft:
-            seen = self._seen[name] = _Seen(raft, self._members.look(name, raft, 0))
-        before = seen.roster
+            seen = self._seen[name] = _ObservedState(
+                raft, self._members.check_log(name, raft, 0)
+            )
+        before = seen.configuration
         if seen.end != (end := (raft.log.last_index, raft.log.last_term)):
             seen.end = end
-            seen.roster = self._members.look(name, raft, seen.commit_index)
-        self._members.check_voters(name, raft, seen.roster)
-        if raft.leads:
+            seen.configuration = self._members.check_log(name, raft, seen.commit_index)
+        self._members.check_voters(name, raft, seen.configuration)
+        if raft.is_leader:
             self._check_leader(name, raft, seen)
             # No isinstance() here: an old release has its own Leader class.
             self._check_followers(name, raft, cast("Leader", raft.role))
@@ -67,12 +71,12 @@ class Consensus:
         )
         if changed:
             self._check_commits(name, raft, seen, before)
-        if raft.leads:
-            seen.led_term, seen.last = raft.term, _last(raft)
+        if raft.is_leader:
+            seen.led_term, seen.last = raft.term, _last_entry(raft)
         else:
             seen.led_term = 0
 
-    def _check_progress(self, name: str, raft: Raft, seen: _Seen) -> None:
+    def _check_progress(self, name: str, raft: Raft, seen: _ObservedState) -> None:
         self._tally.require(
             "R8 commit and applied index never fall",
             raft.commit_index >= seen.commit_index
@@ -89,7 +93,7 @@ class Consensus:
         )
 
     def _check_commits(
-        self, name: str, raft: Raft, seen: _Seen, before: Roster
+        self, name: str, raft: Raft, seen: _ObservedState, before: ClusterConfiguration
     ) -> None:
         if seen.led_term == raft.term and raft.commit_index > seen.commit_index:
             self._tally.require(
@@ -111,40 +115,46 @@ class Consensus:
                 continue
             (entry,) = entries
             command = bytes(entry.command)
-            if self._truth.commit(name, index, entry.term, command):
+            if self._committed_log.record_commit(name, index, entry.term, command):
                 self._committed_in[index] = raft.term
-                self._check_durable(name, index, entry.term, before, seen.roster)
+                self._check_durable(name, index, entry.term, before, seen.configuration)
         seen.commit_index, seen.applied = raft.commit_index, raft.applied_index
-        self._truth.applied_index = max(self._truth.applied_index, seen.applied)
+        self._committed_log.applied_index = max(
+            self._committed_log.applied_index, seen.applied
+        )
 
     def _check_durable(
-        self, name: str, index: int, term: int, *rosters: Roster
+        self, name: str, index: int, term: int, *configurations: ClusterConfiguration
     ) -> None:
         """Check that a majority has an entry on disk when it is first committed (S1).
 
         :param configurations: the replica's latest configuration before and after the
             step.
         """
-        having = [
+        holders = [
             member
             for member in self._files.durable
-            if self._files.holds(member, index, term) and self._counts(member)
+            if self._files.has_entry(member, index, term)
+            and self._has_admitted_file(member)
         ]
         self._tally.require(
             "S1 R9 a majority that counts has synced what is committed",
-            any(_are_majority(having, roster) for roster in rosters),
+            any(
+                _are_majority(holders, configuration)
+                for configuration in configurations
+            ),
             name,
             " commits ",
             index,
             " of term ",
             term,
             ": synced by ",
-            having,
+            holders,
         )
 
-    def _counts(self, member: str) -> bool:
+    def _has_admitted_file(self, member: str) -> bool:
         """Return whether a member's file was admitted, at bootstrap or later."""
-        counted = self._files.counted(member)
+        counted = self._files.admitted_file_id(member)
         return counted is not None and self._files.has_file(member, counted)
 
     def _check_followers(self, name: str, raft: Raft, role: Leader) -> None:
@@ -176,7 +186,7 @@ class Consensus:
                 follower.raft.log.last_index,
             )
 
-    def _check_leader(self, name: str, raft: Raft, seen: _Seen) -> None:
+    def _check_leader(self, name: str, raft: Raft, seen: _ObservedState) -> None:
         leader = self._leaders.setdefault(raft.term, name)
         self._tally.require(
             "R1 S2 one leader a term",
@@ -191,7 +201,7 @@ class Consensus:
             # Any truncation or overwrite would include the last entry.
             self._tally.require(
                 "R2 a leader never takes back",
-                seen.last is None or _has(raft, seen.last),
+                seen.last is None or _has_entry(raft, seen.last),
                 name,
                 ", whose log ended with ",
                 seen.last,
@@ -200,8 +210,8 @@ class Consensus:
             )
             return
         self._tally.reached["elections won"] += 1
-        self._truth.led_term = max(self._truth.led_term, raft.term)
-        for index, (term, _) in self._truth.committed.items():
+        self._committed_log.led_term = max(self._committed_log.led_term, raft.term)
+        for index, (term, _) in self._committed_log.committed.items():
             # A paused replica may win an old term after a later leader has committed.
             if index <= raft.log.base_index or self._committed_in[index] >= raft.term:
                 continue
@@ -216,30 +226,32 @@ class Consensus:
                 " of ",
                 term,
             )
-        if seen.roster.index:
+        if seen.configuration.index:
             self._check_elected(name, raft, seen)
 
-    def _check_elected(self, name: str, raft: Raft, seen: _Seen) -> None:
+    def _check_elected(self, name: str, raft: Raft, seen: _ObservedState) -> None:
         voted = [
-            v for v in seen.roster.members if self._files.binds(v, raft.term, name)
+            v
+            for v in seen.configuration.members
+            if self._files.has_durable_vote(v, raft.term, name)
         ]
         self._tally.require(
             "R9 S2 a leader has the votes of a majority of its roster",
-            _are_majority(voted, seen.roster),
-            f"{name} leads {raft.term} by {voted} of {seen.roster}",
+            _are_majority(voted, seen.configuration),
+            f"{name} leads {raft.term} by {voted} of {seen.configuration}",
         )
 
 
-def _are_majority(names: list[str], roster: Roster) -> bool:
-    voters = voters_of(roster)
+def _are_majority(names: list[str], configuration: ClusterConfiguration) -> bool:
+    voters = voters_of(configuration)
     return len(voters.intersection(names)) >= majority(len(voters))
 
 
-_Last = tuple[int, int, bytes]
+_LastEntry = tuple[int, int, bytes]
 """The index, term and command of a log's last entry."""
 
 
-def _last(raft: Raft) -> _Last | None:
+def _last_entry(raft: Raft) -> _LastEntry | None:
     """Return the log's last entry, or None if it is no longer in memory."""
     last_index = raft.log.last_index
     if last_index == raft.log.base_index:
@@ -251,7 +263,7 @@ def _last(raft: Raft) -> _Last | None:
     return entry.index, entry.term, bytes(entry.command)
 
 
-def _has(raft: Raft, last: _Last) -> bool:
+def _has_entry(raft: Raft, last: _LastEntry) -> bool:
     """Return whether the log still has the entry, as far as its memory shows."""
     index, term, command = last
     if index < raft.log.base_index:
@@ -265,7 +277,7 @@ def _has(raft: Raft, last: _Last) -> bool:
     return entries is None or bytes(entries[0].command) == command
 
 
-class _Seen:
+class _ObservedState:
     """The Raft state of one incarnation of a replica after its previous step.
 
     :ivar led_term: the term in which it was leader, or 0 if it was not.
@@ -275,11 +287,11 @@ class _Seen:
         determined.
     """
 
-    def __init__(self, raft: Raft, roster: Roster) -> None:
+    def __init__(self, raft: Raft, configuration: ClusterConfiguration) -> None:
         self.raft = raft
-        self.roster = roster
+        self.configuration = configuration
         self.end = raft.log.last_index, raft.log.last_term
         self.commit_index = 0
         self.applied = 0
         self.led_term = 0
-        self.last: _Last | None = None
+        self.last: _LastEntry | None = None

@@ -13,27 +13,29 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
 
-def pending(cluster: SimulatedCluster) -> str | None:
+def pending_orders(cluster: SimulatedCluster) -> str | None:
     """Describe a shard that has a pending order, if any."""
-    return _some(
+    return _describe_first_nonzero(
         cluster,
         "pending orders",
         "SELECT COUNT(*) FROM orders WHERE placed_at IS NULL",
     )
 
 
-def returning(cluster: SimulatedCluster) -> str | None:
+def pending_restocks(cluster: SimulatedCluster) -> str | None:
     """Describe a shard with a cancelled order that is not yet restocked, if any."""
-    return _some(
+    return _describe_first_nonzero(
         cluster,
         "orders whose stock is on its way back",
         "SELECT COUNT(*) FROM holds WHERE ends_at = 0",
     )
 
 
-def held(cluster: SimulatedCluster) -> str | None:
+def stock_holds(cluster: SimulatedCluster) -> str | None:
     """Describe a shard that holds stock for an unpaid order, if any."""
-    return _some(cluster, "orders that hold stock", "SELECT COUNT(*) FROM holds")
+    return _describe_first_nonzero(
+        cluster, "orders that hold stock", "SELECT COUNT(*) FROM holds"
+    )
 
 
 def hold_seconds(cluster: SimulatedCluster) -> float:
@@ -45,35 +47,39 @@ def hold_seconds(cluster: SimulatedCluster) -> float:
         ).fetchone()
         if last is not None:
             hosts = [cluster.world.hosts[name] for name in group.names]
-            now = min(host.seams.wall() for host in hosts)
+            now = min(host.environment.wall() for host in hosts)
             longest = max(longest, last - ahead - now)
     return longest
 
 
-def untold(cluster: SimulatedCluster) -> str | None:
+def unpublished_events(cluster: SimulatedCluster) -> str | None:
     """Describe a shard whose order events are not all in the order feed, if any."""
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
-    placed = dict(inventory.execute("SELECT group_id, events FROM finished_orders"))
+    published = dict(inventory.execute("SELECT group_id, events FROM finished_orders"))
     for group, cursor in _shards(cluster):
         group_id, events = cursor.execute(
             "SELECT group_id, events FROM machine, last_order"
         ).fetchone()
-        if events != placed.get(group_id, 0):
-            return f"{group.name} has {events} events, the feed {placed.get(group_id)}"
+        if events != published.get(group_id, 0):
+            return (
+                f"{group.name} has {events} events, the feed {published.get(group_id)}"
+            )
     return None
 
 
-def last_place(cluster: SimulatedCluster) -> int:
+def feed_length(cluster: SimulatedCluster) -> int:
     """Return the number of events in the order feed."""
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
     row = inventory.execute("SELECT places FROM order_counts").fetchone()
     return 0 if row is None else int(row[0])
 
 
-def _some(cluster: SimulatedCluster, what: str, sql: str) -> str | None:
+def _describe_first_nonzero(
+    cluster: SimulatedCluster, noun: str, sql: str
+) -> str | None:
     for group, cursor in _shards(cluster):
         if count := cursor.execute(sql).fetchone()[0]:
-            return f"{group.name} has {count} {what}"
+            return f"{group.name} has {count} {noun}"
     return None
 
 

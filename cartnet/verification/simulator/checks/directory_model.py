@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from cartnet.verification.simulator.checks.log_model import LogBook
+from cartnet.verification.simulator.checks.log_model import LogModel
 
 
-class DirectoryBook(LogBook):
+class DirectoryModel(LogModel):
     """The directory's expected state after the entries applied so far.
 
     :ivar homes: the shard of each username. The first assignment is permanent.

@@ -11,16 +11,16 @@ from cartnet.replication.raft.raft import NOBODY
 from cartnet.replication.storage import journal, owner
 
 if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.truth import Truth
-    from cartnet.verification.simulator.disk import File, SimulatedDisk
+    from cartnet.verification.simulator.checks.committed_log import CommittedLog
+    from cartnet.verification.simulator.disk import SimulatedDisk, SimulatedFile
     from cartnet.verification.workload.findings import Tally
 
-UNDER_WAY_SECONDS_MAX: Final = 3.0
+IN_FLIGHT_SECONDS_MAX: Final = 3.0
 """The longest time that an acknowledgement can be in flight."""
 
 
 @dataclass
-class Durable:
+class DurableState:
     """The state that one replica's disk holds durably.
 
     :ivar generation: the disk's generation. A wipe or restore starts a new record.
@@ -34,38 +34,42 @@ class Durable:
 
     generation: int
     since: float
-    is_whole: bool
+    is_complete: bool
     file_id: str
-    former: Durable | None = None
+    previous: DurableState | None = None
     term: int = 0
     vote: str | None = None
     last_index: int = 0
     last_term: int = 0
     commit_index: int = 0
-    file: File | None = None
+    file: SimulatedFile | None = None
 
 
-class Files:
+class FileChecker:
     """Checks the files of one group's replicas.
 
     :ivar bootstrap_file_ids: the id of each initial member's first file.
     """
 
-    def __init__(self, truth: Truth, tally: Tally, now: Callable[[], float]) -> None:
-        self.durable: dict[str, Durable] = {}
-        self.founding: dict[str, str] = {}
-        self._truth = truth
+    def __init__(
+        self, committed_log: CommittedLog, tally: Tally, now: Callable[[], float]
+    ) -> None:
+        self.durable: dict[str, DurableState] = {}
+        self.bootstrap_file_ids: dict[str, str] = {}
+        self._committed_log = committed_log
         self._tally = tally
         self._now = now
         self._terms: dict[str, int] = {}
         self._votes: dict[tuple[str, int], dict[int, str]] = {}
         self._entries: dict[tuple[int, int], tuple[int, tuple[int, int] | None]] = {}
 
-    def holds(self, name: str, index: int, term: int) -> bool:
+    def has_entry(self, name: str, index: int, term: int) -> bool:
         """Return whether the disk of replica ``name`` durably holds an entry."""
-        return any(_holds(each, index, term) for each in self._lately(name))
+        return any(
+            _has_durable_entry(each, index, term) for each in self._recent_states(name)
+        )
 
-    def _lately(self, name: str) -> Iterator[Durable]:
+    def _recent_states(self, name: str) -> Iterator[DurableState]:
         """Yield a disk's current state, and any state that was replaced moments ago.
 
         An acknowledgement sent before the disk was lost may still be in flight.
@@ -73,14 +77,14 @@ class Files:
         durable = self.durable.get(name)
         while durable is not None:
             yield durable
-            replaced_lately = self._now() - durable.since < UNDER_WAY_SECONDS_MAX
-            durable = durable.former if replaced_lately else None
+            replaced_recently = self._now() - durable.since < IN_FLIGHT_SECONDS_MAX
+            durable = durable.previous if replaced_recently else None
 
-    def counted(self, name: str) -> str | None:
+    def admitted_file_id(self, name: str) -> str | None:
         """Return the id of the file with which ``name`` bootstrapped or was last
         admitted.
         """
-        return self._truth.admitted.get(name, self.founding.get(name))
+        return self._committed_log.admitted.get(name, self.bootstrap_file_ids.get(name))
 
     def was_replaced(self, name: str) -> bool:
         """Return whether replica ``name`` may have lost entries that it acknowledged.
@@ -91,10 +95,10 @@ class Files:
         """
         durable = self.durable.get(name)
         return durable is None or not (
-            durable.is_whole and durable.file_id == self.counted(name)
+            durable.is_complete and durable.file_id == self.admitted_file_id(name)
         )
 
-    def binds(self, name: str, term: int, candidate: str) -> bool:
+    def has_durable_vote(self, name: str, term: int, candidate: str) -> bool:
         """Return whether any file of ``name`` has durably held this vote or a later
         term.
 
@@ -107,26 +111,30 @@ class Files:
 
     def has_file(self, name: str, file_id: str) -> bool:
         """Return whether ``name`` has the given file, or lost it only moments ago."""
-        return any(each.file_id == file_id for each in self._lately(name))
+        return any(each.file_id == file_id for each in self._recent_states(name))
 
-    def stopped(self, name: str, disk: SimulatedDisk, *, begins_anew: bool) -> None:
+    def on_disk_failure(
+        self, name: str, disk: SimulatedDisk, *, is_rebuilding: bool
+    ) -> None:
         """Check that a replica that stopped because of its disk really had a disk
         fault.
 
         :raises GuaranteeViolation: no fault was injected into that disk.
         """
-        if begins_anew:
+        if is_rebuilding:
             self._tally.require(
-                "S4 a replica begins anew only after its file was hurt", disk.hurt, name
+                "S4 a replica begins anew only after its file was hurt",
+                disk.damaged,
+                name,
             )
         else:
             self._tally.require(
                 "L1 a replica stops by its disk only after a disk fault",
-                disk.refused or disk.hurt,
+                disk.has_failed_statement or disk.damaged,
                 name,
             )
 
-    def written(self, name: str, generation: int, file: File) -> None:
+    def on_written(self, name: str, generation: int, file: SimulatedFile) -> None:
         """Check a file after a transaction, before its replica gets the result.
 
         :raises GuaranteeViolation: the file breaks an invariant.
@@ -140,13 +148,13 @@ class Files:
             cursor.execute("SELECT idx, term, checksum, command FROM log LIMIT 0")
             durable = self.durable.get(name)
             if durable is None or durable.generation != generation:
-                durable = self._begun(name, generation, file)
+                durable = self._start_generation(name, generation, file)
         except (sqlite3.Error, UnicodeDecodeError, journal.Damaged):
             # The file is still being created, or its replica will find it corrupt.
             return
         term, vote = state.hard_state.term, state.hard_state.vote
         commit, applied = state.commit_index, state.applied_index
-        self._check_term(name, durable, term, vote, is_safe=file.is_safe)
+        self._check_term(name, durable, term, vote, is_synced=file.is_synced)
         self._tally.require(
             "R8 applied <= commit <= last, in the file",
             applied <= commit <= last_index,
@@ -159,35 +167,43 @@ class Files:
             last_index,
         )
         if digest is not None and applied:
-            self._truth.digest(name, applied, digest)
+            self._committed_log.record_digest(name, applied, digest)
         self._check_log(
             name, file, max(durable.commit_index, base_index), base_index, base_term
         )
         durable.commit_index = commit
-        if file.is_safe:
+        if file.is_synced:
             durable.last_index, durable.last_term = last_index, last_term
         elif (last_index, last_term) != (durable.last_index, durable.last_term):
             # The new entries may be lost, and the entries they replaced are gone.
             durable.last_index = min(durable.last_index, durable.commit_index)
         durable.file = file
 
-    def _begun(self, name: str, generation: int, file: File) -> Durable:
+    def _start_generation(
+        self, name: str, generation: int, file: SimulatedFile
+    ) -> DurableState:
         """Start a new record for a replica's first disk or for a replacement disk."""
         file_id = owner.read(file.plain_cursor())["file_id"]
-        if name in self._truth.group.names:
-            self.founding.setdefault(name, file_id)
-        former = self.durable.get(name)
-        is_whole = not file.disk.hurt or (
-            former is not None and _is_kept(former, file, file_id)
+        if name in self._committed_log.group.names:
+            self.bootstrap_file_ids.setdefault(name, file_id)
+        previous = self.durable.get(name)
+        is_complete = not file.disk.damaged or (
+            previous is not None and _is_intact(previous, file, file_id)
         )
-        if former is not None and len(list(self._lately(name))) == 1:
-            former.former = None
-        durable = Durable(generation, self._now(), is_whole, file_id, former)
+        if previous is not None and len(list(self._recent_states(name))) == 1:
+            previous.previous = None
+        durable = DurableState(generation, self._now(), is_complete, file_id, previous)
         self.durable[name] = durable
         return durable
 
     def _check_term(
-        self, name: str, durable: Durable, term: int, vote: str | None, *, is_safe: bool
+        self,
+        name: str,
+        durable: DurableState,
+        term: int,
+        vote: str | None,
+        *,
+        is_synced: bool,
     ) -> None:
         self._tally.require(
             "R7 S2 a term never falls",
@@ -198,7 +214,7 @@ class Files:
             " after ",
             durable.term,
         )
-        if not is_safe:
+        if not is_synced:
             return  # The replica must not act on an unsynced term or vote.
         durable.term, durable.vote = term, vote
         self._terms[name] = max(term, self._terms.get(name, 0))
@@ -218,10 +234,11 @@ class Files:
             )
         # An old copy of an admitted file votes until it learns that it was replaced.
         # Members that know of the replacement ignore its vote.
-        if durable.is_whole:
+        if durable.is_complete:
             self._tally.require(
                 "R7 R9 S2 a file that was not let in votes for nobody",
-                vote in (None, NOBODY) or durable.file_id == self.counted(name),
+                vote in (None, NOBODY)
+                or durable.file_id == self.admitted_file_id(name),
                 name,
                 " votes for ",
                 vote,
@@ -234,8 +251,8 @@ class Files:
     def _check_log(
         self,
         name: str,
-        file: File,
-        settled: int,
+        file: SimulatedFile,
+        checked_index: int,
         base_index: int,
         base_term: int,
     ) -> None:
@@ -245,16 +262,16 @@ class Files:
         By induction, their logs are then equal up to that point.
         """
         before: tuple[int, int] | None = None
-        if settled == base_index and base_index:
+        if checked_index == base_index and base_index:
             before = base_index, base_term
-        for entry, is_sound in journal.unchecked(file.plain_cursor(), settled):
+        for entry, is_valid in journal.unchecked(file.plain_cursor(), checked_index):
             index, term = entry.index, entry.term
             checksum = journal.checksum(bytes(entry.command))
-            if not is_sound:
+            if not is_valid:
                 # The entry is corrupt, and its replica has not noticed yet.
                 before = None
                 continue
-            if file.disk.hurt and before is not None and before[0] != index - 1:
+            if file.disk.damaged and before is not None and before[0] != index - 1:
                 # A corrupt B-tree can hide rows from a lookup by index.
                 before = None
             known_sum, known_before = self._entries.get((index, term), (checksum, None))
@@ -281,20 +298,20 @@ class Files:
             before = index, term
 
 
-def _holds(durable: Durable, index: int, term: int) -> bool:
+def _has_durable_entry(durable: DurableState, index: int, term: int) -> bool:
     if durable.file is None or index > durable.last_index:
         return False
-    return _has(durable.file.plain_cursor(), index, term)
+    return _has_entry(durable.file.plain_cursor(), index, term)
 
 
-def _has(cursor: sqlite3.Cursor, index: int, term: int) -> bool:
+def _has_entry(cursor: sqlite3.Cursor, index: int, term: int) -> bool:
     found = journal.unchecked_term(cursor, index)
     if found is None:
         return bool(cursor.execute("SELECT idx FROM log_base").fetchone()[0] >= index)
     return found == term
 
 
-def _is_kept(former: Durable, file: File, file_id: str) -> bool:
+def _is_intact(previous: DurableState, file: SimulatedFile, file_id: str) -> bool:
     """Return whether a corrupted file still has everything that it held durably.
 
     Its replica has just verified the checksum of each remaining entry.
@@ -302,8 +319,8 @@ def _is_kept(former: Durable, file: File, file_id: str) -> bool:
     cursor = file.plain_cursor()
     kept = journal.state(cursor).hard_state
     return (
-        former.is_whole
-        and former.file_id == file_id
-        and (kept.term, kept.vote) == (former.term, former.vote)
-        and _has(cursor, former.last_index, former.last_term)
+        previous.is_complete
+        and previous.file_id == file_id
+        and (kept.term, kept.vote) == (previous.term, previous.vote)
+        and _has_entry(cursor, previous.last_index, previous.last_term)
     )

@@ -9,20 +9,22 @@ from math import floor
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import STOCK_MAX
-from cartnet.verification.simulator.checks.log_model import LogBook
-from cartnet.verification.simulator.checks.order_model import Bought
+from cartnet.verification.simulator.checks.log_model import LogModel
+from cartnet.verification.simulator.checks.order_model import Purchase
 from cartnet.verification.workload import scope as share
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.watcher import Table
 
-FRESH: Final = {item: (price, stock) for item, price, stock in share.FRESH}
+INITIAL_TABLE: Final = {
+    item: (price, stock) for item, price, stock in share.INITIAL_STOCK
+}
 """The price and stock of each item in a new inventory."""
 
 DAY_SECONDS: Final = 24 * 3600
 
 
-class TokenBook(NamedTuple):
+class TokenModel(NamedTuple):
     """An API token's name, permissions and expiry time."""
 
     name: str
@@ -30,7 +32,7 @@ class TokenBook(NamedTuple):
     ends_at: int
 
 
-class InventoryBook(LogBook):
+class InventoryModel(LogModel):
     """The inventory's expected state, with its item table at every index.
 
     :ivar table: the price and stock of each item.
@@ -48,19 +50,19 @@ class InventoryBook(LogBook):
         super().__init__()
         self.table: Table = {}
         self.sold: dict[str, int] = defaultdict(int)
-        self.takings: dict[tuple[str, int], Bought] = {}
+        self.allocations: dict[tuple[str, int], Purchase] = {}
         self.returned: dict[tuple[str, int], int] = {}
-        self.places: list[tuple[str, int]] = []
-        self.receivers: dict[str, int] = {}
-        self.tokens: dict[str, TokenBook] = {}
+        self.feed: list[tuple[str, int]] = []
+        self.subscriber_offsets: dict[str, int] = {}
+        self.tokens: dict[str, TokenModel] = {}
         self.accounts: dict[str, tuple[str, str | None]] = {}
         self.keys: dict[str, str] = {}
-        self._founded = False
+        self._initialised = False
         self._refused: set[tuple[str, int]] = set()
         self._finished: dict[str, int] = defaultdict(int)
         self._staged: dict[str, dict[int, Any]] = defaultdict(dict)
-        self._placed: dict[str, int] = defaultdict(int)
-        self._numbers = 0
+        self._published: dict[str, int] = defaultdict(int)
+        self._last_order_number = 0
         self._sessions: set[str] = set()
         self._indexes: list[int] = [0]
         self._tables: list[Table] = [{}]
@@ -71,22 +73,22 @@ class InventoryBook(LogBook):
 
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
-        what = command.pop("do")
-        if what == "found":
-            if not self._founded:
-                self._founded = True
-                self.table = dict(FRESH)
-        elif what == "set_operator_password":
+        kind = command.pop("do")
+        if kind == "found":
+            if not self._initialised:
+                self._initialised = True
+                self.table = dict(INITIAL_TABLE)
+        elif kind == "set_operator_password":
             if not self.accounts or command.get("replace"):
                 self.accounts["operator"] = command["password_hash"], None
-        elif self._founded and what not in ("note_ahead", "record_currency"):
-            self._do(index, what, command)
+        elif self._initialised and kind not in ("note_ahead", "record_currency"):
+            self._dispatch(index, kind, command)
         if self.table != self._tables[-1]:
             self._indexes.append(index)
             self._tables.append(dict(self.table))
 
-    def _do(self, index: int, what: str, command: dict[str, Any]) -> None:
-        match what:
+    def _dispatch(self, index: int, kind: str, command: dict[str, Any]) -> None:
+        match kind:
             case "open_session":
                 account = self.accounts.get(command["username"])
                 if account is not None and account[0] == command["password_hash"]:
@@ -94,54 +96,56 @@ class InventoryBook(LogBook):
             case "close_session":
                 self._sessions.discard(command["session"])
             case "take":
-                self._take(**command)
+                self._allocate(**command)
             case "take_back":
-                self._take_back(index, command["group_id"], command["index"])
+                self._restock(index, command["group_id"], command["index"])
             case "place_events":
                 group_id = command["group_id"]
-                for number in range(self._placed[group_id], command["events"]):
-                    self.places.append((group_id, number + 1))
-                    self._placed[group_id] = number + 1
+                for number in range(self._published[group_id], command["events"]):
+                    self.feed.append((group_id, number + 1))
+                    self._published[group_id] = number + 1
             case "note_receiver":
-                name, place = command["name"], command.get("place", 0)
-                known = self.receivers.get(name)
-                first = len(self.places)
-                self.receivers[name] = first if known is None else max(known, place)
+                name, offset = command["name"], command.get("place", 0)
+                known = self.subscriber_offsets.get(name)
+                first = len(self.feed)
+                self.subscriber_offsets[name] = (
+                    first if known is None else max(known, offset)
+                )
             case "create_token" | "remove_token":
                 if command["session"] in self._sessions:
-                    self._manage(what, command)
+                    self._manage_token(kind, command)
             case "stage_items" | "import_items":
                 if self._may_change(command["session"]):
-                    self._import(what, command)
+                    self._import(kind, command)
             case "set_stock":
-                self._change(what, command)
+                self._change(kind, command)
             case _:
-                self._once(what, command)
+                self._change_once(kind, command)
 
-    def _manage(self, what: str, command: dict[str, Any]) -> None:
+    def _manage_token(self, kind: str, command: dict[str, Any]) -> None:
         if command["key"] is not None:
-            self.keys[command["key"]] = what
+            self.keys[command["key"]] = kind
         named = [
             token
-            for token, book in self.tokens.items()
-            if book.name == command["name"] and book.ends_at > self.time
+            for token, model in self.tokens.items()
+            if model.name == command["name"] and model.ends_at > self.time
         ]
-        if what == "remove_token":
+        if kind == "remove_token":
             for token in named:
                 del self.tokens[token]
         elif not named:
             ends_at = self.time + command["days"] * DAY_SECONDS
-            book = TokenBook(command["name"], {*command["rights"]}, ends_at)
-            self.tokens[command["token"]] = book
+            model = TokenModel(command["name"], {*command["rights"]}, ends_at)
+            self.tokens[command["token"]] = model
 
-    def _import(self, what: str, command: dict[str, Any]) -> None:
+    def _import(self, kind: str, command: dict[str, Any]) -> None:
         """Stage part of a catalogue import, or apply the import once all parts are
         staged.
         """
         if command["key"] is not None:
-            self.keys[command["key"]] = what
+            self.keys[command["key"]] = kind
         parts = self._staged[command["batch"]]
-        if what == "stage_items":
+        if kind == "stage_items":
             parts[command["part"]] = command["items"]
         elif [*sorted(parts)] == [*range(command["parts"])]:
             table = dict(self.table)
@@ -161,20 +165,20 @@ class InventoryBook(LogBook):
             and "catalogue" in token.rights
         )
 
-    def _once(self, what: str, command: dict[str, Any]) -> None:
+    def _change_once(self, kind: str, command: dict[str, Any]) -> None:
         session, key = command.pop("session"), command.pop("key")
         if not self._may_change(session):
             return
         if key is not None:
             if key in self.keys:
                 return
-            self.keys[key] = what
-        self._change(what, command)
+            self.keys[key] = kind
+        self._change(kind, command)
 
-    def _change(self, what: str, command: dict[str, Any]) -> None:
+    def _change(self, kind: str, command: dict[str, Any]) -> None:
         table = dict(self.table)
         item = command.get("item", "")
-        match what:
+        match kind:
             case "put_item":
                 table[item] = command["price"], command["stock"]
             case "change_item" if item in table:
@@ -193,10 +197,10 @@ class InventoryBook(LogBook):
             case "set_stock" if item in table:
                 table[item] = table[item][0], command["stock"]
             case "reset_inventory":
-                table = dict(FRESH)
+                table = dict(INITIAL_TABLE)
         self.table = table
 
-    def _take(
+    def _allocate(
         self,
         group_id: str,
         index: int,
@@ -210,7 +214,7 @@ class InventoryBook(LogBook):
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
-        if order in self.takings:
+        if order in self.allocations:
             return
         if index <= self._finished[group_id] or order in self._refused:
             return
@@ -228,25 +232,25 @@ class InventoryBook(LogBook):
             return
         number = None
         if numbered:
-            number = self._numbers = self._numbers + 1
+            number = self._last_order_number = self._last_order_number + 1
         if tax is not None:
             tax = round_half_up(Fraction(total * tax, 10_000 + tax))
-        self.takings[order] = Bought(total, priced, number, shipping, tax)
+        self.allocations[order] = Purchase(total, priced, number, shipping, tax)
         for item, count, price in priced:
             self.table[item] = price, self.table[item][1] - count
             self.sold[item] += count
 
-    def _take_back(self, at: int, group_id: str, index: int) -> None:
+    def _restock(self, at: int, group_id: str, index: int) -> None:
         order = group_id, index
-        if order not in self.takings or order in self.returned:
+        if order not in self.allocations or order in self.returned:
             return
         self.returned[order] = at
-        for item, count, _ in self.takings[order].lines:
+        for item, count, _ in self.allocations[order].lines:
             self.sold[item] -= count
             if item in self.table:
                 price, stock = self.table[item]
                 self.table[item] = price, min(stock + count, STOCK_MAX)
 
 
-def round_half_up(share: Fraction) -> int:
-    return floor(share + Fraction(1, 2))
+def round_half_up(value: Fraction) -> int:
+    return floor(value + Fraction(1, 2))

@@ -9,7 +9,7 @@ import msgspec
 from cartnet.base import versions
 
 
-class LogBook:
+class LogModel:
     """Decodes a log's commands in order and tracks log time.
 
     :ivar time: the log time: the latest timestamp plus the recorded clock skew.
@@ -19,18 +19,18 @@ class LogBook:
     def __init__(self) -> None:
         self.time = 0
         self.version = versions.FIRST
-        self._ahead = 0
+        self._clock_skew = 0
 
     @property
     def date(self) -> int:
         """The wall clock time that corresponds to the current log time."""
-        return self.time - self._ahead
+        return self.time - self._clock_skew
 
     def read(self, payload: bytes) -> dict[str, Any]:
         """Decode the next entry's command into a dict, and advance log time."""
         stamp, command = msgspec.json.decode(payload)
-        self.time = max(self.time, stamp + self._ahead)
+        self.time = max(self.time, stamp + self._clock_skew)
         if command["do"] == "note_ahead":
-            self._ahead += command["by"]
+            self._clock_skew += command["by"]
         found: dict[str, Any] = command
         return found

@@ -11,7 +11,7 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
 
-class Bought(NamedTuple):
+class Purchase(NamedTuple):
     """The lines and amounts of an order, on which shard and inventory must agree.
 
     :ivar lines: the item, quantity and price of each line.
@@ -24,7 +24,7 @@ class Bought(NamedTuple):
     tax: int | None = None
 
     @classmethod
-    def of(cls, decision: dict[str, Any]) -> Bought:
+    def from_decision(cls, decision: dict[str, Any]) -> Purchase:
         """Build a purchase from the inventory's decision."""
         lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in decision["lines"]]
         terms = [decision.get(name) for name in ("number", "shipping", "tax")]
@@ -32,7 +32,7 @@ class Bought(NamedTuple):
 
 
 @dataclass
-class PaymentBook:
+class PaymentModel:
     """The payment of an order.
 
     :ivar event: the number of the event that recorded the payment.
@@ -46,7 +46,7 @@ class PaymentBook:
 
 
 @dataclass
-class OrderBook:
+class OrderModel:
     """One order.
 
     :ivar purchase: the allocated lines and amounts; None while the order is pending.
@@ -59,17 +59,17 @@ class OrderBook:
     user: str
     key: str | None
     lines: list[tuple[str, int]]
-    bought: Bought | None = None
+    purchase: Purchase | None = None
     status: str = "pending"
     delivery: str | None = None
     tracking: str | None = None
     held_until: int | None = None
-    goes_back: bool = False
-    payment: PaymentBook | None = None
+    should_restock: bool = False
+    payment: PaymentModel | None = None
     changes: int = 0
 
 
-class EventBook(NamedTuple):
+class OrderEventModel(NamedTuple):
     """One order event, with the order's state after it."""
 
     order: str
@@ -83,7 +83,7 @@ class EventBook(NamedTuple):
 
 
 @dataclass
-class OrdersBook:
+class ShardOrdersModel:
     """All orders and order events of one shard.
 
     :ivar known: the orders that were not rejected, by id, oldest first.
@@ -92,22 +92,22 @@ class OrdersBook:
     :ivar before_events: the orders placed before the format version that has events.
     """
 
-    known: dict[str, OrderBook] = field(default_factory=dict)
-    begun: dict[str, OrderBook] = field(default_factory=dict)
-    events: list[EventBook] = field(default_factory=list)
+    known: dict[str, OrderModel] = field(default_factory=dict)
+    begun: dict[str, OrderModel] = field(default_factory=dict)
+    events: list[OrderEventModel] = field(default_factory=list)
     before_events: list[str] = field(default_factory=list)
 
-    def begin(self, name: str, order: OrderBook) -> None:
+    def begin(self, name: str, order: OrderModel) -> None:
         self.known[name] = self.begun[name] = order
 
     def finish(
         self,
         name: str,
-        bought: Bought | None,
+        purchase: Purchase | None,
         ends_at: int | None,
         date: int,
         *,
-        told: bool,
+        has_events: bool,
     ) -> None:
         """Place a pending order, or drop it if no stock was allocated.
 
@@ -115,20 +115,20 @@ class OrdersBook:
         :param has_events: whether the shard's format version records order events.
         """
         order = self.known[name]
-        if bought is None:
+        if purchase is None:
             del self.known[name]
             return
-        order.bought = bought
+        order.purchase = purchase
         order.status = "placed" if ends_at is None else "unpaid"
         order.held_until = ends_at
-        if told:
+        if has_events:
             self._record(name, date, order.status, None, None)
         else:
             self.before_events.append(name)
 
-    def do(
+    def apply(
         self,
-        what: str,
+        kind: str,
         by: str | None,
         command: dict[str, Any],
         date: int,
@@ -142,15 +142,15 @@ class OrdersBook:
         order = self.known.get(command["order"])
         if order is None or not (is_staff or order.user == by):
             return True
-        if order.bought is None:
+        if order.purchase is None:
             return False
-        doing: dict[str, Callable[..., None]] = {
+        handlers: dict[str, Callable[..., None]] = {
             "mark_order": self._mark,
-            "cancel_order": self._cancel_if,
+            "cancel_order": self._cancel_if_allowed,
             "confirm_payment": self._pay,
             "confirm_refund": self._refund,
         }
-        doing[what](order, by, command, date, is_staff)
+        handlers[kind](order, by, command, date, is_staff)
         return True
 
     def expire(self, name: str, time: int, date: int) -> None:
@@ -162,7 +162,7 @@ class OrdersBook:
         if time >= order.held_until:
             self._cancel(name, order, date, None, "not paid in time", restock=True)
 
-    def returned(self, name: str) -> None:
+    def finish_restock(self, name: str) -> None:
         """Drop a cancelled order's hold, because the inventory has restocked it."""
         order = self.known.get(name)
         if order is not None and order.status == "cancelled":
@@ -171,7 +171,7 @@ class OrdersBook:
     # --- Commands from staff and customers -------------------------------------------
 
     def _mark(
-        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
         if order.status != "placed":
             return
@@ -184,9 +184,9 @@ class OrdersBook:
         order.delivery, order.tracking = delivery, tracking
         self._record(command["order"], date, command["delivery"], by, note)
 
-    def _cancel_if(
+    def _cancel_if_allowed(
         self,
-        order: OrderBook,
+        order: OrderModel,
         by: str,
         command: dict[str, Any],
         date: int,
@@ -200,7 +200,7 @@ class OrdersBook:
     def _cancel(
         self,
         name: str,
-        order: OrderBook,
+        order: OrderModel,
         date: int,
         by: str | None,
         reason: str | None,
@@ -209,7 +209,7 @@ class OrdersBook:
     ) -> None:
         order.status = "cancelled"
         order.held_until = 0 if restock else None
-        order.goes_back = restock
+        order.should_restock = restock
         if order.delivery == "shipped":
             order.delivery = "returned"
         if order.payment is not None:
@@ -217,37 +217,37 @@ class OrdersBook:
         self._record(name, date, "cancelled", by, reason)
 
     def _pay(
-        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
-        assert order.bought is not None
+        assert order.purchase is not None
         reference, amount = command["reference"], command["amount"]
-        if amount != order.bought.total or order.payment is not None:
+        if amount != order.purchase.total or order.payment is not None:
             return
         # "settled" is the payment of an order that was placed without waiting for it.
-        what = "settled" if order.status == "placed" else "paid"
+        kind = "settled" if order.status == "placed" else "paid"
         if order.status == "unpaid":
             order.status, order.held_until = "placed", None
-        self._record(command["order"], date, what, by, reference)
+        self._record(command["order"], date, kind, by, reference)
         is_late = order.status == "cancelled"
-        order.payment = PaymentBook(reference, amount, len(self.events), is_late)
+        order.payment = PaymentModel(reference, amount, len(self.events), is_late)
 
     def _refund(
-        self, order: OrderBook, by: str, command: dict[str, Any], date: int, _: bool
+        self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
         if order.payment is not None and order.payment.due:
             order.payment.due = False
             self._record(command["order"], date, "refunded", by, command.get("note"))
 
     def _record(
-        self, name: str, date: int, what: str, by: str | None, note: str | None
+        self, name: str, date: int, kind: str, by: str | None, note: str | None
     ) -> None:
         order = self.known[name]
-        order.changes += what not in ("placed", "unpaid")
+        order.changes += kind not in ("placed", "unpaid")
         self.events.append(
-            EventBook(
+            OrderEventModel(
                 name,
                 date,
-                what,
+                kind,
                 by,
                 note,
                 order.status,

@@ -15,14 +15,14 @@ from cartnet.replication.storage.apply import apply
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from cartnet.verification.simulator.checks.truth import Truth
+    from cartnet.verification.simulator.checks.committed_log import CommittedLog
     from cartnet.verification.workload.findings import Tally
 
 
 def replay(
-    truth: Truth,
+    committed_log: CommittedLog,
     tally: Tally,
-    applied: Callable[[Any, int, bytes], None] = lambda *_: None,
+    on_applied: Callable[[Any, int, bytes], None] = lambda *_: None,
 ) -> Any:
     """Replay the log, compare every observed digest with it, and return a cursor.
 
@@ -34,7 +34,7 @@ def replay(
     :raises GuaranteeViolation: a digest differs, or a committed entry was never
         observed.
     """
-    machine = machine_for(truth.group.kind)
+    machine = machine_for(committed_log.group.kind)
     connection = sqlite3.connect(":memory:", isolation_level=None)
     cursor = connection.cursor()
     weakref.finalize(cursor, connection.close)
@@ -43,29 +43,31 @@ def replay(
     journal.create(cursor)
     create(cursor, machine.kinds)
     digest.open_tables(cursor)
-    for index in range(1, max(truth.committed, default=0) + 1):
+    for index in range(1, max(committed_log.committed, default=0) + 1):
         tally.require(
             "S3 nothing is missing in what is committed",
-            index in truth.committed,
-            truth.group.name,
+            index in committed_log.committed,
+            committed_log.group.name,
             " at ",
             index,
         )
-        _, command = truth.committed[index]
-        answer = apply(tables, index, command, machine)
+        _, command = committed_log.committed[index]
+        result = apply(tables, index, command, machine)
         tables.flush()
-        if answer is not None:
-            applied(cursor, index, command)
-        if index in truth.digests:
-            _compare(truth, tally, index, digest.value(cursor, tables))
+        if result is not None:
+            on_applied(cursor, index, command)
+        if index in committed_log.digests:
+            _compare(committed_log, tally, index, digest.current_digest(cursor, tables))
     tables.flush()
     digest.save(cursor, tables)
     cursor.execute("COMMIT")
     return cursor
 
 
-def _compare(truth: Truth, tally: Tally, index: int, expected: str) -> None:
-    name, found = truth.digests[index]
+def _compare(
+    committed_log: CommittedLog, tally: Tally, index: int, expected: str
+) -> None:
+    name, found = committed_log.digests[index]
     tally.require(
         "R5 R10 R13 digests are those of a full replay",
         found == expected,

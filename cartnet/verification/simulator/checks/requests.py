@@ -9,86 +9,88 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from twisted.python.failure import Failure
 
-from cartnet.base.errors import OUTCOME_UNKNOWN, Refused
-from cartnet.replication.objects.tables import Memory
-from cartnet.verification.workload.findings import Incorrect
+from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
+from cartnet.replication.objects.tables import CacheView
+from cartnet.verification.workload.findings import GuaranteeViolation
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.replication.replica.replica import Replica
     from cartnet.shop.machines.commands import Command
-    from cartnet.verification.simulator.checks.truth import Truth
+    from cartnet.verification.simulator.checks.committed_log import CommittedLog
     from cartnet.verification.workload.findings import Tally
 
 
-class Requests:
+class RequestChecker:
     """Checks the linearizable reads and the proposals on all replicas of one group."""
 
-    def __init__(self, truth: Truth, tally: Tally) -> None:
-        self._truth = truth
+    def __init__(self, committed_log: CommittedLog, tally: Tally) -> None:
+        self._committed_log = committed_log
         self._tally = tally
         self._proposed: Counter[bytes] = Counter()
         self._refused: Counter[bytes] = Counter()
-        self._asked = "", 0
-        self._found: Incorrect | None = None
+        self._last_probe = "", 0
+        self._violation: GuaranteeViolation | None = None
 
-    def watch(self, replica: Replica) -> None:
+    def instrument(self, replica: Replica) -> None:
         """Wrap a replica's ``read`` and ``propose`` methods with checks."""
-        replica.read = self._reading(replica)  # type: ignore[method-assign]
-        replica.propose = self._proposing(replica)  # type: ignore[method-assign]
+        replica.read = self._wrap_read(replica)  # type: ignore[method-assign]
+        replica.propose = self._wrap_propose(replica)  # type: ignore[method-assign]
 
-    def stepped(self, replica: Replica) -> None:
+    def on_step(self, replica: Replica) -> None:
         """Raise any violation found so far, and probe a leader that is behind.
 
         :raises GuaranteeViolation: a read returned stale data.
         """
-        if self._found is not None:
-            raise self._found
+        if self._violation is not None:
+            raise self._violation
         raft = replica.raft
-        if raft is not None and raft.leads and not replica.gate.shut:
-            behind = raft.applied_index < self._truth.applied_index
-            if behind and (raft.term < self._truth.led_term or not raft.may_serve):
-                self._ask(replica)
+        if raft is not None and raft.is_leader and not replica.gate.is_closed:
+            behind = raft.applied_index < self._committed_log.applied_index
+            if behind and (
+                raft.term < self._committed_log.led_term or not raft.may_serve
+            ):
+                self._probe(replica)
 
-    def _ask(self, replica: Replica) -> None:
+    def _probe(self, replica: Replica) -> None:
         """Read from a leader that was just elected or may have been replaced.
 
         Customers' requests rarely arrive at exactly that moment.
         """
-        asked = replica.name, self._truth.applied_index
-        if asked == self._asked:
+        probe = replica.name, self._committed_log.applied_index
+        if probe == self._last_probe:
             return
-        self._asked = asked
+        self._last_probe = probe
         self._tally.reached["a leader that is behind was asked"] += 1
         try:
             reading = replica.read(lambda tables: None)
-        except Refused:
+        except ApiError:
             return
-        reading.addErrback(lambda failure: failure.trap(Refused))
+        reading.addErrback(lambda failure: failure.trap(ApiError))
 
     # --- R12: a read sees everything that was applied before it began ----------------
 
-    def _reading(self, replica: Replica) -> Any:
-        former = replica.read
+    def _wrap_read(self, replica: Replica) -> Any:
+        original = replica.read
 
         def read(query: Callable[[Any], Any], *, stale: bool = False) -> Deferred[Any]:
             if stale:
-                return former(query, stale=True)
+                return original(query, stale=True)
             # A write is acknowledged only after some replica has applied it.
-            least = self._truth.applied_index
+            min_index = self._committed_log.applied_index
 
-            def looked_at(tables: Any) -> Any:
-                self._look(replica, tables, least)
+            def checked_query(tables: Any) -> Any:
+                self._check_read(replica, tables, min_index)
                 return query(tables)
 
-            return former(looked_at)
+            return original(checked_query)
 
         return read
 
-    def _look(self, replica: Replica, tables: Any, least: int) -> None:
+    def _check_read(self, replica: Replica, tables: Any, min_index: int) -> None:
         # Compare by name, because an old release has its own class.
-        if type(tables).__name__ == Memory.__name__:
+        if type(tables).__name__ == CacheView.__name__:
             assert replica.raft is not None
             applied = replica.raft.applied_index
             self._tally.reached["a read looked at memory"] += 1
@@ -101,41 +103,44 @@ class Requests:
         try:
             self._tally.require(
                 "R12 a read sees all that was applied when it was asked for",
-                applied >= least,
+                applied >= min_index,
                 replica.name,
                 " reads after ",
                 applied,
                 " what was applied through ",
-                least,
+                min_index,
             )
-        except Incorrect as incorrect:
+        except GuaranteeViolation as violation:
             # Raise it later: the replica would treat it as an error of the query.
-            self._found = self._found or incorrect
+            self._violation = self._violation or violation
 
     # --- S10: a rejected proposal is never committed ---------------------------------
 
-    def _proposing(self, replica: Replica) -> Any:
-        former = replica.propose
+    def _wrap_propose(self, replica: Replica) -> Any:
+        original = replica.propose
 
         def propose(command: Command) -> Deferred[Any]:
-            answered = former(command)
+            result = original(command)
             proposal = msgspec.json.encode(command)
             self._proposed[proposal] += 1
 
             def failed(reason: Failure) -> Failure:
                 refused = reason.value
-                if isinstance(refused, Refused) and refused.code not in OUTCOME_UNKNOWN:
+                if (
+                    isinstance(refused, ApiError)
+                    and refused.code not in OUTCOME_UNKNOWN
+                ):
                     self._refused[proposal] += 1
                 return reason
 
-            return answered.addErrback(failed)
+            return result.addErrback(failed)
 
         return propose
 
     def check_refused(self) -> None:
         """Check that no proposal reported as not executed is in the committed log."""
         committed: Counter[bytes] = Counter()
-        for _, payload in self._truth.committed.values():
+        for _, payload in self._committed_log.committed.values():
             if payload.startswith(b"["):
                 committed[bytes(msgspec.json.decode(payload, type=_Stamped)[1])] += 1
         for proposal, refused in self._refused.items():

@@ -8,24 +8,26 @@ from typing import TYPE_CHECKING, Final
 if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
-CALLS_AT_PEACE_MAX: Final = 16
+IDLE_TIMERS_MAX: Final = 16
 """The most timers that an idle replica needs, for ticks, pings, polls and feeds."""
 
 
-def excess(cluster: SimulatedCluster) -> str | None:
+def find_leak(cluster: SimulatedCluster) -> str | None:
     """Describe a replica with more timers or connections than it needs, if any."""
     world = cluster.world
     # For discovery, each process has an extra client for every group.
-    finding = 2 if cluster.changes else 0
+    discovery_allowance = 2 if cluster.has_member_changes else 0
     for name in cluster.replicas:
-        calls = len(world.hosts[name].seams.clock.getDelayedCalls())
-        if calls > CALLS_AT_PEACE_MAX + finding * len(cluster.topology.groups):
+        calls = len(world.hosts[name].environment.clock.getDelayedCalls())
+        if calls > IDLE_TIMERS_MAX + discovery_allowance * len(cluster.topology.groups):
             return f"{name} has {calls} delayed calls"
         # Ignore half-open connections, which the kernel's keep-alive would close.
-        living = [e for e in world.network.ends(name) if e.other.is_established]
-        others = Counter(end.remote for end in living)
+        established = [
+            e for e in world.network.transports(name) if e.other.is_established
+        ]
+        others = Counter(end.remote for end in established)
         for other, ends in others.items():
-            if ends > _connections_max(cluster, name, other) + finding:
+            if ends > _connections_max(cluster, name, other) + discovery_allowance:
                 return f"{name} has {ends} connections with {other}"
     return None
 

@@ -5,64 +5,64 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING, Any, assert_never
 
-from cartnet.verification.simulator.checks.directory_model import DirectoryBook
-from cartnet.verification.simulator.checks.inventory_model import InventoryBook
-from cartnet.verification.simulator.checks.shard_model import ShardBook
+from cartnet.verification.simulator.checks.directory_model import DirectoryModel
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.shard_model import ShardModel
 
 if TYPE_CHECKING:
-    from cartnet.verification.simulator.checks.order_model import OrderBook
+    from cartnet.verification.simulator.checks.order_model import OrderModel
     from cartnet.verification.workload.findings import Tally
 
-Book = DirectoryBook | InventoryBook | ShardBook
+GroupModel = DirectoryModel | InventoryModel | ShardModel
 
 
-def check_entry(book: Book, cursor: Any, index: int, tally: Tally) -> None:
+def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> None:
     """Compare the small tables with the model after the entry at ``index``."""
     time = cursor.execute("SELECT log_time FROM machine").fetchone()[0]
     tally.require(
         "S6 log time never goes back, at every index",
-        time == book.time,
+        time == model.time,
         "after ",
         index,
         ": ",
         time,
         " != ",
-        book.time,
+        model.time,
     )
-    match book:
-        case DirectoryBook():
-            _check_homes(book, cursor, index, tally)
-        case InventoryBook():
-            _check_accounts(book, cursor, index, tally)
-            _check_items(book, cursor, index, tally)
-        case ShardBook():
-            _check_accounts(book, cursor, index, tally)
-            _check_carts(book, cursor, index, tally)
-            _check_held(book, cursor, index, tally)
+    match model:
+        case DirectoryModel():
+            _check_homes(model, cursor, index, tally)
+        case InventoryModel():
+            _check_accounts(model, cursor, index, tally)
+            _check_items(model, cursor, index, tally)
+        case ShardModel():
+            _check_accounts(model, cursor, index, tally)
+            _check_carts(model, cursor, index, tally)
+            _check_holds(model, cursor, index, tally)
         case _:
-            assert_never(book)
+            assert_never(model)
 
 
 # --- Usernames -----------------------------------------------------------------------
 
 
-def _check_homes(book: DirectoryBook, cursor: Any, index: int, tally: Tally) -> None:
+def _check_homes(model: DirectoryModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check that each username is still on the shard it was first assigned to."""
     homes = dict(cursor.execute("SELECT username, shard FROM homes"))
     tally.require(
         "S9 D3 homes are those of the first claims, at every index",
-        homes == book.homes,
+        homes == model.homes,
         "after ",
         index,
         ": ",
         homes,
         " != ",
-        book.homes,
+        model.homes,
     )
 
 
 def _check_accounts(
-    book: InventoryBook | ShardBook, cursor: Any, index: int, tally: Tally
+    model: InventoryModel | ShardModel, cursor: Any, index: int, tally: Tally
 ) -> None:
     """Check that accounts have the password hash and key they were created with."""
     found = {
@@ -73,20 +73,20 @@ def _check_accounts(
     }
     tally.require(
         "S1 D1 accounts are what their logs say, at every index",
-        found == book.accounts,
+        found == model.accounts,
         "after ",
         index,
         ": ",
         found,
         " != ",
-        book.accounts,
+        model.accounts,
     )
 
 
 # --- The inventory -------------------------------------------------------------------
 
 
-def _check_items(book: InventoryBook, cursor: Any, index: int, tally: Tally) -> None:
+def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check each item's price and stock, and that all sold units are accounted for."""
     rows = cursor.execute(
         "SELECT item, price, stock, removed, initial_stock + operator_changes - stock"
@@ -105,32 +105,32 @@ def _check_items(book: InventoryBook, cursor: Any, index: int, tally: Tally) -> 
     }
     tally.require(
         "S7 I1 the inventory is what its log says, at every index",
-        found == book.table,
+        found == model.table,
         "after ",
         index,
         ": ",
         found,
         " != ",
-        book.table,
+        model.table,
     )
     gone = {item: count for item, _, _, _, count in rows if count}
     tally.require(
         "S7 I2 I6 initial + changes - stock = sold, at every index",
-        gone == _sold(book),
+        gone == _sold(model),
         "after ",
         index,
         ": ",
         gone,
         " gone, by the log ",
-        dict(book.sold),
+        dict(model.sold),
     )
 
 
-def _sold(book: InventoryBook) -> dict[str, int]:
-    return {item: count for item, count in book.sold.items() if count}
+def _sold(model: InventoryModel) -> dict[str, int]:
+    return {item: count for item, count in model.sold.items() if count}
 
 
-def check_takings(book: InventoryBook, cursor: Any, tally: Tally) -> None:
+def check_allocations(model: InventoryModel, cursor: Any, tally: Tally) -> None:
     """Check that allocations that were not restocked add up to the units sold."""
     taken = dict(
         cursor.execute(
@@ -141,17 +141,17 @@ def check_takings(book: InventoryBook, cursor: Any, tally: Tally) -> None:
     )
     tally.require(
         "S7 I2 takings add up to what was sold",
-        taken == _sold(book),
+        taken == _sold(model),
         taken,
         " taken, by the log ",
-        dict(book.sold),
+        dict(model.sold),
     )
 
 
 # --- A shard -------------------------------------------------------------------------
 
 
-def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
+def _check_carts(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check each cart's version, lines, line order and pending order."""
     lines: dict[str, list[tuple[str, int]]] = defaultdict(list)
     for user, item, quantity in cursor.execute(
@@ -166,7 +166,7 @@ def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None
     }
     expected = {
         user: (cart.version, [*cart.lines.items()], cart.pending)
-        for user, cart in book.carts.items()
+        for user, cart in model.carts.items()
     }
     tally.require(
         "K1 K2 K5 carts are what their logs say, at every index",
@@ -182,10 +182,10 @@ def _check_carts(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None
     )
 
 
-def _check_held(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
+def _check_holds(model: ShardModel, cursor: Any, index: int, tally: Tally) -> None:
     """Check the stock holds, their deadlines, and the payments."""
     found = dict(cursor.execute("SELECT log_index, ends_at FROM holds"))
-    known = {_index(name): order for name, order in book.orders.known.items()}
+    known = {_index(name): order for name, order in model.orders.known.items()}
     expected = {
         at: order.held_until
         for at, order in known.items()
@@ -224,7 +224,7 @@ def _check_held(book: ShardBook, cursor: Any, index: int, tally: Tally) -> None:
     )
 
 
-def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
+def check_orders(model: ShardModel, cursor: Any, tally: Tally) -> None:
     """Check the orders and their lines, and that each total adds up."""
     lines: dict[int, list[tuple[str, int, int | None]]] = defaultdict(list)
     for index, item, quantity, price in cursor.execute(
@@ -235,7 +235,7 @@ def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
         _order(row, lines.pop(row["log_index"], []))
         for row in _rows(cursor, "SELECT * FROM orders ORDER BY log_index")
     ]
-    expected = [_expected(name, order) for name, order in book.orders.known.items()]
+    expected = [_expected(name, order) for name, order in model.orders.known.items()]
     tally.require(
         "O1 O2 O5 orders and their lines are what their logs say",
         found == expected and not lines,
@@ -259,7 +259,7 @@ def check_orders(book: ShardBook, cursor: Any, tally: Tally) -> None:
         )
 
 
-def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
+def check_events(model: ShardModel, cursor: Any, tally: Tally) -> None:
     """Check that the order events match the model's, in order."""
     found = cursor.execute(
         "SELECT number, order_index, at, what, by, note, status, delivery, tracking"
@@ -267,7 +267,7 @@ def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
     ).fetchall()
     expected = [
         (number, _index(event.order), *event[1:5], _status(event.status), *event[6:])
-        for number, event in enumerate(book.orders.events, 1)
+        for number, event in enumerate(model.orders.events, 1)
     ]
     tally.require(
         "F1 the events of orders are what their log says, each once",
@@ -278,26 +278,26 @@ def check_events(book: ShardBook, cursor: Any, tally: Tally) -> None:
     )
 
 
-def check_places(book: InventoryBook, cursor: Any, tally: Tally) -> None:
+def check_feed_offsets(model: InventoryModel, cursor: Any, tally: Tally) -> None:
     """Check that the order feed lists each shard's events once and in order."""
     found: list[tuple[str, int]] = []
-    for place, group_id, event, count in cursor.execute(
+    for offset, group_id, event, count in cursor.execute(
         "SELECT place, group_id, event, count FROM places ORDER BY place"
     ):
         found += [(group_id, event - count + n + 1) for n in range(count)]
         tally.require(
             "F1 places in the feed follow each other",
-            place == len(found),
-            place,
+            offset == len(found),
+            offset,
             " is the last of ",
             len(found),
         )
     tally.require(
         "F1 each event has the place that the log gave it",
-        found == book.places,
+        found == model.feed,
         found,
         " != ",
-        book.places,
+        model.feed,
     )
 
 
@@ -310,25 +310,25 @@ def _rows(cursor: Any, sql: str) -> list[dict[str, Any]]:
 
 def _order(row: dict[str, Any], lines: list[tuple[str, int, int | None]]) -> _Order:
     get = row.get
-    bought = row["total"], get("number"), get("shipping") or 0, get("tax")
+    amounts = row["total"], get("number"), get("shipping") or 0, get("tax")
     status = get("status") or ("pending" if row["placed_at"] is None else "placed")
-    rest = status, get("delivery"), get("tracking"), get("changes", 0)
-    return row["order_id"], row["username"], row["key"], lines, bought, rest
+    state = status, get("delivery"), get("tracking"), get("changes", 0)
+    return row["order_id"], row["username"], row["key"], lines, amounts, state
 
 
 _Order = tuple[str, str, str | None, list[Any], tuple[Any, ...], tuple[Any, ...]]
 """An order's id, user, key, lines, amounts (total, number, shipping, tax) and state."""
 
 
-def _expected(name: str, order: OrderBook) -> _Order:
+def _expected(name: str, order: OrderModel) -> _Order:
     """Return the row that the model predicts. Pending orders have no prices."""
-    rest = order.status, order.delivery, order.tracking, order.changes
-    taken = order.bought
+    state = order.status, order.delivery, order.tracking, order.changes
+    taken = order.purchase
     if taken is None:
         lines: list[Any] = [(item, quantity, None) for item, quantity in order.lines]
-        return name, order.user, order.key, lines, (None, None, 0, None), rest
-    bought = taken.total, taken.number, taken.shipping or 0, taken.tax
-    return name, order.user, order.key, [*taken.lines], bought, rest
+        return name, order.user, order.key, lines, (None, None, 0, None), state
+    amounts = taken.total, taken.number, taken.shipping or 0, taken.tax
+    return name, order.user, order.key, [*taken.lines], amounts, state
 
 
 def _status(status: str) -> str | None:

@@ -9,27 +9,29 @@ from cartnet.replication.rpc.raft_messages import BadMessage, decode_message
 
 if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
-    from cartnet.verification.simulator.checks.files import Files
+    from cartnet.verification.simulator.checks.files import FileChecker
     from cartnet.verification.workload.findings import Tally
 
 _MARK = b'"request_vote'
 
 
-class Votes:
+class VoteChecker:
     """Checks the vote messages between the members of one group."""
 
-    def __init__(self, group: Group, files: Files, tally: Tally) -> None:
-        self._is_ours = group.could_name
+    def __init__(self, group: Group, files: FileChecker, tally: Tally) -> None:
+        self._is_member = group.is_replica_name
         self._files = files
         self._tally = tally
-        self._given: dict[tuple[str, int], str] = {}
+        self._votes: dict[tuple[str, int], str] = {}
 
-    def hear(self, source: str, target: str, data: bytes) -> None:
+    def on_delivery(self, source: str, target: str, data: bytes) -> None:
         """Check the votes in delivered data. Lines split across deliveries are skipped.
 
         :raises GuaranteeViolation: a vote is a second vote or is not on disk.
         """
-        if _MARK not in data or not (self._is_ours(source) and self._is_ours(target)):
+        if _MARK not in data or not (
+            self._is_member(source) and self._is_member(target)
+        ):
             return
         for line in data.splitlines():
             try:
@@ -37,12 +39,12 @@ class Votes:
             except BadMessage:
                 continue
             if isinstance(message, RequestVote):
-                self._voted(source, message.term, source)
+                self._check_vote(source, message.term, source)
             elif isinstance(message, RequestVoteReply) and message.granted:
-                self._voted(source, message.term, target)
+                self._check_vote(source, message.term, target)
 
-    def _voted(self, voter: str, term: int, candidate: str) -> None:
-        first = self._given.setdefault((voter, term), candidate)
+    def _check_vote(self, voter: str, term: int, candidate: str) -> None:
+        first = self._votes.setdefault((voter, term), candidate)
         self._tally.require(
             "R7 S2 one vote a term, over all lives and files",
             first == candidate,
@@ -50,6 +52,6 @@ class Votes:
         )
         self._tally.require(
             "R7 S2 a vote is on the disk before it is said",
-            self._files.binds(voter, term, candidate),
+            self._files.has_durable_vote(voter, term, candidate),
             f"{voter} votes for {candidate} in {term}, which no file of it has held",
         )

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.replication.storage.schema import OWN_TABLES
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.verification.simulator.disk import Speed
+from cartnet.verification.simulator.disk import DiskSpeed
 from cartnet.verification.simulator.faults.hooks import Hooks
 
 if TYPE_CHECKING:
@@ -24,22 +24,22 @@ SYNC_SECONDS_MAX: Final = 1.0
 WRITES: Final = ("INSERT", "UPDATE", "DELETE", "COMMIT")
 
 
-class Disks:
+class DiskFaults:
     """Injects disk faults. Each fault method returns whether it was applied."""
 
-    def __init__(self, victims: Victims, usual: Speed, tally: Tally) -> None:
+    def __init__(self, victims: Victims, normal_speed: DiskSpeed, tally: Tally) -> None:
         self._victims = victims
         self._tally = tally
         self._cluster = victims.cluster
         self._random = victims.random
-        self._usual = usual
+        self._normal_speed = normal_speed
         self._copies: dict[str, list[dict[Path, bytes]]] = {}
         self._hooks = Hooks()
 
     def slow(self) -> bool:
         """Make one disk's syncs take up to hundreds of times longer than usual."""
         name = self._victims.any()
-        speed = Speed(job=0.001, sync=self._random.choice((0.01, 0.05, 0.3)))
+        speed = DiskSpeed(job=0.001, sync=self._random.choice((0.01, 0.05, 0.3)))
         self._cluster.world.hosts[name].disk.speed = speed
         return True
 
@@ -80,7 +80,7 @@ class Disks:
 
         The process must not write anything afterwards, and the file counts as lost.
         """
-        name = self._victims.spare()
+        name = self._victims.expendable()
         if name is None:
             return False
         disk = self._cluster.world.hosts[name].disk
@@ -103,10 +103,10 @@ class Disks:
                 )
 
             disk.before[before] = None
-            if name in self._cluster.behind:
-                assert self._cluster.former is not None
+            if name in self._cluster.old_hosts:
+                assert self._cluster.old_release is not None
                 self._tally.reached["a former release's sync failed"] += 1
-                raise self._cluster.former.sync_error()
+                raise self._cluster.old_release.sync_error()
             raise SyncFailed("a sync has failed: disk I/O error")
 
         disk.after[after] = None
@@ -127,9 +127,9 @@ class Disks:
         if name is None:
             return False
         seconds = self._random.uniform(0.02, 0.7)
-        everybody = self._random.random() < 0.4
+        whole_group = self._random.random() < 0.4
         for each in (
-            self._cluster.topology.group_of(name).names if everybody else [name]
+            self._cluster.topology.group_of(name).names if whole_group else [name]
         ):
             if each in self._cluster.replicas:
                 self._tear(each, seconds)
@@ -150,7 +150,7 @@ class Disks:
 
     def wipe(self) -> bool:
         """Cut the power to up to a minority of a group and erase their disks."""
-        names = self._victims.spares()
+        names = self._victims.expendable_minority()
         self._cluster.kill(*names, power_lost=True)
         for name in names:
             self._cluster.world.hosts[name].disk.wipe()
@@ -160,7 +160,7 @@ class Disks:
         """Roll a replica's disk back to a copy from seconds ago or from an earlier
         fault.
         """
-        name = self._victims.spare()
+        name = self._victims.expendable()
         if name is None:
             return False
         disk = self._cluster.world.hosts[name].disk
@@ -169,7 +169,9 @@ class Disks:
         copies.append(disk.copy())
         self._cluster.start(name)
         self._cluster.run_for(self._random.uniform(1, 3))
-        if not self._cluster.all_count(self._cluster.topology.group_of(name).name):
+        if not self._cluster.is_fully_joined(
+            self._cluster.topology.group_of(name).name
+        ):
             return False
         self._cluster.kill(name)
         disk.restore(self._random.choice(copies))
@@ -178,7 +180,7 @@ class Disks:
 
     def flip(self) -> bool:
         """Flip one random bit in the files of up to a minority of a group."""
-        names = self._victims.spares()
+        names = self._victims.expendable_minority()
         self._cluster.kill(*names)
         flipped = [self._flip(self._cluster.world.hosts[name].disk) for name in names]
         return any(flipped)
@@ -189,25 +191,25 @@ class Disks:
             return False
         # The storage layer's own rows are so small that a uniform choice would miss
         # them.
-        own, places = _own_rows(image), range(len(image))
-        if own and self._random.random() < 0.5:
-            places = self._random.choice(own)
-        place = self._random.choice(places)
-        flipped = bytes([image[place] ^ (1 << self._random.randrange(8))])
-        disk.restore({path: image[:place] + flipped + image[place + 1 :]})
+        storage_rows, offsets = _storage_row_ranges(image), range(len(image))
+        if storage_rows and self._random.random() < 0.5:
+            offsets = self._random.choice(storage_rows)
+        offset = self._random.choice(offsets)
+        flipped = bytes([image[offset] ^ (1 << self._random.randrange(8))])
+        disk.restore({path: image[:offset] + flipped + image[offset + 1 :]})
         return True
 
-    def mend(self) -> None:
+    def repair(self) -> None:
         """End all ongoing disk faults. Damage to files is not undone."""
         for name in self._cluster.topology.names:
             disk = self._cluster.world.hosts[name].disk
-            disk.speed = self._usual
-            disk.go_on()
+            disk.speed = self._normal_speed
+            disk.end_stall()
             disk.tearing = False
         self._hooks.clear()
 
 
-def _own_rows(image: bytes) -> list[range]:
+def _storage_row_ranges(image: bytes) -> list[range]:
     """Return the byte range of the rows of each of the storage layer's own tables."""
     connection = sqlite3.connect(":memory:")
     try:
@@ -219,10 +221,10 @@ def _own_rows(image: bytes) -> list[range]:
         return []  # The database is already corrupt.
     finally:
         connection.close()
-    places = []
+    offsets = []
     for page in pages:
         start, end = (page - 1) * size, page * size
         # A page's cells lie at its end. Bytes 5 and 6 of its header give their offset.
         cells = int.from_bytes(image[start + 5 : start + 7])
-        places.append(range(start + cells, end))
-    return [each for each in places if each]
+        offsets.append(range(start + cells, end))
+    return [each for each in offsets if each]

@@ -93,17 +93,19 @@ class Failpoint:
     """
 
     when: When
-    what: str
+    action: str
 
     @property
     def name(self) -> str:
-        doing = self.what if self.what in STATEMENTS else f"sending {self.what}"
-        return f"{self.when} {doing}"
+        description = (
+            self.action if self.action in STATEMENTS else f"sending {self.action}"
+        )
+        return f"{self.when} {description}"
 
 
 FAILPOINTS: Final = (
-    *(Failpoint("before", what) for what in (*STATEMENTS, *LINES)),
-    *(Failpoint("after", what) for what in (*STATEMENTS, *LINES)),
+    *(Failpoint("before", action) for action in (*STATEMENTS, *LINES)),
+    *(Failpoint("after", action) for action in (*STATEMENTS, *LINES)),
     Failpoint("after", "a sync"),
 )
 
@@ -124,7 +126,7 @@ class Failpoints:
         self._hooks = Hooks()
         self.armed: Failpoint | None = None
 
-    def strike(self) -> bool:
+    def inject(self) -> bool:
         """Arm a random failpoint, for one replica or for all target replicas."""
         point = self._victims.random.choice(FAILPOINTS)
         name = self._victims.running()
@@ -139,9 +141,9 @@ class Failpoints:
         self.disarm()
         self.armed = point
         for name in names:
-            if point.what == "a sync":
+            if point.action == "a sync":
                 self._arm_sync(point, name)
-            elif point.what in STATEMENTS:
+            elif point.action in STATEMENTS:
                 self._arm_statement(point, name)
             else:
                 self._arm_line(point, name)
@@ -151,40 +153,40 @@ class Failpoints:
         self._hooks.clear()
         self.armed = None
 
-    def _reached(self, point: Failpoint) -> None:
+    def _on_reached(self, point: Failpoint) -> None:
         self.disarm()
         self._tally.reached[f"died {point.name}"] += 1
 
     def _arm_statement(self, point: Failpoint, name: str) -> None:
         disk = self._cluster.world.hosts[name].disk
-        is_it = False
+        matched = False
 
         def before(sql: str) -> None:
-            nonlocal is_it
-            is_it = self._is_it(point.what, name, sql)
-            if is_it and point.when == "before":
-                cut()
+            nonlocal matched
+            matched = self._matches(point.action, name, sql)
+            if matched and point.when == "before":
+                kill_now()
 
         def after(sql: str) -> None:
-            if is_it and point.when == "after":
-                cut()
+            if matched and point.when == "after":
+                kill_now()
 
-        def cut() -> None:
-            self._reached(point)
+        def kill_now() -> None:
+            self._on_reached(point)
             raise Killed(lambda: self._kill(name))
 
         self._hooks.add(disk.before, before)
         self._hooks.add(disk.after, after)
 
-    def _is_it(self, what: str, name: str, sql: str) -> bool:
-        if not sql.replace(" OR FAIL", "").startswith(STATEMENTS[what]):
+    def _matches(self, action: str, name: str, sql: str) -> bool:
+        if not sql.replace(" OR FAIL", "").startswith(STATEMENTS[action]):
             return False
-        if what in (_TERM, _NO_TERM):
-            return self._has_new_term(name) == (what == _TERM)
-        if what in (_SYNC, _NO_SYNC):
+        if action in (_TERM, _NO_TERM):
+            return self._has_new_term(name) == (action == _TERM)
+        if action in (_SYNC, _NO_SYNC):
             cursor = self._cluster.plain_cursor(name)
             (level,) = cursor.execute("PRAGMA synchronous").fetchone()
-            return bool(level >= LEVEL_FULL) == (what == _SYNC)
+            return bool(level >= LEVEL_FULL) == (action == _SYNC)
         return True
 
     def _has_new_term(self, name: str) -> bool:
@@ -200,18 +202,18 @@ class Failpoints:
 
     def _arm_sync(self, point: Failpoint, name: str) -> None:
         def synced() -> None:
-            self._reached(point)
+            self._on_reached(point)
             self._kill(name)
 
-        self._hooks.add(self._cluster.world.hosts[name].disk.synced, synced)
+        self._hooks.add(self._cluster.world.hosts[name].disk.after_sync, synced)
 
     def _arm_line(self, point: Failpoint, name: str) -> None:
-        begins = re.compile(LINES[point.what], re.MULTILINE).search
+        search = re.compile(LINES[point.action], re.MULTILINE).search
 
         def before(data: bytes) -> None:
-            if begins(data) is None:
+            if search(data) is None:
                 return
-            self._reached(point)
+            self._on_reached(point)
             if point.when == "before":
                 self._kill(name)
             else:

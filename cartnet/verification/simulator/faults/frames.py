@@ -15,14 +15,16 @@ if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.verification.simulator.faults.victims import Victims
-    from cartnet.verification.simulator.transport import Transport
+    from cartnet.verification.simulator.transport import SimulatedTransport
     from cartnet.verification.workload.findings import Tally
 
-UNFIT: Final = tuple(bytes([code]) for code in range(0x20) if code not in b"\t\n\r")
+INVALID_JSON_BYTES: Final = tuple(
+    bytes([code]) for code in range(0x20) if code not in b"\t\n\r"
+)
 """Bytes that are invalid anywhere in JSON, inside or outside a string."""
 
 
-class Frames:
+class FrameFaults:
     """Damages single writes. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, tally: Tally) -> None:
@@ -34,51 +36,57 @@ class Frames:
     def corrupt(self) -> bool:
         """Replace one byte of a write with an invalid byte."""
 
-        def spoil(end: Transport, data: bytes) -> bytes:
+        def tamper(end: SimulatedTransport, data: bytes) -> bytes:
             self._tally.reached["a line arrived corrupt"] += 1
-            place = self._random.randrange(len(data))
-            return data[:place] + self._random.choice(UNFIT) + data[place + 1 :]
+            offset = self._random.randrange(len(data))
+            return (
+                data[:offset]
+                + self._random.choice(INVALID_JSON_BYTES)
+                + data[offset + 1 :]
+            )
 
-        return self._arm(spoil)
+        return self._arm(tamper)
 
-    def cut_short(self) -> bool:
+    def truncate(self) -> bool:
         """Drop the end of a write, and sometimes also break the connection."""
         breaks = self._random.random() < 0.5
 
-        def spoil(end: Transport, data: bytes) -> bytes:
+        def tamper(end: SimulatedTransport, data: bytes) -> bytes:
             self._tally.reached["a line arrived cut short"] += 1
-            place = self._random.randrange(1, max(2, len(data)))
-            if data[place - 1 : place] == b"\n":
-                place -= 1  # Cut mid-line: a real stream never loses only whole lines.
+            offset = self._random.randrange(1, max(2, len(data)))
+            if data[offset - 1 : offset] == b"\n":
+                offset -= 1  # Cut mid-line: a real stream never loses only whole lines.
             if breaks:
-                self._network.clock.callLater(0, end.break_off)
-            return data[:place]
+                self._network.clock.callLater(0, end.close_one_side)
+            return data[:offset]
 
-        return self._arm(spoil)
+        return self._arm(tamper)
 
     def too_long(self) -> bool:
         """Insert a line that exceeds the length limit before a write."""
 
-        def spoil(end: Transport, data: bytes) -> bytes:
+        def tamper(end: SimulatedTransport, data: bytes) -> bytes:
             self._tally.reached["a line arrived too long"] += 1
             return b"x" * (LINE_BYTES_MAX + 2) + b"\n" + data
 
-        return self._arm(spoil, most=3)
+        return self._arm(tamper, limit=3)
 
     def _arm(
-        self, spoil: Callable[[Transport, bytes], bytes], most: int | None = None
+        self,
+        tamper: Callable[[SimulatedTransport, bytes], bytes],
+        limit: int | None = None,
     ) -> bool:
         """Apply ``tamper`` to the next write on some of a replica's connections."""
         ends = [
             self._random.choice((end, end.other))
-            for end in self._network.ends(self._victims.any())
+            for end in self._network.transports(self._victims.any())
             if self._random.random() < 0.3
         ]
-        for end in ends[:most]:
-            end.spoil = spoil
+        for end in ends[:limit]:
+            end.tamper = tamper
         return bool(ends)
 
     def disarm(self) -> None:
         """Cancel the damage on connections that have not been written to yet."""
-        for end in self._network.ends():
-            end.spoil = None
+        for end in self._network.transports():
+            end.tamper = None

@@ -9,14 +9,14 @@ if TYPE_CHECKING:
 
     from cartnet.verification.simulator.faults.victims import Victims
 
-CHOSEN: Final = 0.6
+AFFECTED_FRACTION: Final = 0.6
 """The fraction of links that a single fault affects."""
 
-MESSAGE: Final = b'{"type":'
+RAFT_MESSAGE_PREFIX: Final = b'{"type":'
 """The prefix of Raft messages between members. No other line starts with it."""
 
 
-class Links:
+class NetworkFaults:
     """Injects network faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, customers: Sequence[str]) -> None:
@@ -86,10 +86,10 @@ class Links:
             self._network.link(one, other)
             for one in group.names
             for other in group.names
-            if one != other and self._random.random() < CHOSEN
+            if one != other and self._random.random() < AFFECTED_FRACTION
         ]
         for link in links:
-            link.loss, link.lost = loss, MESSAGE
+            link.loss, link.loss_prefix = loss, RAFT_MESSAGE_PREFIX
         return bool(links)
 
     def client_cut(self) -> bool:
@@ -110,7 +110,7 @@ class Links:
 
     def reset(self) -> bool:
         """Reset some of a replica's connections, losing the data in flight."""
-        ends = self._network.ends(self._victims.any())
+        ends = self._network.transports(self._victims.any())
         for end in ends:
             if self._random.random() < 0.5:
                 end.reset()
@@ -122,11 +122,11 @@ class Links:
         The peer notices late, possibly after the replica has already reconnected.
         """
         name = self._victims.any()
-        ends = self._network.ends(name)
+        ends = self._network.transports(name)
         for end in ends:
             link = self._network.link(end.local, end.remote)
             usual, link.delay_mean = link.delay_mean, self._random.uniform(0.1, 2)
-            end.break_off()
+            end.close_one_side()
             link.delay_mean = usual
         return bool(ends)
 
@@ -143,7 +143,7 @@ class Links:
         others = [
             other
             for other in self._cluster.topology.names
-            if other != name and self._random.random() < CHOSEN
+            if other != name and self._random.random() < AFFECTED_FRACTION
         ]
         for other in others:
             self._network.link(name, other).delay_mean = delay

@@ -5,24 +5,24 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from cartnet.verification.simulator.faults.clocks import Clocks
-from cartnet.verification.simulator.faults.disks import Disks
+from cartnet.verification.simulator.faults.clocks import ClockFaults
+from cartnet.verification.simulator.faults.disks import DiskFaults
 from cartnet.verification.simulator.faults.failpoints import Failpoints
-from cartnet.verification.simulator.faults.frames import Frames
-from cartnet.verification.simulator.faults.links import Links
-from cartnet.verification.simulator.faults.members import Changes
-from cartnet.verification.simulator.faults.processes import Processes
-from cartnet.verification.simulator.faults.replays import Replays
+from cartnet.verification.simulator.faults.frames import FrameFaults
+from cartnet.verification.simulator.faults.links import NetworkFaults
+from cartnet.verification.simulator.faults.members import MemberChanges
+from cartnet.verification.simulator.faults.processes import ProcessFaults
+from cartnet.verification.simulator.faults.replays import ReplayFaults
 from cartnet.verification.simulator.faults.victims import Victims
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.verification.simulator.cluster import SimulatedCluster
-    from cartnet.verification.simulator.options import Options
+    from cartnet.verification.simulator.options import SimulationOptions
     from cartnet.verification.workload.findings import Tally
 
-RELIEF: Final = 0.4
+REPAIR_PROBABILITY: Final = 0.4
 """The probability of a repair instead of a fault. Without repairs, everything would
 soon be down.
 """
@@ -40,24 +40,31 @@ class Nemesis:
     def __init__(
         self,
         cluster: SimulatedCluster,
-        options: Options,
+        options: SimulationOptions,
         customers: Sequence[str],
         tally: Tally,
-        told: Callable[[str], None],
+        record: Callable[[str], None],
     ) -> None:
         self._cluster = cluster
         self._options = options
         self._tally = tally
-        self._told = told
+        self._record = record
         self._random = cluster.world.random("faults")
         victims = self._victims = Victims(cluster, self._random, options.target)
-        self.changes = Changes(victims, tally, told) if cluster.changes else None
-        processes = self._processes = Processes(victims, tally)
+        self.member_changes = (
+            MemberChanges(victims, tally, record)
+            if cluster.has_member_changes
+            else None
+        )
+        processes = self._processes = ProcessFaults(victims, tally)
         failpoints = self._failpoints = Failpoints(victims, tally, processes.kill)
-        links, disks = Links(victims, customers), Disks(victims, options.disk, tally)
+        links, disks = (
+            NetworkFaults(victims, customers),
+            DiskFaults(victims, options.disk, tally),
+        )
         self._disks = disks
-        frames = self._frames = Frames(victims, tally)
-        clocks = self._clocks = Clocks(victims)
+        frames = self._frames = FrameFaults(victims, tally)
+        clocks = self._clocks = ClockFaults(victims)
         kinds: dict[str, Callable[[], bool]] = {
             "crash": processes.crash,
             "crash leader": processes.crash_leader,
@@ -67,10 +74,10 @@ class Nemesis:
             "crash after commit": processes.crash_after_commit,
             "crash at message": processes.crash_at_message,
             "crash at checkout": processes.crash_at_checkout,
-            "failpoint": failpoints.strike,
+            "failpoint": failpoints.inject,
             "pause": processes.pause,
             "pause all": processes.pause_all,
-            "product pause": processes.product_pause,
+            "product pause": processes.admin_pause,
             "isolate": processes.isolate,
             "transfer": processes.transfer,
             "partition": links.partition,
@@ -85,7 +92,7 @@ class Nemesis:
             "late connection": links.late_connection,
             "slow link": links.slow_link,
             "corrupt line": frames.corrupt,
-            "cut line": frames.cut_short,
+            "cut line": frames.truncate,
             "long line": frames.too_long,
             "slow disk": disks.slow,
             "stalled disk": disks.stall,
@@ -99,55 +106,55 @@ class Nemesis:
             "clock jump": clocks.jump,
             "clock strobe": clocks.strobe,
         }
-        self._replays: Replays | None = None
+        self._replays: ReplayFaults | None = None
         if "replay" in options.faults:
             # Create it only when needed, because it inspects every message.
-            self._replays = Replays(victims)
+            self._replays = ReplayFaults(victims)
             kinds["replay"] = self._replays.replay
         self._kinds = {kind: kinds[kind] for kind in options.faults}
 
-    def strike(self) -> None:
+    def step(self) -> None:
         """Inject one fault or repair one."""
-        if self.changes is not None:
-            self.changes.strike()
-        if self._random.random() < RELIEF or not self._kinds:
-            self._relieve()
+        if self.member_changes is not None:
+            self.member_changes.inject()
+        if self._random.random() < REPAIR_PROBABILITY or not self._kinds:
+            self._repair()
             return
         kind = self._random.choice([*self._kinds])
         if self._kinds[kind]():
             self._tally.faults[kind] += 1
-            self._told(f"fault: {kind}")
+            self._record(f"fault: {kind}")
 
-    def _relieve(self) -> None:
+    def _repair(self) -> None:
         stopped = [
             name for name in self._victims.names if name not in self._cluster.replicas
         ]
         match self._random.randrange(6):
             case 0:
-                self._told("the network is healed")
+                self._record("the network is healed")
                 self._cluster.world.network.heal()
-                self._cluster.world.network.renew()
+                self._cluster.world.network.reset_links()
             case 1:
-                self._told("the disks are mended")
-                self._disks.mend()
+                self._record("the disks are mended")
+                self._disks.repair()
             case _ if stopped:
                 name = self._random.choice(stopped)
-                self._told(f"{name} starts")
+                self._record(f"{name} starts")
                 self._cluster.start(name)
 
     def heal(self) -> None:
         """End all faults and start every replica that is not running."""
-        self._told("all is healed")
+        self._record("all is healed")
         self._processes.disarm()
         self._failpoints.disarm()
         self._frames.disarm()
         if self._replays is not None:
             self._replays.disarm()
         self._processes.resume()
-        self._processes.open_gates()
-        self._disks.mend()
+        self._processes.clear_admin_faults()
+        self._disks.repair()
         self._cluster.world.network.heal()
-        self._cluster.world.network.renew()
+        self._cluster.world.network.reset_links()
         self._clocks.heal()
         for name in self._cluster.topology.names:
             if name not in self._cluster.replicas:

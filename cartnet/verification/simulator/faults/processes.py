@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.errors import Refused
+from cartnet.base.errors import ApiError
 from cartnet.verification.simulator.disk import Killed
 from cartnet.verification.simulator.faults.hooks import Hooks
 
@@ -19,13 +19,13 @@ STATEMENTS_MAX: Final = 60
 MESSAGES_MAX: Final = 30
 """A crash is scheduled at most this many SQL statements or messages ahead."""
 
-STEPS: Final = (b"begin_checkout", b'"take"', b'"taken"', b"finish_checkout")
+CHECKOUT_STEPS: Final = (b"begin_checkout", b'"take"', b'"taken"', b"finish_checkout")
 """Byte strings that identify the requests, log entries and responses of a checkout."""
 
 HANG_SECONDS: Final = (0.05, 0.3, 1.0, 3.0, 20.0, 60.0)
 
 
-class Processes:
+class ProcessFaults:
     """Injects process faults. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, tally: Tally) -> None:
@@ -76,20 +76,20 @@ class Processes:
             return False
         left = self._random.randrange(STATEMENTS_MAX)
 
-        def is_it(sql: str) -> bool:
+        def matches(sql: str) -> bool:
             nonlocal left
             left -= 1
             return left < 0
 
-        self.crash_before(name, is_it)
+        self.crash_before(name, matches)
         return True
 
-    def crash_before(self, name: str, is_it: Callable[[str], bool]) -> None:
+    def crash_before(self, name: str, matches: Callable[[str], bool]) -> None:
         """Crash a replica before the first SQL statement that satisfies ``matches``."""
         disk = self._cluster.world.hosts[name].disk
 
         def before(sql: str) -> None:
-            if is_it(sql):
+            if matches(sql):
                 disk.before.pop(before)
                 self._tally.reached[f"crashed before {_head(sql)}"] += 1
                 raise Killed(lambda: self.kill(name))
@@ -122,12 +122,12 @@ class Processes:
             return False
         left = self._random.randrange(MESSAGES_MAX)
 
-        def is_it(data: bytes) -> bool:
+        def matches(data: bytes) -> bool:
             nonlocal left
             left -= 1
             return left < 0
 
-        self._crash_at_write(name, is_it, "a message")
+        self._crash_at_write(name, matches, "a message")
         return True
 
     def crash_at_checkout(self) -> bool:
@@ -135,20 +135,20 @@ class Processes:
         name = self._victims.leader()
         if name is None:
             return False
-        step = self._random.choice(STEPS)
+        step = self._random.choice(CHECKOUT_STEPS)
         self._crash_at_write(name, lambda data: step in data, "a step of a checkout")
         return True
 
     def _crash_at_write(
-        self, name: str, is_it: Callable[[bytes], bool], told: str
+        self, name: str, matches: Callable[[bytes], bool], description: str
     ) -> None:
         hooks = self._cluster.world.network.before_write.setdefault(name, {})
         after = self._random.random() < 0.5
 
         def before(data: bytes) -> None:
-            if is_it(data):
+            if matches(data):
                 hooks.pop(before)
-                self._tally.reached[f"crashed at {told}"] += 1
+                self._tally.reached[f"crashed at {description}"] += 1
                 # To crash after the write, use a zero delay so that the write completes
                 # first.
                 self._cluster.world.clock.callLater(
@@ -165,7 +165,7 @@ class Processes:
 
     def pause(self) -> bool:
         """Pause a whole process, as SIGSTOP does."""
-        name = self._rather_a_leader()
+        name = self._pick_favouring_leader()
         if name is not None:
             self.hang(name, self._random.choice(HANG_SECONDS))
         return name is not None
@@ -185,34 +185,34 @@ class Processes:
         process = host.process
         host.pause()
 
-        def go_on() -> None:
+        def resume() -> None:
             if host.process is process:
                 host.resume()
 
-        self._cluster.world.clock.callLater(seconds, go_on)
+        self._cluster.world.clock.callLater(seconds, resume)
 
     def resume(self) -> None:
         """Resume every paused process."""
         for name in self._cluster.topology.names:
-            if self._cluster.world.hosts[name].process.asleep:
+            if self._cluster.world.hosts[name].process.paused:
                 self._cluster.world.hosts[name].resume()
 
-    def _rather_a_leader(self) -> str | None:
+    def _pick_favouring_leader(self) -> str | None:
         """Pick a replica, favouring leaders, which may not notice that they were
         replaced.
         """
         leader = self._victims.leader() if self._random.random() < 0.5 else None
         return leader or self._victims.running()
 
-    def product_pause(self) -> bool:
-        return self._for_a_while("pause", "resume")
+    def admin_pause(self) -> bool:
+        return self._inject_admin_fault("pause", "resume")
 
     def isolate(self) -> bool:
-        return self._for_a_while("isolate", "heal")
+        return self._inject_admin_fault("isolate", "heal")
 
-    def _for_a_while(self, begin: Fault, end: Fault) -> bool:
+    def _inject_admin_fault(self, begin: Fault, end: Fault) -> bool:
         """Inject a fault as the admin line would, and undo it within seconds."""
-        name = self._rather_a_leader()
+        name = self._pick_favouring_leader()
         if name is None:
             return False
         replica = self._cluster.replicas[name]
@@ -223,7 +223,7 @@ class Processes:
                     return False
                 try:
                     replica.gate.inject(fault)
-                except Refused:
+                except ApiError:
                     return False
                 return True
 
@@ -233,7 +233,7 @@ class Processes:
         self._cluster.world.clock.callLater(seconds, inject(end))
         return inject(begin)()
 
-    def open_gates(self) -> None:
+    def clear_admin_faults(self) -> None:
         for replica in self._cluster.replicas.values():
             if replica.gate.frozen:
                 replica.gate.inject("resume")
@@ -243,12 +243,12 @@ class Processes:
     def transfer(self) -> bool:
         """Make a leader transfer leadership to a random member."""
         name = self._victims.leader()
-        if name is None or self._cluster.replicas[name].gate.shut:
+        if name is None or self._cluster.replicas[name].gate.is_closed:
             return False
         group = self._cluster.topology.group_of(name)
         try:
             self._cluster.replicas[name].transfer(self._random.choice(group.names))
-        except Refused:
+        except ApiError:
             return False
         return True
 

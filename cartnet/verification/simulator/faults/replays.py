@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.replication.raft.messages import InstallSnapshot
 from cartnet.replication.rpc.raft_messages import BadMessage, decode_message
-from cartnet.verification.simulator.faults.links import MESSAGE
+from cartnet.verification.simulator.faults.links import RAFT_MESSAGE_PREFIX
 
 if TYPE_CHECKING:
     from cartnet.replication.raft.messages import PeerMessage
@@ -27,76 +27,78 @@ REPLAYED_MAX: Final = 40
 
 ECHO_SECONDS_MAX: Final = 4.0
 ECHO_MEAN: Final = 0.03
-ECHOED: Final = 0.3
+ECHO_FRACTION: Final = 0.3
 """Duplication lasts up to ``ECHO_SECONDS_MAX``. It repeats this fraction of messages,
 after a mean delay of ``ECHO_MEAN`` seconds.
 """
 
 
-_Heard = tuple[str, str, int, int, "PeerMessage"]
+_RecordedMessage = tuple[str, str, int, int, "PeerMessage"]
 """The sender, the receiver, the incarnation of each, and the message."""
 
 
-class Replays:
+class ReplayFaults:
     """Records the Raft messages between members and replays them."""
 
     def __init__(self, victims: Victims) -> None:
         self._victims = victims
         self._cluster = victims.cluster
-        self._kept: defaultdict[type, deque[_Heard]] = defaultdict(
+        self._kept: defaultdict[type, deque[_RecordedMessage]] = defaultdict(
             lambda: deque(maxlen=MESSAGES_KEPT)
         )
         self._random = victims.cluster.world.random("echoes")
         self._echo_until = 0.0
-        victims.cluster.world.heard.append(self._hear)
+        victims.cluster.world.delivery_observers.append(self._on_delivery)
 
-    def _hear(self, source: str, target: str, data: bytes) -> None:
+    def _on_delivery(self, source: str, target: str, data: bytes) -> None:
         if source not in self._victims.names or target not in self._victims.names:
             return
-        if not (data.startswith(MESSAGE) and data.endswith(b"\n")):
+        if not (data.startswith(RAFT_MESSAGE_PREFIX) and data.endswith(b"\n")):
             return  # A partial line or a handshake.
-        lives = self._life(source), self._life(target)
+        incarnations = self._incarnation(source), self._incarnation(target)
         for line in data.splitlines():
             try:
                 message = decode_message(line)
             except BadMessage:
                 continue
-            heard = source, target, *lives, message
-            self._kept[type(message)].append(heard)
-            self._echo(heard)
+            recorded = source, target, *incarnations, message
+            self._kept[type(message)].append(recorded)
+            self._echo(recorded)
 
-    def _life(self, name: str) -> int:
+    def _incarnation(self, name: str) -> int:
         return self._cluster.world.hosts[name].incarnation
 
     def replay(self) -> bool:
         """Replay old messages, or duplicate new messages for a few seconds."""
         random = self._victims.random
-        for heard in tuple(self._kept.get(InstallSnapshot, ())):
-            self._play(*heard)  # Snapshots are rare, so replay all of them.
+        for recorded in tuple(self._kept.get(InstallSnapshot, ())):
+            self._deliver(*recorded)  # Snapshots are rare, so replay all of them.
         if random.random() < 0.5:
             seconds = random.uniform(0, ECHO_SECONDS_MAX)
             self._echo_until = self._cluster.world.clock.seconds() + seconds
             return True
         kept = list(self._kept.values())
         for _ in range(random.randrange(1, REPLAYED_MAX) if kept else 0):
-            self._play(*random.choice(random.choice(kept)))
+            self._deliver(*random.choice(random.choice(kept)))
         return bool(kept)
 
     def disarm(self) -> None:
         """Stop duplicating new messages."""
         self._echo_until = 0.0
 
-    def _echo(self, heard: _Heard) -> None:
+    def _echo(self, recorded: _RecordedMessage) -> None:
         clock = self._cluster.world.clock
-        if clock.seconds() < self._echo_until and self._random.random() < ECHOED:
-            clock.callLater(self._random.expovariate(1 / ECHO_MEAN), self._play, *heard)
+        if clock.seconds() < self._echo_until and self._random.random() < ECHO_FRACTION:
+            clock.callLater(
+                self._random.expovariate(1 / ECHO_MEAN), self._deliver, *recorded
+            )
 
-    def _play(
+    def _deliver(
         self,
         source: str,
         target: str,
-        of_source: int,
-        of_target: int,
+        source_incarnation: int,
+        target_incarnation: int,
         message: PeerMessage,
     ) -> None:
         replica = self._cluster.replicas.get(target)
@@ -104,8 +106,9 @@ class Replays:
             replica is not None
             and replica.raft is not None
             and not replica.failed.called
-            and (self._life(source), self._life(target)) == (of_source, of_target)
-            and not self._cluster.world.hosts[target].process.asleep
-            and not replica.gate.shut
+            and (self._incarnation(source), self._incarnation(target))
+            == (source_incarnation, target_incarnation)
+            and not self._cluster.world.hosts[target].process.paused
+            and not replica.gate.is_closed
         ):
-            replica.peer_message(source, message)
+            replica.on_peer_message(source, message)

@@ -14,7 +14,7 @@ GROUP_MIN: Final = 3
 """The smallest group that can survive losing a disk. A smaller one stops and logs why.
 """
 
-MEETING_SECONDS: Final = 1.0
+RECONNECT_SECONDS: Final = 1.0
 """Time for the members of a healed group to reconnect to each other."""
 
 
@@ -27,7 +27,7 @@ class Victims:
         self.cluster = cluster
         self.random = random
         self._target = target
-        self._risked: set[str] = set()
+        self._groups_at_risk: set[str] = set()
 
     @property
     def groups(self) -> list[Group]:
@@ -44,11 +44,14 @@ class Victims:
         Removing a voter is unsafe otherwise: the bad files might no longer be a
         minority.
         """
-        hosts, members = self.cluster.world.hosts, self.cluster.roster(group).members
-        is_hurt = any(hosts[name].disk.hurt for name in members)
-        if not is_hurt and self.cluster.all_count(group):
-            self._risked.discard(group)
-        return group not in self._risked
+        hosts, members = (
+            self.cluster.world.hosts,
+            self.cluster.committed_configuration(group).members,
+        )
+        is_damaged = any(hosts[name].disk.damaged for name in members)
+        if not is_damaged and self.cluster.is_fully_joined(group):
+            self._groups_at_risk.discard(group)
+        return group not in self._groups_at_risk
 
     def any(self) -> str:
         return self.random.choice(self.names)
@@ -59,7 +62,7 @@ class Victims:
             name
             for name in self.names
             if name in self.cluster.replicas
-            and not self.cluster.world.hosts[name].process.asleep
+            and not self.cluster.world.hosts[name].process.paused
         ]
         return self.random.choice(running) if running else None
 
@@ -67,7 +70,7 @@ class Victims:
         """Pick a group at random and return its leader, if it has one."""
         return self.cluster.leader(self.random.choice(self.groups).name)
 
-    def spare(self, name: str | None = None) -> str | None:
+    def expendable(self, name: str | None = None) -> str | None:
         """Pick a replica whose disk can be lost without breaking a guarantee.
 
         All other members of its group must be running and count towards the quorum. The
@@ -86,21 +89,23 @@ class Victims:
             self.cluster.world.hosts[member].resume()
             if member not in self.cluster.replicas:
                 self.cluster.start(member)
-        self.cluster.run_for(MEETING_SECONDS)
-        voters = self.cluster.roster(group.name).voters
+        self.cluster.run_for(RECONNECT_SECONDS)
+        voters = self.cluster.committed_configuration(group.name).voters
         is_minority = name in voters and len(voters) >= GROUP_MIN
-        if not (is_minority and self.cluster.all_count(group.name)):
+        if not (is_minority and self.cluster.is_fully_joined(group.name)):
             return None
-        self._risked.add(group.name)
+        self._groups_at_risk.add(group.name)
         return name
 
-    def spares(self) -> list[str]:
+    def expendable_minority(self) -> list[str]:
         """Like :meth:`expendable`, but pick up to a minority, such as two of five."""
-        name = self.spare()
+        name = self.expendable()
         if name is None:
             return []
         others = [
-            *self.cluster.roster(self.cluster.topology.group_of(name).name).members
+            *self.cluster.committed_configuration(
+                self.cluster.topology.group_of(name).name
+            ).members
         ]
         others.remove(name)
         more = self.random.randrange(len(others) // 2)

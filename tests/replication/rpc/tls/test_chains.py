@@ -10,10 +10,10 @@ from twisted.logger import formatEvent
 from typing_extensions import override
 
 from cartnet.replication.cluster.address import split
-from cartnet.tools.line_client import secure
+from cartnet.tools.line_client import start_tls
 from tests.replication.rpc.tls import test_cluster
 from tests.replication.rpc.tls.authorities import Issued, root, trust
-from tests.system.waiting import eventually
+from tests.system.conditions import eventually
 
 
 class ChainTests(test_cluster.ReplicaPortCase):
@@ -38,14 +38,16 @@ class ChainTests(test_cluster.ReplicaPortCase):
 
         def as_tool() -> None:
             with socket.create_connection(split(self.address)) as plain:
-                secure(plain, self.address, self.tls("required"), self.topology).close()
+                start_tls(
+                    plain, self.address, self.tls("required"), self.topology
+                ).close()
 
         await deferToThread(as_tool)
 
     async def failure(self, mode: str = "required") -> str:
         """Return the reason that the dialling side is given."""
         await self.open(mode)
-        return await self.refused(self.dial(self.credentials("s1r1", mode)))
+        return await self.failure_of(self.dial(self.credentials("s1r1", mode)))
 
     async def logged(self, text: str) -> None:
         """Wait until the listening side has logged ``text``."""
@@ -87,8 +89,8 @@ class ChainTests(test_cluster.ReplicaPortCase):
             await self.connects()
 
         self.trust(self.root)
-        said = await self.refused(self.dial(self.credentials("s1r1", "required")))
-        self.assertRegex(said, "TLS: .*alert")
+        reason = await self.failure_of(self.dial(self.credentials("s1r1", "required")))
+        self.assertRegex(reason, "TLS: .*alert")
         await self.logged("CN=s1r1 is not from an authority in tls_authority")
 
     async def test_missing_intermediate(self) -> None:
@@ -105,7 +107,7 @@ class ChainTests(test_cluster.ReplicaPortCase):
         root(self.folder / "other").issue("s1r0").install(self.folder, "s1r0")
 
         self.assertIn("is not from an authority", await self.failure("offered"))
-        self.assertEqual((await self.again()).peer.replica, "s1r0")
+        self.assertEqual((await self.dial_again()).peer.replica, "s1r0")
 
     async def test_expired_authority(self) -> None:
         """The reason names the certificate that has expired."""

@@ -21,16 +21,21 @@ from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
 from cartnet.config.configuration import Tls
-from cartnet.replication.cluster.membership_view import Book
+from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Group, Member, Topology
 from cartnet.replication.replica.listener import Listener
-from cartnet.replication.rpc.dialer import Connection, dial
+from cartnet.replication.rpc.dialer import OutboundConnection, dial
 from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.rpc.handshake import Handshake
 from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
-from cartnet.server.system_environment import SocketNetwork, outside
+from cartnet.server.system_environment import SocketNetwork, system_environment
 from cartnet.tools import certificates
-from tests.replication.replica.listening import SECRETS, Host, identity, logger
+from tests.replication.replica.listener_harness import (
+    SECRETS,
+    FakeResponder,
+    identity,
+    logger,
+)
 
 
 class Relay(Protocol):
@@ -87,9 +92,9 @@ class ReplicaPortCase(TestCase):
 
     async def open(self, mode: str | None) -> None:
         """Open the port of s1r0 in a TLS mode, or without TLS if ``mode`` is None."""
-        edge = None if mode is None else self.credentials("s1r0", mode)
-        seams = replace(outside(reactor), edge=edge)
-        listener = Listener(Host(), seams, logger(self.lines), 3.0)
+        credentials = None if mode is None else self.credentials("s1r0", mode)
+        environment = replace(system_environment(reactor), server_tls=credentials)
+        listener = Listener(FakeResponder(), environment, logger(self.lines), 3.0)
         port = await self.listen(listener.factory)
         relay = await self.listen(Factory.forProtocol(lambda: Relay(port, self.seen)))
         self.addCleanup(listener.abort)
@@ -112,17 +117,21 @@ class ReplicaPortCase(TestCase):
         paths = [folder / each for each in ("{replica}.pem", "{replica}-key.pem")]
         return Tls(mode, *paths, self.folder / "authority.pem")
 
-    def dial(self, credentials: Any, name: str = "s1r1") -> Deferred[Connection]:
+    def dial(
+        self, credentials: Any, name: str = "s1r1"
+    ) -> Deferred[OutboundConnection]:
         network: Any = SocketNetwork(reactor)
         if credentials is not None:
-            seams = outside(reactor)
+            environment = system_environment(reactor)
             network = SecureNetwork(
-                network, credentials, Book(self.topology), seams.clock
+                network, credentials, MembershipView(self.topology), environment.clock
             )
         self.network = network
-        return self.again(name)
+        return self.dial_again(name)
 
-    def again(self, name: str = "s1r1", **other: Any) -> Deferred[Connection]:
+    def dial_again(
+        self, name: str = "s1r1", **other: Any
+    ) -> Deferred[OutboundConnection]:
         handshake = Handshake(
             "dialer",
             lambda: msgspec.structs.replace(identity(name), **other),
@@ -132,15 +141,19 @@ class ReplicaPortCase(TestCase):
         )
         endpoint = self.network.client(self.address)
         dialling = dial(
-            endpoint, handshake, outside(reactor).clock, lambda _: None, lambda: None
+            endpoint,
+            handshake,
+            system_environment(reactor).clock,
+            lambda _: None,
+            lambda: None,
         )
         return dialling.addCallback(self.dialled)
 
-    def dialled(self, connection: Connection) -> Connection:
+    def dialled(self, connection: OutboundConnection) -> OutboundConnection:
         self.addCleanup(connection.abort)
         return connection
 
-    async def refused(self, dialling: Deferred[Connection]) -> str:
+    async def failure_of(self, dialling: Deferred[OutboundConnection]) -> str:
         try:
             await dialling
         except Exception as error:
@@ -163,15 +176,15 @@ class TlsTests(ReplicaPortCase):
         for path in paths:
             path.unlink()
         old = own._own["certificate"]
-        own.of_dialler("s1r1")
+        own.client_options("s1r1")
         certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 90)
         certificate = paths[0].read_bytes()
         paths[0].write_bytes(certificate[:200])
-        own.of_port()
+        own.server_options()
         self.assertEqual(own._own["certificate"], old)
 
         paths[0].write_bytes(certificate)
-        own.of_port()
+        own.server_options()
         self.assertNotEqual(own._own["certificate"], old)
 
     async def test_nothing_is_readable(self) -> None:
@@ -206,26 +219,26 @@ class TlsTests(ReplicaPortCase):
 
         own = self.credentials("s1r0", "required")
         leaving = TLSMemoryBIOFactory(
-            own.of_port(), False, Factory.forProtocol(Leaving)
+            own.server_options(), False, Factory.forProtocol(Leaving)
         )
         address = f"127.0.0.1:{await self.listen(leaving)}"
-        book = Book(
+        book = MembershipView(
             Topology("demo", (Group("s1", "shard", (Member("s1r0", address),)),))
         )
         network = SecureNetwork(SocketNetwork(reactor), own, book, Clock())
         sending = await connectProtocol(network.client(address), Sending())
         sending.transport.write(b"hello")
 
-        self.assertIsNone(await lost.addTimeout(15, outside(reactor).clock))
+        self.assertIsNone(await lost.addTimeout(15, system_environment(reactor).clock))
 
     async def test_calls_in_another_name(self) -> None:
         """A client that names a replica needs its certificate. A tool may use any."""
         await self.open("required")
         await self.dial(self.credentials("s1r1", "required"))
-        await self.again(replica="admin", purpose="client")
+        await self.dial_again(replica="admin", purpose="client")
 
-        why = await self.refused(self.again(replica="lb0", purpose="client"))
-        self.assertIn("its certificate is for s1r1", why)
+        reason = await self.failure_of(self.dial_again(replica="lb0", purpose="client"))
+        self.assertIn("its certificate is for s1r1", reason)
 
     async def test_old_versions(self) -> None:
         """Replicas and consoles reject TLS versions before 1.2."""
@@ -257,15 +270,15 @@ class TlsTests(ReplicaPortCase):
         """A peer with the secret but another replica's certificate is rejected."""
         await self.open("required")
         certificates.make(self.folder, "demo", ["s1r2"], 1)
-        said = await self.refused(self.dial(self.credentials("s1r2", "required")))
-        self.assertIn("its certificate is for s1r2", said)
+        reason = await self.failure_of(self.dial(self.credentials("s1r2", "required")))
+        self.assertIn("its certificate is for s1r2", reason)
 
     async def test_another_authority(self) -> None:
         """A certificate from an unknown authority is rejected."""
         await self.open("required")
         own = Path(self.mktemp())
         certificates.make(own, "demo", ["s1r1"], 1)
-        await self.refused(self.dial(self.credentials("s1r1", "required", own)))
+        await self.failure_of(self.dial(self.credentials("s1r1", "required", own)))
 
         self.assertNotIn(b"hello", b"".join(self.seen))
 
@@ -275,8 +288,8 @@ class TlsTests(ReplicaPortCase):
         certificates.make(self.folder, "demo", ["old"], -1 / 48)
         for end in (".pem", "-key.pem"):
             (self.folder / f"old{end}").replace(self.folder / f"s1r1{end}")
-        said = await self.refused(self.dial(self.credentials("s1r1", "required")))
-        self.assertRegex(said, "TLS: .*certificate expired")
+        reason = await self.failure_of(self.dial(self.credentials("s1r1", "required")))
+        self.assertRegex(reason, "TLS: .*certificate expired")
 
     async def test_renewed(self) -> None:
         """Renewed files are used from the next connection on."""
@@ -293,8 +306,8 @@ class TlsTests(ReplicaPortCase):
     async def test_offered(self) -> None:
         """In mode ``offered``, a process interoperates with one that has no TLS."""
         await self.open(None)
-        await self.refused(self.dial(self.credentials("s1r1", "offered")))
-        first = await self.again()
+        await self.failure_of(self.dial(self.credentials("s1r1", "offered")))
+        first = await self.dial_again()
         await self.open("offered")
         second = await self.dial(None)
 

@@ -13,14 +13,14 @@ from twisted.logger import formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.configuration import Tls, load
-from cartnet.config.placement import Plan
+from cartnet.config.placement import ProcessPlan
 from cartnet.replication.rpc.tls.expiry import (
     DAY_SECONDS,
     certificate_expiries,
     expiry_warnings,
 )
-from cartnet.server.system_environment import outside
-from tests.replication.replica.listening import logger
+from cartnet.server.system_environment import system_environment
+from tests.replication.replica.listener_harness import logger
 from tests.replication.rpc.tls.authorities import root, trust
 
 
@@ -32,7 +32,7 @@ class ExpiryTests(SynchronousTestCase):
         self.root.issue("s1r0", days=200).install(folder, "s1r0")
         names = ("{replica}.pem", "{replica}-key.pem", "authority.pem")
         tls = Tls("required", *(folder / name for name in names))
-        self.plan = Plan(replace(load(), tls=tls), ("s1r0",))
+        self.plan = ProcessPlan(replace(load(), tls=tls), ("s1r0",))
 
     def days_left(self) -> list[tuple[str, int]]:
         return [
@@ -45,8 +45,10 @@ class ExpiryTests(SynchronousTestCase):
         clock: Any = Clock()
         lines: list[Any] = []
         dates = iter(time.time() + each * DAY_SECONDS for each in days)
-        seams = replace(outside(reactor), clock=clock, wall=lambda: next(dates))
-        service = expiry_warnings(self.plan, seams, logger(lines))
+        environment = replace(
+            system_environment(reactor), clock=clock, wall=lambda: next(dates)
+        )
+        service = expiry_warnings(self.plan, environment, logger(lines))
         service.startService()
         logged = []
         for day in range(len(days)):
@@ -58,7 +60,7 @@ class ExpiryTests(SynchronousTestCase):
 
     def test_no_tls(self) -> None:
         """A process without TLS has nothing to report."""
-        self.plan = Plan(load(), ("s1r0",), console="tcp:8080")
+        self.plan = ProcessPlan(load(), ("s1r0",), console="tcp:8080")
         self.assertEqual(self.days_left(), [])
         self.assertEqual(self.warnings(0), [[]])
 
@@ -97,7 +99,7 @@ class ExpiryTests(SynchronousTestCase):
         """The warning for a port starts two weeks ahead, even without cluster TLS."""
         self.root.issue("localhost", days=90).install(self.folder, "web")
         files = f"privateKey={self.folder}/web-key.pem:certKey={self.folder}/web.pem"
-        self.plan = Plan(load(), (), console=f"ssl:8443:{files}")
+        self.plan = ProcessPlan(load(), (), console=f"ssl:8443:{files}")
         early, (first,) = self.warnings(75, 77)
 
         self.assertEqual(early, [])

@@ -9,7 +9,11 @@ from collections.abc import Sequence
 from decimal import Decimal
 from html import escape
 
-from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes, read
+from cartnet.shop.catalogue.spreadsheets.reader import (
+    ImportOptions,
+    ParsedFile,
+    read_file,
+)
 from cartnet.shop.machines.inventory_commands import StagedItem
 
 Cells = Sequence[Sequence[str | Decimal]]
@@ -21,21 +25,21 @@ _SHEET = "http://schemas.openxmlformats.org/spreadsheetml/2006/main"
 _ODF = "urn:oasis:names:tc:opendocument:xmlns"
 
 
-def items(data: bytes | str, wishes: Wishes | None = None) -> list[StagedItem]:
+def items(data: bytes | str, options: ImportOptions | None = None) -> list[StagedItem]:
     """Read a file, assert that it has no errors, and return its items."""
-    found = reading(data, wishes)
-    assert not found.errors.count, found.errors.first
-    return list(found.items.values())
+    parsed = parse(data, options)
+    assert not parsed.errors.count, parsed.errors.first
+    return list(parsed.items.values())
 
 
-def reading(
-    data: bytes | str, wishes: Wishes | None = None, decimals: int = 2
-) -> Reading:
+def parse(
+    data: bytes | str, options: ImportOptions | None = None, decimals: int = 2
+) -> ParsedFile:
     content = data.encode() if isinstance(data, str) else data
-    return read(content, wishes or Wishes(), decimals)
+    return read_file(content, options or ImportOptions(), decimals)
 
 
-def table(rows: Cells, separator: str = ",") -> str:
+def csv_text(rows: Cells, separator: str = ",") -> str:
     text = io.StringIO()
     csv.writer(text, delimiter=separator).writerows(rows)
     return text.getvalue()

@@ -10,12 +10,16 @@ import io
 
 import pytest
 
-from cartnet.shop.catalogue.spreadsheets.headers import columns_of
-from cartnet.shop.catalogue.spreadsheets.import_plan import plan
-from cartnet.shop.catalogue.spreadsheets.reader import Reading, Wishes, read
-from cartnet.shop.catalogue.spreadsheets.report import lines_of
+from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
+from cartnet.shop.catalogue.spreadsheets.reader import (
+    ImportOptions,
+    ParsedFile,
+    read_file,
+)
+from cartnet.shop.catalogue.spreadsheets.report import format_report
 from cartnet.shop.machines.results import Imported
-from tests.shop.catalogue.spreadsheets.files import excel, table
+from tests.shop.catalogue.spreadsheets.files import csv_text, excel
 
 MAGENTO = """\
 sku,store_view_code,product_type,name,product_online,visibility,price,\
@@ -189,19 +193,19 @@ EXPORTS = {
 }
 
 
-def read_text(text: str, currency: str | None = "EUR", columns: str = "") -> Reading:
-    wishes = Wishes(columns_of(columns)) if columns else Wishes()
-    return read(text.encode(), wishes, 2, currency)
+def read_text(text: str, currency: str | None = "EUR", columns: str = "") -> ParsedFile:
+    options = ImportOptions(parse_column_map(columns)) if columns else ImportOptions()
+    return read_file(text.encode(), options, 2, currency)
 
 
-def prices(reading: Reading, *, hidden: bool = False) -> dict[str, int | None]:
-    assert reading.errors.first == []
-    items = reading.items.values()
+def prices(parsed: ParsedFile, *, hidden: bool = False) -> dict[str, int | None]:
+    assert parsed.errors.first == []
+    items = parsed.items.values()
     return {item.item: item.price for item in items if bool(item.hidden) == hidden}
 
 
-def notices(reading: Reading) -> str:
-    return "\n".join(notice.text for notice in reading.notices)
+def notices(parsed: ParsedFile) -> str:
+    return "\n".join(notice.text for notice in parsed.notices)
 
 
 @pytest.mark.parametrize("case", EXPORTS)
@@ -211,23 +215,25 @@ def test_visibility_and_whole_prices(case: str, form: str) -> None:
     titles, *rows = csv.reader(io.StringIO(text))
     data = {
         "original": text.encode(),
-        "upper-case titles": table([[t.upper() for t in titles], *rows], ";").encode(),
+        "upper-case titles": csv_text(
+            [[t.upper() for t in titles], *rows], ";"
+        ).encode(),
         "workbook": excel([titles, *rows], above=2),
     }[form]
 
-    reading = read(data, Wishes(), 2, "EUR")
+    parsed = read_file(data, ImportOptions(), 2, "EUR")
 
-    assert reading.head.source == source
-    assert prices(reading) == for_sale
-    assert prices(reading, hidden=True) == hidden
-    assert plan(reading, [], 0, 2).reading.errors.first == []
+    assert parsed.header.source == source
+    assert prices(parsed) == for_sale
+    assert prices(parsed, hidden=True) == hidden
+    assert plan_import(parsed, [], 0, 2).parsed.errors.first == []
 
 
 def test_report_names_hidden_items() -> None:
-    planned = plan(read_text(WOOCOMMERCE), [], 0, 2)
+    planned = plan_import(read_text(WOOCOMMERCE), [], 0, 2)
     outcome = Imported(revision=1, added=4, changed=0, unchanged=0, removed=0)
 
-    lines = list(lines_of(planned.report("products.csv", outcome)))
+    lines = list(format_report(planned.report("products.csv", outcome)))
 
     assert "+ pen-f  Pen - F  30.00  stock 0  hidden" in lines
     assert "+ ink-r  Ink - Red  8.00  stock 0" in lines
@@ -267,18 +273,18 @@ def test_doubtful_visibility_is_reported() -> None:
 
 
 def test_magento_update_without_prices() -> None:
-    reading = read_text("sku,product_online,price,qty\nink,2,,4\n")
+    parsed = read_text("sku,product_online,price,qty\nink,2,,4\n")
 
-    (ink,) = reading.items.values()
+    (ink,) = parsed.items.values()
     assert (ink.item, ink.price, ink.stock, ink.hidden) == ("ink", None, 4, True)
 
 
 def test_medusa_1_asks_about_whole_numbers() -> None:
-    reading = read_text(
+    parsed = read_text(
         "Product Handle;Product Title;Price EUR;Option 1 Name\nink;Ink;800;Size\n"
     )
 
-    assert [notice.options for notice in reading.notices] == [{"prices": "cents"}]
+    assert [notice.options for notice in parsed.notices] == [{"prices": "cents"}]
 
 
 @pytest.mark.parametrize(
@@ -302,19 +308,19 @@ def test_medusa_1_asks_about_whole_numbers() -> None:
 def test_price_column_in_the_shops_currency(
     titles: str, currency: str | None, expected: int
 ) -> None:
-    reading = read_text(f"id,name,{titles}\nink,Ink,1.50,2.50\n", currency)
+    parsed = read_text(f"id,name,{titles}\nink,Ink,1.50,2.50\n", currency)
 
-    assert prices(reading) == {"ink": expected}
-    assert reading.notices == []
+    assert prices(parsed) == {"ink": expected}
+    assert parsed.notices == []
 
 
 def test_medusa_price_of_a_region() -> None:
-    reading = read_text(
+    parsed = read_text(
         "Product Handle,Product Title,Variant Price Europe [EUR],Variant Price USD\n"
         "ink,Ink,8,9\n"
     )
 
-    assert prices(reading) == {"ink": 800}
+    assert prices(parsed) == {"ink": 800}
 
 
 @pytest.mark.parametrize(
@@ -341,7 +347,7 @@ def test_other_currency_needs_confirmation(text: str, row: int, title: str) -> N
 
 
 def test_several_currencies_in_a_shop_without_one() -> None:
-    reading = read_text(EXPORTS["Medusa"][1], currency=None)
+    parsed = read_text(EXPORTS["Medusa"][1], currency=None)
 
-    assert prices(reading) == {"ink": 900}
-    assert '"Variant Price USD" was used' in notices(reading)
+    assert prices(parsed) == {"ink": 900}
+    assert '"Variant Price USD" was used' in notices(parsed)

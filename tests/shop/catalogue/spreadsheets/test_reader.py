@@ -15,16 +15,16 @@ from cartnet.base.limits import (
     IMPORT_ERRORS_SHOWN_MAX,
     IMPORT_FILE_BYTES_MAX,
 )
-from cartnet.shop.catalogue.spreadsheets.errors import Unreadable
-from cartnet.shop.catalogue.spreadsheets.headers import columns_of
-from cartnet.shop.catalogue.spreadsheets.reader import Wishes, read
+from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
+from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
 from cartnet.shop.machines.inventory_commands import StagedItem
 from tests.shop.catalogue.spreadsheets.files import (
+    csv_text,
     excel,
     items,
     libreoffice,
-    reading,
-    table,
+    parse,
 )
 
 CLEAN = [
@@ -45,14 +45,14 @@ ENCODINGS = {
 TITLES = ("id,name,price,stock", "Artikelnummer,Bezeichnung,Preis,Bestand")
 
 
-def said(found: list[StagedItem]) -> list[tuple[object, ...]]:
+def summarise(found: list[StagedItem]) -> list[tuple[object, ...]]:
     return [(item.item, item.name, item.price, item.stock) for item in found]
 
 
-class ReadingTests(SynchronousTestCase):
-    def refusal(self, data: bytes | str, wishes: Wishes | None = None) -> str:
-        with self.assertRaises(Unreadable) as raised:
-            reading(data, wishes)
+class ReadFileTests(SynchronousTestCase):
+    def refusal(self, data: bytes | str, options: ImportOptions | None = None) -> str:
+        with self.assertRaises(UnreadableFile) as raised:
+            parse(data, options)
         return str(raised.exception)
 
     @given(
@@ -65,7 +65,7 @@ class ReadingTests(SynchronousTestCase):
         st.sampled_from(["\r\n", "\n", "\r"]),
         st.booleans(),
     )
-    def test_variants(
+    def test_csv_dialects_give_the_same_items(
         self,
         encoding: str,
         separator: str,
@@ -87,13 +87,13 @@ class ReadingTests(SynchronousTestCase):
             ["'007", " Oak chair ", f"180{decimal}00", ""],
         ]
         rows = [[*row, ""] if trailing and row else row for row in rows]
-        text = table(rows, separator).replace("\r\n", end)
+        text = csv_text(rows, separator).replace("\r\n", end)
 
-        found = reading(text.encode(encoding))
+        found = parse(text.encode(encoding))
 
         self.assertEqual(found.errors.first, [])
-        self.assertEqual(said(list(found.items.values())), said(CLEAN))
-        self.assertEqual(found.table.encoding, ENCODINGS[encoding])
+        self.assertEqual(summarise(list(found.items.values())), summarise(CLEAN))
+        self.assertEqual(found.sheet.encoding, ENCODINGS[encoding])
 
     def test_code_pages(self) -> None:
         """Non-Western code pages are detected from the file's contents."""
@@ -116,37 +116,41 @@ class ReadingTests(SynchronousTestCase):
         ]
         for data in (excel(rows), excel(rows, above=3, sheets=2), libreoffice(rows)):
             self.assertEqual(
-                said(items(data)),
+                summarise(items(data)),
                 [("1042", "Mug", 128, 3), ("007", "Lamp", 859, 0)],
             )
-        wrong = reading(excel([rows[0], ["x", "Mug", "cheap", "1"]], above=3))
+        wrong = parse(excel([rows[0], ["x", "Mug", "cheap", "1"]], above=3))
         self.assertEqual(wrong.errors.first[0].row, 5)
 
-    def test_columns_by_hand(self) -> None:
+    def test_column_map(self) -> None:
         """A column map overrides the titles, and an empty title skips a field."""
         text = "Nr,Ware,VK neu,stock,id\n1,Mug,8.59,5,x\n"
-        wishes = Wishes(columns_of("name=Ware, price=VK neu,id=nr,stock="))
+        options = ImportOptions(
+            parse_column_map("name=Ware, price=VK neu,id=nr,stock=")
+        )
 
-        found = reading(text, wishes)
+        found = parse(text, options)
 
-        self.assertEqual(said(list(found.items.values())), [("1", "Mug", 859, None)])
-        self.assertEqual(found.head.left_out, ("stock", "id"))
-        for wrong, said_of_it in (
+        self.assertEqual(
+            summarise(list(found.items.values())), [("1", "Mug", 859, None)]
+        )
+        self.assertEqual(found.header.left_out, ("stock", "id"))
+        for wrong, message in (
             ("name=Wares", '"Wares"; there are'),
             ("x=y", "name="),
         ):
-            with self.assertRaisesRegex(Unreadable, said_of_it):
-                reading(text, Wishes(columns_of(wrong)))
+            with self.assertRaisesRegex(UnreadableFile, message):
+                parse(text, ImportOptions(parse_column_map(wrong)))
 
-    def test_prices(self) -> None:
+    def test_price_unit_is_inferred(self) -> None:
         """Integers under ``price`` are cents, unless another cell has decimals."""
 
         def prices(
-            *column: str, title: str = "price", **wishes: object
+            *column: str, title: str = "price", **options: object
         ) -> list[object]:
             rows = [[f"i{number}", "N", price] for number, price in enumerate(column)]
-            text = table([["id", "name", title], *rows])
-            self.found = reading(text, Wishes(**wishes))
+            text = csv_text([["id", "name", title], *rows])
+            self.found = parse(text, ImportOptions(**options))
             self.assertEqual(self.found.errors.first, [])
             return [item.price for item in self.found.items.values()]
 
@@ -171,7 +175,7 @@ class ReadingTests(SynchronousTestCase):
 
     def test_every_wrong_cell_is_named(self) -> None:
         """All errors are reported together, each with its row, column and value."""
-        found = reading(
+        found = parse(
             "id,Name,price,stock\n"
             "A,Apples,cheap,5\n"
             f"B,{'ü' * 101},1,1\n"
@@ -215,20 +219,20 @@ class ReadingTests(SynchronousTestCase):
 
     def test_rows_left_out(self) -> None:
         """Rows that are not items are skipped and listed."""
-        found = reading(
+        found = parse(
             "id,name,price,stock\nLamps,,,\nA,Desk Lamp,5,1\nid,name,price,stock\n"
             "Total,,5,1\n"
         )
 
         self.assertEqual([each.row for each in found.left_out.first], [2, 4, 5])
         self.assertEqual(list(found.items), [3])
-        many = reading("id,name,price\nA,B,1\n" + "x\n" * 50)
+        many = parse("id,name,price\nA,B,1\n" + "x\n" * 50)
         self.assertEqual(many.left_out.count, 50)
         self.assertEqual(len(many.left_out.first), IMPORT_ERRORS_SHOWN_MAX)
 
-    def test_no_catalogue(self) -> None:
+    def test_unreadable_files_are_rejected(self) -> None:
         """A file that is not a catalogue is rejected with the reason."""
-        for data, why in (
+        for data, message in (
             ("", "empty"),
             ("\0" * 512, "empty"),
             ("mug,Mug\n", "expected the columns id,name,price,stock.* not mug,Mug;"),
@@ -240,7 +244,7 @@ class ReadingTests(SynchronousTestCase):
             (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + b"\0" * 600, "no workbook"),
             (b"x" * (IMPORT_FILE_BYTES_MAX + 1), "at most 16 MiB"),
         ):
-            self.assertRegex(self.refusal(data), why)
+            self.assertRegex(self.refusal(data), message)
 
     def test_stray_cell(self) -> None:
         """A distant cell is an error if it has a value, but not if only formatted."""
@@ -251,7 +255,7 @@ class ReadingTests(SynchronousTestCase):
         refused = self.refusal(excel(rows, more=far.format("><v>1</v></c>")))
         self.assertIn("reaches over 1000000 rows and 16384 columns", refused)
 
-    def test_many(self) -> None:
+    def test_item_limit(self) -> None:
         """A catalogue of the maximum size is read, and a larger one is rejected."""
         names = ("สบู่ก้อนกลิ่นมะลิสูตรอ่อนโยน", "Большая кружка с крышкой", "陶瓷馬克杯 藍色")
         rows = [f"i{n},{names[n % 3]} {n},{n}.50,5" for n in range(CATALOGUE_ITEMS_MAX)]
@@ -263,22 +267,22 @@ class ReadingTests(SynchronousTestCase):
 def is_read_or_refused(data: bytes) -> bool:
     """Read a file, and let any exception but ``UnreadableFile`` fail the test."""
     try:
-        return bool(read(data, Wishes(), 2).head.places)
-    except Unreadable as refused:
+        return bool(read_file(data, ImportOptions(), 2).header.positions)
+    except UnreadableFile as refused:
         return bool(str(refused))
 
 
 @given(
     st.binary(max_size=400), st.sampled_from([b"", b"id,name,price\n", b"PK\x03\x04"])
 )
-def test_garbage(data: bytes, head: bytes) -> None:
+def test_random_bytes_are_read_or_rejected(data: bytes, head: bytes) -> None:
     assert is_read_or_refused(head + data)
 
 
 @given(st.data())
-def test_damaged(data: st.DataObject) -> None:
+def test_damaged_files_are_read_or_rejected(data: st.DataObject) -> None:
     rows = [["id", "name", "price"], ["A", "Größe", Decimal(1)]]
-    text = table([[str(cell) for cell in row] for row in rows])
+    text = csv_text([[str(cell) for cell in row] for row in rows])
     whole = data.draw(st.sampled_from([excel(rows), libreoffice(rows), text.encode()]))
     at = data.draw(st.integers(0, len(whole) - 1))
     altered = data.draw(st.binary(max_size=3))
@@ -286,7 +290,7 @@ def test_damaged(data: st.DataObject) -> None:
     assert is_read_or_refused(whole[:at] + altered + whole[at + 1 :])
 
 
-def test_examples() -> None:
+def test_example_catalogue_is_read() -> None:
     path = Path(__file__).parents[4] / "examples" / "catalogue.csv"
     found = items(path.read_bytes())
-    assert said(found)[:1] == [("mug-stoneware", "Stoneware Mug", 859, 120)]
+    assert summarise(found)[:1] == [("mug-stoneware", "Stoneware Mug", 859, 120)]

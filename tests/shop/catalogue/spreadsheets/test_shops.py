@@ -6,12 +6,12 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.shop.catalogue.spreadsheets.import_plan import plan
-from cartnet.shop.catalogue.spreadsheets.reader import Reading
-from cartnet.shop.catalogue.spreadsheets.writer import rows_of
+from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
+from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
+from cartnet.shop.catalogue.spreadsheets.writer import export_csv
 from cartnet.shop.machines.inventory_commands import StagedItem as Item
 from cartnet.shop.machines.results import DescribedItem
-from tests.shop.catalogue.spreadsheets.files import reading
+from tests.shop.catalogue.spreadsheets.files import parse
 
 EXPORTS = Path(__file__).with_name("exports")
 
@@ -73,15 +73,15 @@ PRICE_LISTS = {
 def test_price_lists(case: str) -> None:
     """Each list gives its expected items, or an error where None is expected."""
     text, expected = PRICE_LISTS[case]
-    found = reading(text)
+    found = parse(text)
     if expected is None:
         assert "shortened by a spreadsheet" in found.errors.first[0].reason
         return
     assert (found.errors.first, list(found.items.values())) == ([], expected)
 
 
-def exported(name: str) -> Reading:
-    found = reading((EXPORTS / f"{name}.csv").read_bytes())
+def exported(name: str) -> ParsedFile:
+    found = parse((EXPORTS / f"{name}.csv").read_bytes())
     assert not found.errors.count, found.errors.first
     return found
 
@@ -102,9 +102,9 @@ def test_shopify() -> None:
     assert medium.picture == "https://pictures.example/shirt.jpg"
     assert (medium.group, medium.option) == ("Linen Shirt", "M / White")
     assert card == Item("gift-card", "Gift Card", 2500, category="cards", hidden=True)
-    assert found.head.source == "Shopify"
+    assert found.header.source == "Shopify"
     assert [each.row for each in found.left_out.first] == [4]
-    assert "Vendor" in found.head.left_out
+    assert "Vendor" in found.header.left_out
 
 
 def test_woocommerce() -> None:
@@ -156,9 +156,9 @@ def test_odoo() -> None:
 
 
 @pytest.mark.parametrize("path", sorted(EXPORTS.iterdir()), ids=lambda path: path.stem)
-def test_there_and_back(path: Path) -> None:
+def test_export_round_trip(path: Path) -> None:
     """Exporting an imported catalogue and importing it again changes nothing."""
-    planned = plan(exported(path.stem), [], None, 2)
+    planned = plan_import(exported(path.stem), [], None, 2)
     known = [
         DescribedItem(
             item.item,
@@ -174,12 +174,16 @@ def test_there_and_back(path: Path) -> None:
         for item in planned.items
     ]
     for separator, decimal in ((",", "."), (";", ",")):
-        again = plan(reading(rows_of(known, 2, separator, decimal)), known, None, 2)
+        again = plan_import(
+            parse(export_csv(known, 2, separator, decimal)), known, None, 2
+        )
         assert (len(again.items), again.outcomes) == (len(known), [])
 
 
-def test_only_what_differs() -> None:
+def test_only_changed_fields_are_sent() -> None:
     """An unchanged stock is not sent, so sales during the import are not undone."""
     known = [DescribedItem("mug", "Mug", 500, 10)]
-    planned = plan(reading("id,name,price,stock\nmug,Mug,6.00,10\n"), known, None, 2)
+    planned = plan_import(
+        parse("id,name,price,stock\nmug,Mug,6.00,10\n"), known, None, 2
+    )
     assert planned.items == [Item("mug", price=600)]

@@ -1,0 +1,29 @@
+"""Makes untrusted input safe to include in a message or a log line."""
+
+from __future__ import annotations
+
+import json
+
+from cartnet.base.limits import QUOTED_CHARACTERS_MAX
+
+
+def quote_value(value: object) -> str:
+    """Format a JSON value in printable ASCII, up to ``QUOTED_CHARACTERS_MAX``."""
+    if isinstance(value, dict):
+        return "an object"
+    if isinstance(value, list | tuple):
+        return "a list"
+    if isinstance(value, bytes):
+        value = value[: QUOTED_CHARACTERS_MAX + 1].decode("latin-1")
+    if isinstance(value, str):
+        value = value[: QUOTED_CHARACTERS_MAX + 1]
+    text = json.dumps(value, default=repr).replace("\x7f", "\\u007f")
+    if len(text) <= QUOTED_CHARACTERS_MAX:
+        return text
+    return text[: QUOTED_CHARACTERS_MAX - 3] + "..."
+
+
+def one_line(text: str, characters_max: int = 300) -> str:
+    """Escape and truncate untrusted text to one line of printable ASCII."""
+    escaped = json.dumps(text[:characters_max])[1:-1].replace("\x7f", "\\u007f")
+    return escaped.replace('\\"', '"')[:characters_max]

@@ -1,0 +1,138 @@
+"""Elects the one process that runs mail, webhooks and scheduled backups."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from psycopg import Error
+from twisted.internet.defer import CancelledError, Deferred
+from twisted.internet.defer import TimeoutError as NoAnswer
+from twisted.internet.task import deferLater
+
+from cartnet.base.limits import DATABASE_LEADER_SECONDS, DATABASE_SILENCE_SECONDS_MAX
+from cartnet.postgres.connection import DatabaseLost
+from cartnet.postgres.transaction import BEGIN_WRITE
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IReactorTime
+    from twisted.logger import Logger
+
+    from cartnet.postgres.connection import DatabaseConnection
+    from cartnet.postgres.pool import ConnectionPool
+
+_LOCK_ID: Final = int.from_bytes(b"cartnet")
+"""The id of the advisory lock, chosen not to clash with other applications."""
+
+_IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
+"""The server releases the lock of a silent leader after this long.
+
+The leader steps down sooner than that, so two processes never lead at once.
+"""
+
+_TRY_IN_SESSION: Final = (
+    (f"SET idle_session_timeout = '{_IDLE_SECONDS}s'".encode(), ()),
+    (b"SELECT pg_try_advisory_lock($1::bigint)::int", (_LOCK_ID,)),
+)
+_TRY_IN_TRANSACTION: Final = (
+    (BEGIN_WRITE, ()),
+    (
+        f"SET LOCAL idle_in_transaction_session_timeout = '{_IDLE_SECONDS}s'".encode(),
+        (),
+    ),
+    (b"SELECT pg_try_advisory_xact_lock($1::bigint)::int", (_LOCK_ID,)),
+)
+
+_IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00
+
+
+class LeaderElection:
+    """Makes this process the leader for as long as it holds an advisory lock.
+
+    The lock belongs to a connection. When that closes for any reason, another process
+    can take over.
+    """
+
+    def __init__(
+        self,
+        pool: ConnectionPool,
+        clock: IReactorTime,
+        on_elected: Callable[[], None],
+        on_step_down: Callable[[], None],
+        logger: Logger,
+    ) -> None:
+        """:param on_step_down: called once after each ``on_elected``, even when this is
+        stopped.
+        """
+        self._pool = pool
+        self._clock = clock
+        self._on_elected = on_elected
+        self._on_step_down = on_step_down
+        self._logger = logger
+        self._last_error = ""
+        self._task: Deferred[None] | None = None
+
+    def start(self) -> None:
+        """Start competing for the lock."""
+        self._task = Deferred.fromCoroutine(self._campaign())
+        self._task.addErrback(lambda failure: failure.trap(CancelledError))
+
+    def stop(self) -> None:
+        """Stop competing, and release the lock if this process holds it."""
+        if self._task is not None:
+            self._task.cancel()
+
+    async def _campaign(self) -> None:
+        while True:
+            try:
+                await self._pool.run_unlimited(self._lead)
+            except (DatabaseLost, NoAnswer, Error) as error:
+                self._report(error)
+            # Wait longer than the others do, so that one of them takes over.
+            await deferLater(self._clock, 2 * DATABASE_LEADER_SECONDS)
+
+    def _report(self, error: Exception) -> None:
+        reason = "no answer" if isinstance(error, NoAnswer) else str(error).strip()
+        if reason != self._last_error:
+            self._last_error = reason
+            self._logger.warn(
+                "this process cannot run mail, webhooks and backups: {why}", why=reason
+            )
+
+    async def _lead(self, connection: DatabaseConnection) -> None:
+        try:
+            while not await _try_lock(connection):
+                self._last_error = ""
+                await deferLater(self._clock, DATABASE_LEADER_SECONDS)
+            self._last_error = ""
+            connection.closed.addCallback(lambda _: self._on_step_down())
+            self._on_elected()
+            while True:
+                await deferLater(self._clock, DATABASE_LEADER_SECONDS)
+                # A pooler keeps the connection open even if its server has vanished.
+                await connection.execute([(b"SELECT 1", ())]).addTimeout(
+                    _IDLE_SECONDS - 2 * DATABASE_LEADER_SECONDS, self._clock
+                )
+        finally:
+            connection.close()
+
+
+async def _try_lock(connection: DatabaseConnection) -> bool:
+    """Try to take the lock, and return whether that succeeded.
+
+    A session-level lock is preferred, since administrators monitor long transactions.
+    But a pooler shares sessions, and PostgreSQL 13 cannot time out an idle one. In
+    those cases an open transaction holds the lock. The two kinds of lock exclude each
+    other.
+    """
+    in_session = (
+        not connection.pooled
+        and connection.server_version >= _IDLE_SESSION_TIMEOUT_SINCE
+    )
+    *_, ((taken,),) = await connection.execute(
+        _TRY_IN_SESSION if in_session else _TRY_IN_TRANSACTION
+    )
+    if not taken and not in_session:
+        await connection.execute([(b"ROLLBACK", ())])
+    return bool(taken)

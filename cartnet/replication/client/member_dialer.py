@@ -1,0 +1,52 @@
+"""Opens mutually authenticated connections from a client to a group's members."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from cartnet.base.limits import CHALLENGE_BYTES
+from cartnet.replication.rpc.dialer import OutboundConnection, dial
+from cartnet.replication.rpc.handshake import Handshake, Identity, Purpose
+
+if TYPE_CHECKING:
+    from twisted.internet.defer import Deferred
+
+    from cartnet.base.environment import Environment
+    from cartnet.replication.cluster.topology import Group, Member
+
+Dial = Callable[
+    ["Member", Callable[[bytes], None], Callable[[], None]],
+    "Deferred[OutboundConnection]",
+]
+"""A function ``(member, on_line, on_lost)`` that connects to a member. ``on_line``
+receives each line after the handshake, and ``on_lost`` is called when the authenticated
+connection ends. Cancel the Deferred to abandon the attempt.
+"""
+
+
+def make_dialer(
+    environment: Environment,
+    cluster: str,
+    secrets: tuple[bytes, ...],
+    name: str,
+    group: Group,
+    purpose: Purpose = "client",
+) -> Dial:
+    """Return a function that connects to members of ``group`` as ``name``."""
+    local = Identity(cluster=cluster, replica=name, purpose=purpose)
+
+    def dial_member(
+        member: Member, on_line: Callable[[bytes], None], on_lost: Callable[[], None]
+    ) -> Deferred[OutboundConnection]:
+        def check(remote: Identity) -> str | None:
+            if (remote.group, remote.replica) == (group.name, member.name):
+                return None
+            return f"{remote.replica} answers at the address of {member.name}"
+
+        challenge = environment.token_bytes(CHALLENGE_BYTES).hex()
+        handshake = Handshake("dialer", lambda: local, challenge, secrets, check)
+        endpoint = environment.network.client(member.address)
+        return dial(endpoint, handshake, environment.clock, on_line, on_lost)
+
+    return dial_member

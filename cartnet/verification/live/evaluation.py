@@ -1,0 +1,227 @@
+"""Turns the observations of a live check into a report with one line per guarantee."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.verification.live import end_state
+from cartnet.verification.live.final_checks import (
+    CAUGHT_UP,
+    CUSTOMERS_FINISHED,
+    FINAL_PHASE_SECONDS_MAX,
+    INTERRUPTED_SECONDS_MAX,
+    OUTCOMES_KNOWN,
+    PLACED,
+    SERVING,
+)
+from cartnet.verification.live.outages import Outages
+from cartnet.verification.report import SAFETY, CheckReport, count
+from cartnet.verification.workload import models, orders, stale
+
+if TYPE_CHECKING:
+    from cartnet.verification.live.observations import Observations
+    from cartnet.verification.workload.history import Operation
+
+TITLES: Final = {
+    **{number: title for number, title in SAFETY.items() if number != "S3"},
+    "L1": "serves",
+    "feeds": "whole, in order",
+}
+"""The guarantees that a live check covers. Log matching (S3) needs the files."""
+
+SECTION_BY_INVARIANT: Final = {
+    "A": "S10",
+    "D": "S9",
+    "F": "feeds",
+    "I": "S7",
+    "K": "S5",
+    "O": "S8",
+    "R": "S5",
+}
+"""The report section for checks that are named after an invariant, by its letter."""
+
+_SEARCH_GAVE_UP: Final = "histories too entangled to order"
+
+
+def evaluate(observations: Observations) -> CheckReport:
+    """Run all checks on the observations and return the report."""
+    report = CheckReport(
+        titles=TITLES, unchecked_text="nothing that this run could show"
+    )
+    # Check the final orders first: the linearizability search needs their steps.
+    extra_steps = end_state.check_orders(observations)
+    end_state.check_stock(observations)
+    end_state.check_usernames(observations)
+    end_state.check_sessions(observations)
+    end_state.check_replicas(observations)
+    end_state.check_feeds(observations)
+    end_state.check_revisions(observations)
+    orders.check(observations.history, observations.findings)
+    stale.check(observations.history, observations.findings)
+    models.check(
+        observations.history,
+        observations.findings,
+        extra_steps,
+        observations.scope.initial,
+    )
+    for violation in observations.findings.violations:
+        report[guarantee_of(violation.check)].problems.append(str(violation))
+    _summarise(observations, report)
+    _report_liveness(observations, report)
+    report.heading = _heading(observations)
+    for section in report.sections.values():
+        # The accounts outlive the run, so keep their passwords out of the report.
+        for lines in (section.problems, section.notes):
+            lines[:] = [each.replace(observations.scope.secret, "") for each in lines]
+    return report
+
+
+def guarantee_of(check: str) -> str:
+    """Return the report section for a check, based on the start of its name."""
+    first = check.split()[0]
+    return first if first in TITLES else SECTION_BY_INVARIANT[first[0]]
+
+
+def _heading(observations: Observations) -> str:
+    options, operations = observations.options, observations.operations
+    outcomes = [
+        f"{sum(each.outcome == outcome for each in operations)} {label}"
+        for outcome, label in (
+            ("ok", "ok"),
+            ("refused", "refused"),
+            ("nothing", "not done"),
+            ("unknown", "unknown"),
+        )
+    ]
+    name = observations.scope.prefix.rstrip("-")
+    faults = ", ".join(
+        f"{kind} {n}" for kind, n in observations.findings.faults.items()
+    )
+    return (
+        f"{name} at {observations.cluster}: "
+        f"{observations.stopped - observations.began:.0f} s"
+        f"{', interrupted' if observations.interrupted else ''},"
+        f" {count(options.users, 'user')}, seed {options.seed},"
+        f" {count(len(operations), 'operation')}: {', '.join(outcomes)}"
+        + (f"; faults: {faults or 'none'}" if options.chaos else "")
+    )
+
+
+def _summarise(observations: Observations, report: CheckReport) -> None:
+    """Describe in each section how much was checked."""
+
+    def summarise(name: str, *parts: str) -> None:
+        report[name].summary = ", ".join(parts)
+
+    check_count, scope = observations.findings.check_count, observations.scope
+    users = {
+        each.user
+        for each in observations.operations
+        if each.user not in ("", "operator")
+    }
+    placed = count(sum(map(len, observations.orders.values())), "order")
+    if sessions := check_count("S1 a session"):
+        found = count(check_count("S1 an acknowledged order"), "order")
+        summarise(
+            "S1",
+            f"{count(sessions, 'answer')} to known sessions",
+            f"{found} found again",
+        )
+    if observations.leaders:
+        terms = count(len(observations.leaders), "term")
+        summarise(
+            "S2", count(observations.heartbeats, "heartbeat"), f"{terms} with a leader"
+        )
+    if compared := check_count("S4"):
+        summarise(
+            "S4", f"digests at {count(compared, 'common index', 'common indexes')}"
+        )
+    if carts := check_count("S5 K1"):
+        items = f"the inventory's {len(scope.items)} items of this run"
+        summarise(
+            "S5", count(carts, "cart"), count(check_count("S5 D1"), "username"), items
+        )
+    keyed = [e for e in observations.operations if e.key is not None and e.attempts > 1]
+    repeated = count(check_count("S6 K3"), "call")
+    summarise("S6", f"{count(len(keyed), 'key')} sent again", f"{repeated} repeated")
+    if check_count("S7"):
+        summarise("S7", end_state.describe_stock(observations))
+    if observations.orders:
+        summarise("S8", f"{placed} of {len(observations.orders)} users")
+        # Rejected cart and inventory calls are covered by S5.
+        refused = [
+            e for e in observations.operations if _is_refused_checkout(observations, e)
+        ]
+        none = "" if report["S10"].problems else "none of them by "
+        summarise("S10", placed, f"{none}{count(len(refused), 'refused checkout')}")
+    if users:
+        summarise("S9", count(check_count("S9"), "username"))
+    if events := sum(watcher.events for watcher in observations.watchers):
+        watchers = count(len(observations.watchers), "watcher")
+        tables = count(check_count("F3"), "table")
+        summarise(
+            "feeds", f"{count(events, 'event')} to {watchers}", f"{tables} compared"
+        )
+    undecided = observations.findings.reached[_SEARCH_GAVE_UP]
+    if undecided:
+        report["S5"].notes.append(
+            f"{count(undecided, 'history', 'histories')} too"
+            " entangled to be ordered: neither right nor wrong"
+        )
+
+
+def _is_refused_checkout(observations: Observations, operation: Operation) -> bool:
+    return (
+        operation.call == "checkout"
+        and operation.outcome in ("refused", "nothing")
+        and operation.user in observations.orders
+        and not operation.is_repeat
+    )
+
+
+def _describe_outages(observations: Observations) -> str:
+    outages = Outages(observations)
+    parts = []
+    if outages.longest:
+        longest = outages.longest.items()
+        each = ", ".join(f"{group} {seconds:.1f} s" for group, (seconds, _) in longest)
+        parts.append(f"longest without an answer: {each}")
+    for group in observations.groups:
+        if group in outages.longest:
+            continue
+        if group in outages.called_groups:
+            parts.append(f"{group} gave no answer")
+        elif outages.unknown_shard_calls:
+            calls = count(outages.unknown_shard_calls, "call")
+            unknown = f"{calls} waited for a shard that is not known"
+            parts.append(f"{group} gave no answer, and {unknown}")
+        else:
+            parts.append(f"{group} was not asked")
+    return "; ".join(parts)
+
+
+def _report_liveness(observations: Observations, report: CheckReport) -> None:
+    section = report["L1"]
+    section.summary = _describe_outages(observations)
+    seconds_max = (
+        INTERRUPTED_SECONDS_MAX if observations.interrupted else FINAL_PHASE_SECONDS_MAX
+    )
+    for goal in (SERVING, CUSTOMERS_FINISHED, OUTCOMES_KNOWN, PLACED, CAUGHT_UP):
+        if observations.awaited.get(goal, 0.0) is not None:
+            continue
+        message = f"not within {seconds_max:g} s: {goal}; {observations.missing[goal]}"
+        # If no orders could be read, S8 was not checked, so report this under L1.
+        sections = {PLACED: "S8" if observations.orders else "L1", CAUGHT_UP: "feeds"}
+        where = sections.get(goal, "L1")
+        messages = (
+            report[where].notes if observations.interrupted else report[where].problems
+        )
+        messages.append(message)
+    for failure in observations.failures:
+        lines = failure.strip().splitlines()
+        section.problems.append(f"a customer could not go on: {lines[-1]}")
+    if observations.unused:
+        section.notes.append(
+            f"nobody's account lives on {', '.join(observations.unused)}"
+        )
+    section.notes.extend(observations.leftovers)

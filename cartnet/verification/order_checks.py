@@ -1,0 +1,189 @@
+"""Checks that orders, payments, events and restocks are consistent (S8)."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.limits import ENTRIES_LOST_MAX
+from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.tables import Tables
+from cartnet.verification.report import ReportSection, count
+
+if TYPE_CHECKING:
+    from cartnet.verification.shop_checks import ReplayedGroup
+
+_ORDER_CHECKS: Final = (
+    (
+        "has a total that its lines and its shipping do not add up to",
+        "SELECT log_index FROM orders o WHERE total <> COALESCE(shipping, 0) +"
+        " (SELECT COALESCE(SUM(quantity * price), 0) FROM order_lines l"
+        " WHERE l.log_index = o.log_index)",
+    ),
+    (
+        "is not paid, but nothing holds its stock",
+        "SELECT log_index FROM orders WHERE status = 'unpaid' AND log_index NOT IN"
+        " (SELECT log_index FROM holds WHERE ends_at > 0)",
+    ),
+    (
+        "holds stock, though it is neither unpaid nor cancelled",
+        "SELECT h.log_index FROM holds h LEFT JOIN orders o ON o.log_index ="
+        " h.log_index WHERE COALESCE(o.status, '') <>"
+        " CASE WHEN h.ends_at > 0 THEN 'unpaid' ELSE 'cancelled' END",
+    ),
+    (
+        "was paid, but not its total, or it waits for its payment still",
+        "SELECT p.log_index FROM payments p LEFT JOIN orders o ON o.log_index ="
+        " p.log_index WHERE o.total IS NULL OR o.total <> p.amount"
+        " OR COALESCE(o.status, '') = 'unpaid'",
+    ),
+    (
+        "has a payment to be paid back, though it is not cancelled",
+        "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
+        " WHERE p.due = 1 AND COALESCE(o.status, '') <> 'cancelled'",
+    ),
+    (
+        "is cancelled and was paid, but nobody has to pay it back, or has",
+        "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
+        " WHERE p.due = 0 AND o.status = 'cancelled' AND NOT EXISTS (SELECT 1 FROM"
+        " order_events e WHERE e.order_index = p.log_index AND e.what = 'refunded')",
+    ),
+    (
+        "has other changes than its events say",
+        "SELECT log_index FROM orders o WHERE changes <> (SELECT COUNT(*) FROM"
+        " order_events e WHERE e.order_index = o.log_index"
+        " AND e.what NOT IN ('placed', 'unpaid'))",
+    ),
+    (
+        "is not as its last event says",
+        "SELECT o.log_index FROM orders o JOIN order_events e ON e.number = (SELECT"
+        " MAX(number) FROM order_events WHERE order_index = o.log_index)"
+        " WHERE o.status IS NOT e.status"
+        " OR o.delivery IS NOT e.delivery OR o.tracking IS NOT e.tracking",
+    ),
+    (
+        "has events, but is not there",
+        "SELECT DISTINCT order_index FROM order_events WHERE order_index NOT IN"
+        " (SELECT log_index FROM orders WHERE placed_at IS NOT NULL)",
+    ),
+)
+"""Each possible inconsistency of an order, with the query that finds such orders."""
+
+
+def check(
+    shards: Sequence[ReplayedGroup],
+    inventory: ReplayedGroup | None,
+    section: ReportSection,
+) -> None:
+    """Check everything that can happen to an order after its stock is allocated."""
+    for shard in shards:
+        with section.reading(f"{shard.name}: what has become of its orders"):
+            _check_shard(shard, section)
+            if inventory is not None:
+                _check_against_inventory(shard, inventory, section)
+    if inventory is not None:
+        with section.reading(f"{inventory.name}: its orders' numbers and events"):
+            _check_numbers(inventory, section)
+            _check_feed_offsets(inventory, section)
+
+
+def _check_shard(shard: ReplayedGroup, section: ReportSection) -> None:
+    for problem, sql in _ORDER_CHECKS:
+        for (index,) in shard.rows(f"{sql} ORDER BY 1"):
+            section.problems.append(f"order {index} of {shard.name} {problem}")
+    (latest,) = shard.rows("SELECT COALESCE(MAX(number), 0) FROM order_events")[0]
+    (events,) = shard.rows("SELECT events FROM last_order")[0]
+    if latest != events:
+        section.problems.append(
+            f"{shard.name}: the last event of its orders should have number {events},"
+            f" not {latest}"
+        )
+
+
+def _check_against_inventory(
+    shard: ReplayedGroup, inventory: ReplayedGroup, section: ReportSection
+) -> None:
+    """Check that only cancelled orders were restocked and all feed events exist."""
+    group = group_id(Tables(shard.cursor))
+    messages = section.problems if shard.complete else section.notes
+    returned = inventory.rows(
+        "SELECT order_index FROM returns WHERE group_id = ? ORDER BY order_index", group
+    )
+    if returned:
+        sql = "SELECT log_index FROM orders WHERE status = 'cancelled'"
+        cancelled = {index for (index,) in shard.rows(sql)}
+        for (index,) in returned:
+            if index not in cancelled:
+                messages.append(
+                    f"order {index} of {shard.name} is not cancelled, but"
+                    f" {inventory.name} has taken its lines back"
+                )
+    (events,) = shard.rows("SELECT events FROM last_order")[0]
+    # Event numbers that were assigned on PostgreSQL may have gaps.
+    numbers = [
+        each for (each,) in shard.rows("SELECT number FROM order_events ORDER BY 1")
+    ]
+    last = 0
+    for event, published in inventory.rows(
+        "SELECT event, count FROM places WHERE group_id = ? ORDER BY place", group
+    ):
+        found = bisect_right(numbers, event) - bisect_right(numbers, last)
+        if last < event <= events and found != published:
+            messages.append(
+                f"{shard.name}: the feed has {count(published, 'event')} of its orders"
+                f" from {last + 1} to {event}, but {found} are there"
+            )
+        last = event
+    for (published,) in inventory.rows(
+        "SELECT events FROM finished_orders WHERE group_id = ?", group
+    ):
+        if published > events:
+            messages.append(
+                f"{shard.name}: the feed has {count(published, 'event')} of its orders,"
+                f" but there have been {events}"
+            )
+
+
+def _check_numbers(inventory: ReplayedGroup, section: ReportSection) -> None:
+    for number, times in inventory.rows(
+        "SELECT number, COUNT(*) FROM takings WHERE number IS NOT NULL"
+        " GROUP BY number HAVING COUNT(*) > 1 ORDER BY number"
+    ):
+        section.problems.append(f"{times} orders have the number {number}")
+    for group, index in inventory.rows(
+        "SELECT group_id, order_index FROM returns r WHERE NOT EXISTS (SELECT 1 FROM"
+        " takings t WHERE t.group_id = r.group_id AND t.order_index = r.order_index)"
+        " ORDER BY group_id, order_index"
+    ):
+        section.problems.append(
+            f"{inventory.name}: order {group}-{index} was taken back, but never taken"
+        )
+
+
+def _check_feed_offsets(inventory: ReplayedGroup, section: ReportSection) -> None:
+    """Check that feed offsets map one-to-one to each shard's events, in order."""
+    last = 0
+    events: dict[str, int] = {}
+    for offset, group, event, number in inventory.rows(
+        "SELECT place, group_id, event, count FROM places ORDER BY place"
+    ):
+        # A recovery skips offsets.
+        skipped = (offset - number - last) % ENTRIES_LOST_MAX
+        if skipped or event - number < events.get(group, 0):
+            section.problems.append(
+                f"{inventory.name}: the feed goes on at place {offset - number + 1} "
+                "with"
+                f" event {event - number + 1} of {group}, not at {last + 1} with event"
+                f" {events.get(group, 0) + 1}"
+            )
+        last, events[group] = offset, event
+    counted = dict(
+        inventory.rows("SELECT group_id, events FROM finished_orders WHERE events > 0")
+    )
+    for group in sorted(counted.keys() | events.keys()):
+        if counted.get(group) != events.get(group):
+            section.problems.append(
+                f"{inventory.name}: {counted.get(group, 0)} events of {group} should"
+                f" have a place in the feed, but {events.get(group, 0)} have one"
+            )

@@ -1,0 +1,349 @@
+"""Checks that the shards', inventory's and directory's tables agree (S6 to S9)."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import groupby, pairwise
+from typing import Any
+
+from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
+from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.accounts.deletion import is_guest
+from cartnet.shop.accounts.rules import OPERATOR
+from cartnet.shop.accounts.usernames import directory_key
+from cartnet.verification.report import ReportSection, count
+
+
+@dataclass(frozen=True)
+class ReplayedGroup:
+    """One group's tables after applying its most up-to-date log.
+
+    :ivar index: the index of the last applied entry.
+    :ivar complete: whether a majority of the group's files is present, so that the
+        tables contain every acknowledged write.
+    """
+
+    name: str
+    cursor: Any
+    index: int
+    complete: bool
+
+    def rows(self, sql: str, *parameters: object) -> list[tuple[Any, ...]]:
+        self.cursor.execute(sql, parameters)
+        rows: list[tuple[Any, ...]] = self.cursor.fetchall()
+        return rows
+
+
+# --- S6 ------------------------------------------------------------------------------
+
+
+def check_idempotency(shards: Sequence[ReplayedGroup], section: ReportSection) -> int:
+    """Check that no idempotency key took effect twice. Return the number of keys."""
+    keys = 0
+    for shard in shards:
+        with section.reading(f"{shard.name}: its keys"):
+            keys += shard.rows("SELECT COUNT(*) FROM remembered_keys")[0][0]
+            for key, user, index in shard.rows(
+                "SELECT k.key, k.username, k.order_index FROM remembered_keys k"
+                " LEFT JOIN orders o ON o.log_index = k.order_index"
+                " AND (o.username = k.username AND o.key = k.key"
+                # A guest's order loses its key when it moves to the guest's account.
+                " OR k.username LIKE '~%' AND o.key IS NULL)"
+                " WHERE k.order_index IS NOT NULL AND o.log_index IS NULL"
+                " ORDER BY k.log_index"
+            ):
+                section.problems.append(
+                    f"{shard.name}: the key {key!r} of {user} stands for order {index},"
+                    " which is not there or not theirs"
+                )
+            _check_duplicate_orders(shard, section)
+    return keys
+
+
+def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> None:
+    """Check that a key placed a second order only after it had expired."""
+    for (user, key), rows in groupby(
+        shard.rows(
+            "SELECT username, key, log_index, order_id, placed_at FROM orders"
+            " WHERE key IS NOT NULL ORDER BY username, key, log_index"
+        ),
+        key=lambda row: row[:2],
+    ):
+        orders = list(rows)
+        for before, order in pairwise(orders):
+            near = order[2] - before[2] < KEYS_PER_USER_MAX
+            soon = (order[4] or 0) - (before[4] or 0) < KEY_SECONDS_MAX
+            if near and soon:
+                section.problems.append(
+                    f"{shard.name}: the key {key!r} of {user} has ordered twice:"
+                    f" {before[3]} and {order[3]}"
+                )
+
+
+# --- S7 ------------------------------------------------------------------------------
+
+
+def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, int]:
+    """Check that each item's stock adds up. Return the item and allocation counts."""
+    problems = section.problems
+    items = inventory.rows(
+        "SELECT i.item, i.stock, i.removed, i.initial_stock, i.operator_changes,"
+        " COALESCE(t.sold, 0) FROM items i LEFT JOIN"
+        " (SELECT item, SUM(quantity) AS sold FROM taking_lines l WHERE NOT EXISTS"
+        " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
+        " AND r.order_index = l.order_index) GROUP BY item) t"
+        " ON t.item = i.item ORDER BY i.item"
+    )
+    for item, stock, removed, initial, changes, sold in items:
+        if initial + changes - stock != sold:
+            problems.append(
+                f"item {item}: initial stock {initial}, changed by {changes:+}, now"
+                f" {stock}: {initial + changes - stock} are gone, but {sold} are sold"
+            )
+        if stock < 0 or (removed and stock):
+            problems.append(
+                f"item {item}: {'removed, but ' if removed else ''}its stock is {stock}"
+            )
+    for (item,) in inventory.rows(
+        "SELECT DISTINCT item FROM taking_lines"
+        " WHERE item NOT IN (SELECT item FROM items) ORDER BY item"
+    ):
+        problems.append(f"item {item}: it is sold, but the inventory never had it")
+    (allocations,) = inventory.rows("SELECT COUNT(*) FROM takings")[0]
+    return len(items), allocations
+
+
+# --- S8 ------------------------------------------------------------------------------
+
+Line = tuple[Any, Any, Any, Any]
+"""An order line: item, quantity, name and price."""
+
+
+@dataclass(frozen=True)
+class _OrderRecord:
+    """A shard's order or the inventory's allocation, in a comparable form.
+
+    :ivar at: the time of the allocation; None while the order is pending.
+    :ivar terms: the order number, shipping cost and tax.
+    """
+
+    index: int
+    total: int | None
+    at: int | None
+    terms: tuple[int | None, ...]
+    lines: tuple[Line, ...]
+
+
+def check_checkouts(
+    shards: Sequence[ReplayedGroup],
+    inventory: ReplayedGroup | None,
+    section: ReportSection,
+    *,
+    all_shards: bool,
+) -> tuple[int, int]:
+    """Compare orders with allocations. Return the placed and pending order counts."""
+    placed = pending = 0
+    groups: list[str | None] = []
+    for shard in shards:
+        with section.reading(f"{shard.name}: its orders"):
+            groups.append(group_id(Tables(shard.cursor)))
+            _check_carts(shard, section)
+            pairs = _pairs(shard, groups[-1], inventory)
+            for order, allocation in pairs:
+                if order is not None:
+                    placed += order.at is not None
+                    pending += order.at is None
+                if inventory is not None:
+                    _check_pair(shard, order, allocation, inventory, section)
+    if inventory is not None:
+        with section.reading(f"{inventory.name}: its takings"):
+            _check_allocations(inventory, groups, section, all_shards=all_shards)
+    return placed, pending
+
+
+def _check_pair(
+    shard: ReplayedGroup,
+    order: _OrderRecord | None,
+    allocation: _OrderRecord | None,
+    inventory: ReplayedGroup,
+    section: ReportSection,
+) -> None:
+    problems = section.problems
+    if order is None:
+        assert allocation is not None
+        name = f"order {allocation.index} of {shard.name}"
+        if allocation.index > shard.index and not shard.complete:
+            section.notes.append(
+                f"{name} is taken; the files of {shard.name} end before it"
+            )
+        else:
+            problems.append(f"{name} is taken, but {shard.name} has no such order")
+        return
+    name = f"order {order.index} of {shard.name}"
+    if not order.lines:
+        problems.append(f"{name} has no lines")
+    if allocation is None:
+        if order.at is None:
+            return
+        if inventory.complete:
+            problems.append(f"{name} is placed, but was not taken from the inventory")
+        else:
+            section.notes.append(
+                f"{name} is placed; the files of {inventory.name} do not show whether"
+                " it was taken"
+            )
+        return
+    if order.at is None:
+        if [line[:2] for line in order.lines] != [
+            line[:2] for line in allocation.lines
+        ]:
+            problems.append(f"{name} is pending, and was taken with other lines")
+    elif order != allocation:
+        difference = "other lines"
+        if order.lines == allocation.lines:
+            difference = "another total, time, number, shipping or tax"
+        problems.append(f"{name} is placed, and was taken with {difference}")
+
+
+def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:
+    frozen = set(
+        shard.rows("SELECT username, pending FROM carts WHERE pending IS NOT NULL")
+    )
+    orders = set(
+        shard.rows("SELECT username, order_id FROM orders WHERE placed_at IS NULL")
+    )
+    for user, order in sorted(frozen - orders):
+        section.problems.append(
+            f"{shard.name}: the cart of {user} is frozen for order {order}, which is"
+            " not pending"
+        )
+    for user, order in sorted(orders - frozen):
+        section.problems.append(
+            f"{shard.name}: order {order} is pending, but the cart of {user} is not"
+            " frozen for it"
+        )
+    for (index,) in shard.rows(
+        "SELECT DISTINCT log_index FROM order_lines"
+        " WHERE log_index NOT IN (SELECT log_index FROM orders) ORDER BY log_index"
+    ):
+        section.problems.append(
+            f"{shard.name}: lines of order {index}, which is not there"
+        )
+
+
+def _check_allocations(
+    inventory: ReplayedGroup,
+    groups: Sequence[str | None],
+    section: ReportSection,
+    *,
+    all_shards: bool,
+) -> None:
+    for group, index in inventory.rows(
+        "SELECT DISTINCT group_id, order_index FROM taking_lines l WHERE NOT EXISTS"
+        " (SELECT 1 FROM takings t WHERE t.group_id = l.group_id"
+        " AND t.order_index = l.order_index) ORDER BY group_id, order_index"
+    ):
+        section.problems.append(
+            f"{inventory.name}: lines of taking {group}-{index}, which is not there"
+        )
+    for group, allocations in inventory.rows(
+        "SELECT group_id, COUNT(*) FROM takings GROUP BY group_id ORDER BY group_id"
+    ):
+        if group in groups:
+            continue
+        found = f"{count(allocations, 'taking')} of a shard with the id {group}"
+        if all_shards:
+            section.problems.append(f"{inventory.name}: {found}, which is none of ours")
+        else:
+            section.notes.append(f"{inventory.name}: {found}, which is not here")
+
+
+def _pairs(
+    shard: ReplayedGroup, group: str | None, inventory: ReplayedGroup | None
+) -> Iterator[tuple[_OrderRecord | None, _OrderRecord | None]]:
+    """Yield each order with its allocation. Either one may be None."""
+    orders = _order_records(
+        shard,
+        "SELECT o.log_index, o.total, o.placed_at, o.number, o.shipping, o.tax,"
+        " l.item, l.quantity, l.name, l.price FROM orders o"
+        " LEFT JOIN order_lines l ON l.log_index = o.log_index"
+        " ORDER BY o.log_index, l.position",
+    )
+    allocations: Iterator[_OrderRecord] = iter(())
+    if inventory is not None:
+        allocations = _order_records(
+            inventory,
+            "SELECT t.order_index, t.total, t.taken_at, t.number, t.shipping, t.tax,"
+            " l.item, l.quantity, l.name, l.price FROM takings t"
+            " LEFT JOIN taking_lines l"
+            " ON l.group_id = t.group_id AND l.order_index = t.order_index"
+            " WHERE t.group_id = ? ORDER BY t.order_index, l.position",
+            group,
+        )
+    order, allocation = next(orders, None), next(allocations, None)
+    while order is not None or allocation is not None:
+        if allocation is None or (order is not None and order.index < allocation.index):
+            yield order, None
+            order = next(orders, None)
+        elif order is None or allocation.index < order.index:
+            yield None, allocation
+            allocation = next(allocations, None)
+        else:
+            yield order, allocation
+            order, allocation = next(orders, None), next(allocations, None)
+
+
+def _order_records(
+    group_tables: ReplayedGroup, sql: str, *parameters: object
+) -> Iterator[_OrderRecord]:
+    rows = group_tables.cursor.connection.execute(sql, parameters)
+    for (index, total, at, *terms), lines in groupby(rows, key=lambda row: row[:6]):
+        # A LEFT JOIN gives one row of nulls where there are no lines.
+        found = tuple(line[6:] for line in lines if line[6] is not None)
+        yield _OrderRecord(index, total, at, tuple(terms), found)
+
+
+# --- S9 ------------------------------------------------------------------------------
+
+
+def check_usernames(
+    shards: Sequence[ReplayedGroup],
+    directory: ReplayedGroup | None,
+    section: ReportSection,
+) -> tuple[int, int]:
+    """Compare accounts with the directory. Return the account and entry counts."""
+    homes: Mapping[str, str] = {}
+    if directory is not None:
+        homes = dict(directory.rows("SELECT username, shard FROM homes"))
+    shard_of: dict[str, str] = {}
+    for shard in shards:
+        with section.reading(f"{shard.name}: its accounts"):
+            for (user,) in shard.rows(
+                "SELECT username FROM accounts ORDER BY username"
+            ):
+                if is_guest(user):
+                    continue  # Guests have no directory entry.
+                known = directory_key(user)
+                if known in shard_of:
+                    section.problems.append(
+                        f"the username {user} is on {shard_of[known]} and on "
+                        f"{shard.name}"
+                    )
+                shard_of[known] = shard.name
+                home = homes.get(known)
+                if home is not None and home != shard.name:
+                    section.problems.append(
+                        f"the username {user} is on {shard.name}, but its home is"
+                        f" {home}"
+                    )
+                elif user == OPERATOR:
+                    section.problems.append(f"{shard.name} has an account {OPERATOR}")
+                elif directory is not None and home is None:
+                    messages = section.problems if directory.complete else section.notes
+                    messages.append(
+                        f"the username {user} is on {shard.name}, but has no home in"
+                        f" {directory.name}"
+                    )
+    return len(shard_of), len(homes)

@@ -1,0 +1,351 @@
+"""Runs all checks on a simulated cluster, after each step and at the end."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from cartnet.replication.storage import digest
+from cartnet.verification.simulator.checks import (
+    convergence,
+    operations,
+    order_history,
+    tables,
+)
+from cartnet.verification.simulator.checks.committed_log import CommittedLog
+from cartnet.verification.simulator.checks.consensus import ConsensusChecker
+from cartnet.verification.simulator.checks.directory_model import DirectoryModel
+from cartnet.verification.simulator.checks.effect_times import EffectTimes
+from cartnet.verification.simulator.checks.files import FileChecker
+from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.replay import replay
+from cartnet.verification.simulator.checks.requests import RequestChecker
+from cartnet.verification.simulator.checks.shard_model import ShardModel
+from cartnet.verification.simulator.checks.votes import VoteChecker
+from cartnet.verification.workload import models, orders, stale
+
+if TYPE_CHECKING:
+    from collections.abc import Collection
+
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.raft.raft import Raft
+    from cartnet.replication.replica.replica import Replica
+    from cartnet.verification.simulator.cluster import SimulatedCluster
+    from cartnet.verification.simulator.disk import SimulatedFile
+    from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.history import OperationHistory
+    from cartnet.verification.workload.workload import Workload
+
+
+class ClusterChecks:
+    """Creates the checkers for each group and connects them to a cluster."""
+
+    def __init__(self, cluster: SimulatedCluster, tally: Tally) -> None:
+        self._cluster = cluster
+        self._tally = tally
+        self._committed_logs = {
+            g.name: CommittedLog(g, tally) for g in cluster.topology.groups
+        }
+        self._files = {
+            name: FileChecker(committed_log, tally, cluster.world.clock.seconds)
+            for name, committed_log in self._committed_logs.items()
+        }
+        self._consensus = {
+            name: ConsensusChecker(committed_log, self._files[name], tally)
+            for name, committed_log in self._committed_logs.items()
+        }
+        self._effect_times: EffectTimes | None = None
+        self._requests = {
+            name: RequestChecker(committed_log, tally)
+            for name, committed_log in self._committed_logs.items()
+        }
+        cluster.on_step = self.on_step
+        cluster.on_start = self.on_start
+        cluster.on_disk_failure = self.on_disk_failure
+        cluster.on_host_added = self._watch_disk
+        for group in cluster.topology.groups:
+            votes = VoteChecker(group, self._files[group.name], tally)
+            cluster.world.delivery_observers.append(votes.on_delivery)
+            for name in group.names:
+                self._watch_disk(group, name)
+
+    def track_history(self, history: OperationHistory) -> None:
+        """Record when inventory entries take effect relative to ``history``."""
+        self._effect_times = EffectTimes(self._committed_logs["it"], history)
+
+    def on_start(self, replica: Replica) -> None:
+        """Instrument a replica that is about to start."""
+        self._requests[replica.group.name].instrument(replica)
+
+    def on_disk_failure(self, replica: Replica) -> None:
+        """Check a replica that has stopped itself because of its disk."""
+        self._files[replica.group.name].on_disk_failure(
+            replica.name,
+            self._cluster.world.hosts[replica.name].disk,
+            is_rebuilding=replica.restart_at_once,
+        )
+
+    def on_step(self, replica: Replica) -> None:
+        """Check a replica after one of its steps."""
+        raft = replica.raft
+        if raft is not None and not replica.failed.called:
+            self._consensus[replica.group.name].on_step(replica.name, raft)
+            if configuration := self._committed_logs[replica.group.name].configuration:
+                self._cluster.committed_configurations[replica.group.name] = (
+                    configuration
+                )
+            self._requests[replica.group.name].on_step(replica)
+            if self._effect_times is not None and replica.group.name == "it":
+                self._effect_times.update()
+            if replica.name in self._cluster.old_hosts:
+                self._check_old_release(replica.name, raft)
+
+    def _check_old_release(self, name: str, raft: Raft) -> None:
+        """Check that an old release never commits an unsupported upgrade."""
+        committed_log = self._committed_logs[self._cluster.topology.group_of(name).name]
+        assert self._cluster.old_release is not None
+        newest = self._cluster.old_release.newest_version
+        upgraded = min(
+            (
+                index
+                for index, version in committed_log.upgrades.items()
+                if version > newest
+            ),
+            default=None,
+        )
+        self._tally.require(
+            "S4 a former release has no entry that raises the version to apply",
+            upgraded is None or raft.commit_index < upgraded,
+            name,
+            " commits ",
+            raft.commit_index,
+            ", and a version above ",
+            newest,
+            " begins at ",
+            upgraded,
+        )
+
+    def _watch_disk(self, group: Group, name: str) -> None:
+        disk = self._cluster.world.hosts[name].disk
+
+        def on_written(file: SimulatedFile) -> None:
+            self._files[group.name].on_written(name, disk.generation, file)
+
+        disk.on_written = on_written
+
+    # --- After all faults are healed -------------------------------------------------
+
+    def unconverged(self) -> str | None:
+        """Describe what has not converged yet, or return None if everything has."""
+        for group in self._cluster.topology.groups:
+            states = {}
+            for name in group.names:
+                cursor = self._cluster.plain_cursor(name)
+                row = cursor.execute(
+                    "SELECT (SELECT applied_index FROM hard_state),"
+                    " (SELECT digest FROM digest)"
+                ).fetchone()
+                states[name] = row
+            if len(set(states.values())) > 1:
+                return f"{group.name} differs: {states}"
+            applied = self._committed_logs[group.name].applied_index
+            if any(row[0] < applied for row in states.values()):
+                return f"{group.name} has applied {applied}, its tables: {states}"
+        for missing in (
+            convergence.pending_orders,
+            convergence.pending_restocks,
+            convergence.unpublished_events,
+        ):
+            if (missed := missing(self._cluster)) is not None:
+                return missed
+        return None
+
+    def check_all(self, workload: Workload) -> None:
+        """Check the logs, the customers' responses and the tables of all replicas.
+
+        :raises GuaranteeViolation: a check failed.
+        """
+        replayed, inventory, shards = self.check_logs(workload)
+        order_history.check_feed_complete(shards, inventory, self._tally)
+        for model in shards:
+            order_history.check_restocks(model, inventory, self._tally)
+        for group in self._cluster.topology.groups:
+            self._check_tables(group, replayed[group.name])
+        if workload.sale_item is not None:
+            price_and_stock = "SELECT price, stock FROM items WHERE item = ?"
+            row = (
+                replayed["it"]
+                .execute(price_and_stock, (workload.sale_item,))
+                .fetchone()
+            )
+            self._tally.require(
+                "W4 a flash sale ends with nothing left", row[1] == 0, row
+            )
+
+    def check_logs(
+        self, workload: Workload
+    ) -> tuple[dict[str, Any], InventoryModel, Collection[ShardModel]]:
+        """Check the logs and the customers' responses. The cluster need not be idle.
+
+        :return: a cursor on each group's replayed tables, the inventory's model and the
+            shards' models.
+        :raises GuaranteeViolation: a check failed.
+        """
+        directory, inventory = DirectoryModel(), InventoryModel()
+        shards = {group.name: ShardModel() for group in self._cluster.topology.shards}
+        group_models: dict[str, tables.GroupModel] = {
+            "lb": directory,
+            "it": inventory,
+            **shards,
+        }
+        replayed = {}
+        for name, committed_log in self._committed_logs.items():
+            replayed[name] = self._replay(committed_log, group_models[name])
+            self._requests[name].check_refused()
+        tables.check_allocations(inventory, replayed["it"], self._tally)
+        tables.check_feed_offsets(inventory, replayed["it"], self._tally)
+        self._check_reads(inventory, workload)
+        for name, model in shards.items():
+            tables.check_orders(model, replayed[name], self._tally)
+            tables.check_events(model, replayed[name], self._tally)
+            order_history.check_transitions(model, self._tally)
+            self._check_placed(model, inventory)
+        self._check_homes(shards, directory)
+        unacknowledged = operations.check(
+            workload.history, self._tally, shards, inventory
+        )
+        assert self._effect_times is not None, "customers come before the verdict"
+        order_history.check_cancellations(
+            workload.history, inventory, self._effect_times, self._tally
+        )
+        restocks = order_history.restock_steps(inventory, self._effect_times)
+        models.check(workload.history, self._tally, [*unacknowledged, *restocks])
+        if workload.order_reader is not None:
+            order_history.check_feed(
+                workload.order_reader, inventory, shards, self._tally
+            )
+        orders.check(workload.history, self._tally)
+        stale.check(workload.history, self._tally)
+        return replayed, inventory, shards.values()
+
+    def _replay(self, committed_log: CommittedLog, model: tables.GroupModel) -> Any:
+        """Replay a log through the state machine and the model, comparing each step."""
+
+        def applied(cursor: Any, index: int, command: bytes) -> None:
+            model.version = committed_log.version(index)
+            model.apply(index, command)
+            tables.check_entry(model, cursor, index, self._tally)
+
+        return replay(committed_log, self._tally, applied)
+
+    def _check_tables(self, group: Group, replayed: Any) -> None:
+        """Compare rows with the replay, since digests could all be wrong in the same
+        way.
+        """
+        names = [
+            row[0]
+            for row in replayed.execute(
+                "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name"
+            )
+        ]
+        for member in group.names:
+            difference = digest.scrub(self._cluster.plain_cursor(member)).difference
+            self._tally.require(
+                "S4 R13 a recount finds what the digest says",
+                difference is None,
+                member,
+                ": ",
+                difference,
+            )
+            found = self._cluster.tables(member)
+            for table, rows in found.items():
+                sql = f"SELECT * FROM {table}"  # noqa: S608 (a name from the schema)
+                expected = sorted(replayed.execute(sql).fetchall(), key=repr)
+                self._tally.require(
+                    "S4 R5 rows are those of a full replay",
+                    table in names and rows == expected,
+                    member,
+                    ": ",
+                    table,
+                    " ",
+                    rows,
+                    " != ",
+                    expected,
+                )
+
+    def _check_reads(self, model: InventoryModel, workload: Workload) -> None:
+        for watcher in workload.watchers:
+            for revision, table in watcher.states:
+                self._tally.require(
+                    "F3 a feed replayed is the table at its revision",
+                    table == model.at(revision),
+                    watcher.name,
+                    " at ",
+                    revision,
+                    ": ",
+                    table,
+                    ", not ",
+                    model.at(revision),
+                )
+        for operation in workload.history.operations:
+            # The response to an import has a revision but no items.
+            if operation.outcome == "ok" and {"revision", "items"} <= {
+                *operation.response
+            }:
+                revision = operation.response["revision"]
+                items = operation.response["items"]
+                table = {each["id"]: (each["price"], each["stock"]) for each in items}
+                self._tally.require(
+                    "S5 a read's table is that of its revision",
+                    table == model.at(revision),
+                    operation,
+                    ": not ",
+                    model.at(revision),
+                )
+
+    def _check_placed(self, model: ShardModel, inventory: InventoryModel) -> None:
+        """Check that a shard's placed orders match the inventory's allocations."""
+        require = self._tally.require
+        for number, order in model.orders.known.items():
+            group_id, _, digits = number.rpartition("-")
+            allocation = inventory.allocations.get((group_id, int(digits)))
+            require(
+                "S8 O4 I5 what is placed was taken, all its lines",
+                order.purchase is None or allocation == order.purchase,
+                "order ",
+                number,
+                ": ",
+                order,
+                ", taken ",
+                allocation,
+            )
+        for (group_id, index), allocation in inventory.allocations.items():
+            if group_id == model.group_id:
+                require(
+                    "S8 O4 I5 what was taken is placed",
+                    f"{group_id}-{index}" in model.orders.known,
+                    allocation,
+                    " for ",
+                    group_id,
+                    "-",
+                    index,
+                    ", which is no order",
+                )
+
+    def _check_homes(
+        self, shards: dict[str, ShardModel], directory: DirectoryModel
+    ) -> None:
+        shard_of: dict[str, str] = {}
+        for name, model in shards.items():
+            for user in model.accounts:
+                self._tally.require(
+                    "S9 D1 D3 a username lives where its home is, and nowhere else",
+                    user not in shard_of and directory.homes.get(user) == name,
+                    user,
+                    " on ",
+                    name,
+                    " and ",
+                    shard_of.get(user),
+                    "; home ",
+                    directory.homes,
+                )
+                shard_of[user] = name

@@ -1,0 +1,107 @@
+"""Reads the order feed and checks that each event appears once, in a fixed order."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.verification.workload.caller import WorkloadClient
+from cartnet.verification.workload.operator import NAME
+
+if TYPE_CHECKING:
+    from cartnet.replication.client.interfaces import WatchHandle
+    from cartnet.verification.workload.caller import ClientContext
+    from cartnet.verification.workload.load_profile import LoadProfile
+
+SUBSCRIPTION_SECONDS: Final = 3.0
+"""The mean time that the reader stays subscribed before it disconnects."""
+
+VARYING_FIELDS: Final = frozenset({"pay_by", "currency", "decimals", "access_key"})
+"""Fields that may differ between two readings of an event. ``pay_by`` disappears once
+the order is paid or cancelled; the others appear with the upgrade to version 7."""
+
+
+class OrderFeedReader(WorkloadClient):
+    """Subscribes to the order feed, disconnects, pages through it and resubscribes.
+
+    :ivar events: the order in each event, by feed offset.
+    :ivar offset: the offset of the last event read.
+    :ivar stopping: set this to make the reader stay subscribed from now on.
+    """
+
+    def __init__(self, context: ClientContext, profile: LoadProfile) -> None:
+        super().__init__(f"{context.scope.prefix}bookkeeper", context)
+        self.events: dict[int, dict[str, Any]] = {}
+        self.offset = 0
+        self.stopping = False
+        self._cursors = {0: ""}
+        self._password = profile.operator_password
+        self._subscription: WatchHandle | None = None
+
+    async def run(self) -> None:
+        args = {"username": NAME, "password": self._password}
+        login = await self.call(NAME, "login", args, anonymous=True, keep_retrying=True)
+        if login.outcome != "ok":
+            return
+        self.session = login.response["session"]
+        self._subscribe()
+        while not self.stopping:
+            await self.pause(self.random.expovariate(1 / SUBSCRIPTION_SECONDS))
+            assert self._subscription is not None
+            self._subscription.stop()
+            if self.random.random() < 0.5:
+                # Rewind: reading again must return the same events.
+                self.offset = self.random.randrange(self.offset + 1)
+            for _ in range(self.random.randrange(4)):
+                await self._read_page()
+            self._subscribe()
+
+    def _subscribe(self) -> None:
+        self._subscription = self._client.watch(
+            "watch_orders", self._resume_arguments, self._on_event, session=self.session
+        )
+
+    def _resume_arguments(self) -> dict[str, Any]:
+        return {"after": self._cursors[self.offset]} if self.offset else {}
+
+    async def _read_page(self) -> None:
+        args = {**self._resume_arguments(), "limit": self.random.choice((1, 3, 100))}
+        page = await self.call(NAME, "list_order_events", args)
+        self.tally.require(
+            "F2 the feed of orders knows the cursors that it has given",
+            page.error is None or page.error.code != "not_found",
+            page,
+        )
+        if page.outcome == "ok":
+            for event in page.response["events"]:
+                self._record(event)
+
+    def _on_event(self, raw: msgspec.Raw) -> None:
+        self.tally.reached["the feed of orders spoke"] += 1
+        self._record(msgspec.json.decode(raw))
+
+    def _record(self, event: dict[str, Any]) -> None:
+        offset = int(event["cursor"].rpartition("-")[2])
+        self.tally.require(
+            "F1 the feed of orders leaves out nothing, and repeats nothing",
+            offset == self.offset + 1,
+            event,
+            " came after place ",
+            self.offset,
+        )
+        self.offset = offset
+        self._cursors[offset] = event["cursor"]
+        order = {
+            name: each
+            for name, each in event["order"].items()
+            if name not in VARYING_FIELDS
+        }
+        known = self.events.setdefault(offset, order)
+        self.tally.require(
+            "F1 an event shows its order as it was, whenever it is read",
+            known == order,
+            event,
+            ", but before ",
+            known,
+        )

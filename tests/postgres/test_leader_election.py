@@ -1,0 +1,71 @@
+"""One process at a time holds the leader's lock, and another takes over."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from twisted.internet import reactor
+from twisted.internet.task import deferLater
+from twisted.internet.threads import deferToThread
+from twisted.logger import Logger
+from twisted.trial.unittest import TestCase
+
+from cartnet.postgres.leader_election import LeaderElection
+from cartnet.postgres.pool import ConnectionPool
+from tests.postgres.server import Server
+
+TERMINATE_LEADER = """
+SELECT count(pg_terminate_backend(pid)) FROM pg_locks
+WHERE locktype = 'advisory' AND database =
+  (SELECT oid FROM pg_database WHERE datname = '{}')
+"""
+
+
+class LeaderElectionTests(TestCase):
+    """Each test has its own database.
+
+    :ivar events: in order, the name of each elected process, or ``-name`` when it
+        stepped down.
+    """
+
+    @pytest.fixture(autouse=True)
+    def _database(self, server: Server, engine: str) -> None:
+        self.server, self.engine = server, engine
+        self.events: list[str] = []
+
+    async def start_candidate(self, name: str) -> LeaderElection:
+        """Start a candidate process."""
+        pool = ConnectionPool(reactor, deferToThread, self.engine)
+        self.addCleanup(pool.stop)
+        await pool.prepare(lambda _: None)
+        election = LeaderElection(
+            pool,
+            reactor,
+            lambda: self.events.append(name),
+            lambda: self.events.append(f"-{name}"),
+            Logger(),
+        )
+        election.start()
+        self.addCleanup(election.stop)
+        return election
+
+    async def wait_for(self, *events: str) -> None:
+        while self.events != list(events):
+            self.assertEqual(self.events, list(events[: len(self.events)]))
+            await deferLater(reactor, 0.01)
+
+    async def test_another_takes_over(self) -> None:
+        """Another process takes over when the leader loses its connection or stops."""
+        await self.start_candidate("a")
+        await self.wait_for("a")
+        b: Any = await self.start_candidate("b")
+        cut = self.server.sql(TERMINATE_LEADER.format(self.engine.rpartition("/")[2]))
+        self.assertEqual(int(cut), 1)
+        while len(self.events) < 3:
+            await deferLater(reactor, 0.01)
+        # The database may release the lock before the old leader notices.
+        self.assertEqual([self.events[0], *sorted(self.events[1:])], ["a", "-a", "b"])
+        self.events.clear()
+        b.stop()
+        await self.wait_for("-b", "a")

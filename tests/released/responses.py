@@ -1,0 +1,100 @@
+"""Reduces a response to the documented parts that a program may rely on."""
+
+from __future__ import annotations
+
+import csv
+import http.client
+import io
+import json
+import re
+from collections.abc import Iterable
+from typing import Any, Final
+
+HEADERS: Final = ("Content-Type", "Allow", "Retry-After", "X-Request-Id")
+"""The documented response headers, apart from cookies."""
+
+Response = dict[str, Any]
+
+
+def parsed(text: str) -> Any:
+    """Decode ``text`` if it is a JSON object, or else return it unchanged."""
+    return json.loads(text) if text.startswith("{") else text
+
+
+def read_response(response: http.client.HTTPResponse) -> Response:
+    """Return an HTTP response's status, headers, cookies and body."""
+    body: Any = response.read().decode()
+    kind = response.getheader("Content-Type", "")
+    if kind.startswith("application/json"):
+        body = json.loads(body)
+        if "openapi" in body:
+            body = _summarise_openapi(body)
+    elif kind.startswith("text/plain"):
+        body = _summarise_metrics(body)
+    elif kind.startswith("text/csv"):
+        body = _rows(body)
+    elif kind.startswith("text/html"):
+        body = "a page"
+    headers = {name: response.getheader(name) for name in HEADERS}
+    given = {name: value for name, value in headers.items() if value is not None}
+    cookies = dict(
+        cookie.split("=", 1) for cookie in response.headers.get_all("Set-Cookie", [])
+    )
+    return {
+        "status": response.status,
+        "headers": given,
+        "cookies": cookies,
+        "body": body,
+    }
+
+
+def _summarise_openapi(document: Response) -> Response:
+    """Reduce an OpenAPI document to the names that clients depend on.
+
+    Required parameters are a list, which is compared exactly: a new required parameter
+    would break old clients.
+    """
+    schemas = document["components"]["schemas"]
+    return {
+        "paths": {
+            path: {name: _operation(each) for name, each in methods.items()}
+            for path, methods in document["paths"].items()
+        },
+        "schemas": {
+            name: _names(each.get("properties", {})) for name, each in schemas.items()
+        },
+        "security": _names(document["components"]["securitySchemes"]),
+    }
+
+
+def _operation(operation: Response) -> Response:
+    parameters = operation.get("parameters", [])
+    content = operation.get("requestBody", {}).get("content", {})
+    body = content.get("application/json", {}).get("schema", {})
+    needed = [each["name"] for each in parameters if each.get("required")]
+    return {
+        "id": operation["operationId"],
+        "takes": _names([each["name"] for each in parameters]),
+        "fields": _names(body.get("properties", {})),
+        "needs": sorted([*needed, *body.get("required", [])]),
+        "answers": _names(operation["responses"]),
+    }
+
+
+def _summarise_metrics(text: str) -> Response:
+    """Return the type of each Prometheus metric and the labels of each series."""
+    series: Response = {}
+    for name, labels in re.findall(r"(?m)^(\w+)(?:\{(.*)\})? \S+$", text):
+        series.setdefault(name, {}).update(_names(re.findall(r"(\w+)=", labels)))
+    types = dict(re.findall(r"(?m)^# TYPE (\w+) (\w+)$", text))
+    return {"types": types, "series": series}
+
+
+def _rows(text: str) -> list[Response]:
+    """Read a CSV file by its column names, so that a later version may add columns."""
+    separator = ";" if ";" in text.partition("\n")[0] else ","
+    return list(csv.DictReader(io.StringIO(text, newline=""), delimiter=separator))
+
+
+def _names(names: Iterable[str]) -> Response:
+    return dict.fromkeys(names, "there")

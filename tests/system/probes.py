@@ -1,0 +1,46 @@
+"""Reads a console's ``/readyz`` and ``/metrics`` as a monitoring system would."""
+
+from __future__ import annotations
+
+import http.client
+import json
+from typing import TYPE_CHECKING, Any
+
+from prometheus_client.parser import text_string_to_metric_families
+
+from tests.system.conditions import CONDITION_SECONDS_MAX
+
+if TYPE_CHECKING:
+    from tests.system.clusters import ProcessCluster
+
+
+def request(
+    cluster: ProcessCluster, path: str, body: Any = None, session: str = ""
+) -> tuple[int, str]:
+    """Send a GET, or a POST of ``body``. The status is 0 if nothing is listening."""
+    connection = http.client.HTTPConnection(
+        "127.0.0.1", cluster.console_port, timeout=CONDITION_SECONDS_MAX
+    )
+    headers = {"Content-Type": "application/json"}
+    if session:
+        headers["Authorization"] = f"Bearer {session}"
+    try:
+        if body is None:
+            connection.request("GET", path, None, headers)
+        else:
+            connection.request("POST", path, json.dumps(body), headers)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    except ConnectionRefusedError:
+        return 0, ""
+    finally:
+        connection.close()
+
+
+def metrics(cluster: ProcessCluster) -> dict[tuple[str, ...], float]:
+    """Return every sample, by its name followed by its label values."""
+    return {
+        (sample.name, *sample.labels.values()): sample.value
+        for family in text_string_to_metric_families(request(cluster, "/metrics")[1])
+        for sample in family.samples
+    }

@@ -1,0 +1,73 @@
+"""Schemathesis checks that the HTTP API conforms to its OpenAPI document."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import sysconfig
+from pathlib import Path
+from typing import Any
+
+from twisted.trial.unittest import SynchronousTestCase
+
+from tests.system.clusters import ProcessCluster, temporary_cluster
+from tests.system.web import api
+
+SMALL = {"lb": 1, "s1": 1, "it": 1}
+ANN = {"username": "ann", "password": "correct horse"}
+SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
+"""The paths that customers use. The operator's run covers all others."""
+
+CONFIGURATION = """
+[[operations]]
+include-operation-id = ["create_account", "change_account", "checkout"]
+checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
+"""
+"""These calls validate an e-mail address after encoding it, which no schema can
+express.
+"""
+
+
+class OpenApiConformanceTests(SynchronousTestCase):
+    """Requests generated from the OpenAPI document, sent to a running console."""
+
+    def fuzz(self, cluster: ProcessCluster, *options: str) -> None:
+        """Run schemathesis, and fail with its report if it finds a violation."""
+        script = Path(sysconfig.get_path("scripts")) / "schemathesis"
+        url = f"http://127.0.0.1:{cluster.console_port}/api/v1/openapi.json"
+        (cluster.folder / "schemathesis.toml").write_text(CONFIGURATION)
+        found = subprocess.run(
+            [
+                *(sys.executable, str(script), "run", url),
+                *("--seed=1", "--max-examples=10", "--no-color"),
+                *("--continue-on-failure", "--max-response-time=4"),
+                *options,
+            ],
+            cwd=cluster.folder,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=600,
+            check=False,
+        )
+        self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
+
+    def bearer(self, cluster: ProcessCluster, credentials: Any) -> tuple[str, ...]:
+        token = api(cluster, "POST", "/session", credentials)["session"]
+        # After a logout, all remaining requests would be unauthenticated.
+        return ("-H", f"Authorization: Bearer {token}", "--exclude-operation-id=logout")
+
+    def test_schemathesis(self) -> None:
+        """No violation is found anonymously, as a customer or as the operator."""
+        with temporary_cluster(Path(self.mktemp()), SMALL, console=True) as cluster:
+            cluster.start_all()
+            password = cluster.operator_password()
+            operator = {"username": "operator", "password": password}
+            api(cluster, "POST", "/accounts", ANN)
+            # Skip the coverage phase here, because the authenticated runs include it.
+            self.fuzz(cluster, "--phases=examples,fuzzing,stateful")
+            shopping = f"--include-path-regex={SHOPPING}"
+            self.fuzz(cluster, *self.bearer(cluster, ANN), shopping)
+            # Skip the stateful phase, which would kill the replicas named in responses.
+            phases = "--phases=examples,coverage,fuzzing"
+            self.fuzz(cluster, *self.bearer(cluster, operator), phases)

@@ -1,0 +1,428 @@
+"""An in-memory console and shop for HTTP tests, and a raw HTTP test client."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any, cast
+
+import msgspec
+from twisted.internet.address import IPv4Address
+from twisted.internet.defer import Deferred, succeed
+from twisted.internet.interfaces import ISSLTransport
+from twisted.internet.testing import StringTransportWithDisconnection
+from twisted.logger import LogEvent, Logger
+from zope.interface import directlyProvides
+
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig as Settings
+from cartnet.replication.cluster.topology import Topology
+from cartnet.replication.replica.interfaces import Caller
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.router import Router
+from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.machines.results import Inventory
+from cartnet.web.cluster_rights import ClusterAuthorizer
+from cartnet.web.dispatcher import ConsoleDispatcher
+from cartnet.web.http.proxies import TrustedProxies
+from cartnet.web.http.site import ConsoleSite
+from cartnet.web.monitoring.load import LoadMeter
+from cartnet.web.monitoring.metrics import ConsoleMetrics
+from cartnet.web.monitoring.report import (
+    ClusterReport,
+    Conservation,
+    Event,
+    GroupReport,
+    HistoryReport,
+    LoadReport,
+    ReplicaReport,
+)
+from cartnet.web.websocket.server import WebSocketServer
+from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, ShopFixture
+from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams
+
+HOST = "shop.example:8080"
+OPERATOR_PASSWORD = "operator's own"
+PASSWORD = "correct horse"
+
+
+class FakeGroupClient:
+    """A fake group client that calls the in-memory leader directly."""
+
+    def __init__(self, console: ConsoleHarness, memory: MemoryGroup) -> None:
+        self.group = memory.group
+        self._shopping = console
+        self._memory = memory
+
+    def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
+        return Deferred.fromCoroutine(self._call(*args, **options))
+
+    async def _call(
+        self,
+        call: str,
+        args: Any = None,
+        *,
+        session: str | None = None,
+        key: str | None = None,
+        stale: bool = False,
+        resend: bool = False,
+        deadline: float | None = None,
+    ) -> msgspec.Raw:
+        name = self.group.name
+        if name == "lb":
+            return msgspec.Raw(b'{"shard":"s1"}')
+        leader = self._memory.leader
+        if leader is None:
+            raise ApiError("unavailable", f"{name} has no leader at the moment")
+        if isinstance(args, msgspec.Raw):
+            args = msgspec.json.decode(args)
+        fields = {"session": session, "key": key, "stale": stale}
+        response = await self._shopping.shop.send(leader, call, args, **fields)
+        return msgspec.Raw(msgspec.json.encode(response))
+
+
+class FakeCluster:
+    """A fake cluster that records the commands it receives."""
+
+    def __init__(self, topology: Topology) -> None:
+        self.topology = self.everyone = topology
+        self.commands: list[tuple[str, str]] = []
+
+    async def control(self, verb: str, name: str) -> None:
+        self._record(verb, name)
+
+    async def transfer(self, group: str, target: str) -> None:
+        self._record(f"transfer {group}", target)
+
+    def _record(self, command: str, name: str) -> None:
+        if name not in {each for g in self.topology.groups for each in g.names}:
+            raise ApiError("not_found", f"there is no replica {name}")
+        self.commands.append((command, name))
+
+
+class FakeObserver:
+    """A fake observer whose report the test controls."""
+
+    def __init__(self) -> None:
+        self.leaders: dict[str, str | None] = {"s1": "s1r0", "it": "it0"}
+        self.silences: dict[str, Any] = {}
+        self.timeline: list[Event] = []
+        self.action_texts: list[str] = []
+
+    def report(self) -> Awaitable[ClusterReport]:
+        groups = tuple(
+            GroupReport(
+                name=name,
+                kind="shard" if name == "s1" else "inventory",
+                leader=leader,
+                term=3,
+                members=(f"{name}r0",),
+                alive=3,
+                majority=2,
+                quorum="full",
+                commit=120,
+                writes_per_second=1.5,
+                write_p50_ms=2.0,
+                write_p99_ms=8.0,
+                digests="equal",
+                digest_index=100,
+                version=None if leader is None else 3,
+                awaited={},
+                silence=self.silences.get(name, None if leader else "no leader"),
+            )
+            for name, leader in self.leaders.items()
+        )
+        replica = ReplicaReport(
+            name="s1r0",
+            address="127.0.0.1:5005",
+            group="s1",
+            state="alive",
+            role="leader",
+            term=3,
+            commit=120,
+            applied=119,
+            lag=1,
+            queue_depth=4,
+        )
+        load = LoadReport(websockets=3, loop_delay_ms=0.5)
+        conservation = Conservation(True, 3, 4)
+        return succeed(
+            ClusterReport(
+                1_795_362_524.25,
+                True,
+                "test",
+                groups,
+                (replica,),
+                conservation,
+                load,
+                tuple(self.timeline),
+            )
+        )
+
+    def subscribe(self, sink: Any) -> Any:
+        raise NotImplementedError
+
+    def record_action(
+        self, kind: str, group: str, replica: Any, text: str, by: str
+    ) -> None:
+        self.action_texts.append(text)
+
+
+class _Carts:
+    def watch(self, context: Any) -> Any:
+        raise NotImplementedError
+
+
+class HoldingDispatcher:
+    """Forwards calls to the dispatcher, but holds back the call named by ``holds``."""
+
+    def __init__(self, calls: ConsoleDispatcher) -> None:
+        self.requests: list[Request] = []
+        self.holds: str | None = None
+        self.broken = False
+        self._calls = calls
+        self._held: list[tuple[Deferred[Any], Request, Caller]] = []
+
+    def call(self, request: Request, caller: Caller) -> Deferred[object]:
+        self.requests.append(request)
+        if self.broken:
+            raise RuntimeError("the secret of /etc/passwd")
+        if request.call != self.holds:
+            return self._calls.call(request, caller)
+        held: Deferred[object] = Deferred()
+        self._held.append((held, request, caller))
+        return held
+
+    def release(self) -> None:
+        """Forward all held calls."""
+        waiting, self._held = self._held, []
+        for held, request, caller in waiting:
+            self._calls.call(request, caller).chainDeferred(held)
+
+
+class ConsoleHarness:
+    """The console under test, on top of an in-memory shop.
+
+    :ivar crowded: set this to simulate a shortage of file descriptors.
+    """
+
+    def __init__(
+        self,
+        folder: Path,
+        metrics_token: str | None = None,
+        pictures: Path = Path("pictures"),
+        proxies: TrustedProxies | None = None,
+        settings: Settings | None = None,
+    ) -> None:
+        self.crowded = False
+        self.shop = ShopFixture(OPERATOR_PASSWORD).open()
+        self.clock = self.shop.clock
+        balancers = MemoryGroup("lb", "balancer", self.clock)
+        memories = (balancers, self.shop.shard, self.shop.inventory)
+        clients = {each.name: FakeGroupClient(self, each) for each in memories}
+        self.topology = Topology("test", tuple(each.group for each in memories))
+        environment = replace(
+            memory_seams(self.clock, counting_bytes()),
+            is_low_on_descriptors=lambda: self.crowded,
+        )
+        self.events: list[LogEvent] = []
+        log = Logger(observer=self.events.append)  # type: ignore[arg-type]
+        self.catalogue = CatalogueCache(cast("Any", clients["it"]))
+        self.router = Router(
+            self.topology,
+            cast("Any", clients),
+            self.catalogue,
+            environment,
+            REQUEST_TIMEOUT,
+            log,
+            shop=settings,
+        )
+        self.cluster = FakeCluster(self.topology)
+        self.observer = FakeObserver()
+        self.meters = ConsoleMetrics()
+        calls = ConsoleDispatcher(
+            self.router,
+            ClusterAuthorizer(
+                self.topology, cast("Any", clients), cast("Any", self.clock)
+            ),
+            cast("Any", self.cluster),
+            self.observer,
+            lambda seconds: succeed(HistoryReport([], [])),
+            _Carts(),
+            environment,
+            REQUEST_TIMEOUT,
+            log,
+        )
+        calls.add_call_listener(self.meters.record_call)
+        self.calls = HoldingDispatcher(calls)
+        load = LoadMeter(cast("Any", self.clock))
+        self.sockets = WebSocketServer(calls, environment, REQUEST_TIMEOUT, load, log)
+        self.site = ConsoleSite(
+            self.calls,
+            self.sockets.resource,
+            self.observer,
+            self.meters,
+            environment,
+            log,
+            folder,
+            metrics_token,
+            pictures=pictures,
+            shop=settings,
+            proxies=proxies,
+        )
+        self.refresh_catalogue()
+
+    def refresh_catalogue(self) -> None:
+        """Update the console's cached catalogue from the inventory."""
+        leader = self.shop.inventory.leader
+        assert leader is not None
+        response: Any = self.shop.send(leader, "get_inventory").result
+        self.catalogue.advance(msgspec.convert(response, Inventory))
+
+    def connect(
+        self, address: str = "127.0.0.1", *, secure: bool = False
+    ) -> HttpConnection:
+        """Open a connection."""
+        return HttpConnection(self, address, secure=secure)
+
+    def request(
+        self,
+        method: str,
+        path: str,
+        body: Any = None,
+        *,
+        address: str = "127.0.0.1",
+        secure: bool = False,
+        **headers: str,
+    ) -> HttpResponse:
+        """Send one request on a new connection and return the response."""
+        return self.connect(address, secure=secure).request(
+            method, path, body, **headers
+        )
+
+    def api(
+        self, method: str, path: str, body: Any = None, **headers: str
+    ) -> HttpResponse:
+        return self.request(method, f"/api/v1{path}", body, **headers)
+
+    def token(self, username: str = "ann") -> str:
+        """Create an account if necessary, log in and return the session token."""
+        account = {"username": username, "password": PASSWORD}
+        self.api("POST", "/accounts", account)
+        return str(self.api("POST", "/session", account).json["session"])
+
+    def operator(self) -> str:
+        login = {"username": "operator", "password": OPERATOR_PASSWORD}
+        return str(self.api("POST", "/session", login).json["session"])
+
+    def logged(self) -> str:
+        """Return the log as text."""
+        return "\n".join(
+            f"{str(each['log_format']).format(**each)} {each.get('log_failure', '')}"
+            for each in self.events
+        )
+
+    def stop(self) -> None:
+        self.router.stop()
+        self.shop.stop()
+
+
+@dataclass
+class HttpResponse:
+    """An HTTP response.
+
+    :ivar headers: the last value of each header, by lower-case name.
+    """
+
+    status: int
+    headers: dict[str, str]
+    body: bytes
+
+    @property
+    def json(self) -> Any:
+        return msgspec.json.decode(self.body)
+
+    @property
+    def status_and_code(self) -> tuple[int, str]:
+        """The status and the error code."""
+        return self.status, self.json["error"]["code"]
+
+
+class HttpConnection:
+    """The client's side of one in-memory HTTP connection."""
+
+    def __init__(
+        self, console: ConsoleHarness, address: str, *, secure: bool = False
+    ) -> None:
+        self.transport = StringTransportWithDisconnection(
+            peerAddress=IPv4Address("TCP", address, 40_000)
+        )
+        if secure:
+            directlyProvides(self.transport, ISSLTransport)
+            self.transport.setTcpNoDelay = lambda _: None  # type: ignore[attr-defined]
+        self.protocol: Any = console.site.buildProtocol(self.transport.getPeer())
+        if self.protocol is not None:
+            self.transport.protocol = self.protocol
+            self.protocol.makeConnection(self.transport)
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self.transport.connected) and self.protocol is not None
+
+    def send_raw(self, data: bytes) -> None:
+        self.protocol.dataReceived(data)
+
+    def send(
+        self, method: str, path: str, body: Any = None, **headers: str | None
+    ) -> None:
+        """Send a request, omitting headers whose value is None."""
+        data = body if isinstance(body, bytes) else b""
+        given: dict[str, str | None] = {"Host": HOST}
+        if body is not None:
+            if not isinstance(body, bytes):
+                data = msgspec.json.encode(body)
+            given["Content-Type"] = "application/json"
+            given["Content-Length"] = str(len(data))
+        given |= {name.replace("_", "-"): value for name, value in headers.items()}
+        lines = [f"{n}: {v}" for n, v in given.items() if v is not None]
+        head = "\r\n".join([f"{method} {path} HTTP/1.1", *lines, "", ""])
+        self.send_raw(head.encode("latin-1") + data)
+
+    def request(
+        self, method: str, path: str, body: Any = None, **headers: str | None
+    ) -> HttpResponse:
+        self.send(method, path, body, **headers)
+        return self.read_response(head_only=method == "HEAD")
+
+    def read_response(self, *, head_only: bool = False) -> HttpResponse:
+        """Remove and parse the next response, which must be complete."""
+        data = self.transport.value()
+        head, found, rest = data.partition(b"\r\n\r\n")
+        assert found, data
+        first, *lines = head.decode("latin-1").split("\r\n")
+        headers = {}
+        for line in lines:
+            name, _, value = line.partition(": ")
+            headers[name.lower()] = value
+        length = 0 if head_only else int(headers.get("content-length", "0"))
+        assert len(rest) >= length, data
+        self.transport.clear()
+        self.transport.write(rest[length:])
+        return HttpResponse(int(first.split()[1]), headers, rest[:length])
+
+    @property
+    def has_response(self) -> bool:
+        return b"\r\n\r\n" in self.transport.value()
+
+
+def asset_folder(folder: Path) -> Path:
+    """Create a folder with minimal pages and assets."""
+    (folder / "js").mkdir(parents=True)
+    page = '<!doctype html><script src="/static/js/a.js"></script>' + " " * 400
+    (folder / "index.html").write_text(page)
+    (folder / "operator.html").write_text("<!doctype html>operator")
+    (folder / "404.html").write_text("<!doctype html>nothing here")
+    (folder / "icon.svg").write_text("<svg xmlns='http://www.w3.org/2000/svg'/>")
+    (folder / "js" / "a.js").write_text("// a script\n" * 40)
+    return folder
