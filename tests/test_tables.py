@@ -16,11 +16,14 @@ from msgspec.structs import FieldInfo, fields
 
 from cartnet.base.resources import resource
 from cartnet.config.shop import CHECKOUT_FIELDS
+from cartnet.replication.rpc.field_types import LogLines
 from cartnet.shop.api import definitions, field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
 from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type
 from cartnet.shop.api.call import Call
-from cartnet.shop.machines.results import Contact, DescribedItem, Item, Order
+from cartnet.shop.carts.results import PricedCart
+from cartnet.shop.catalogue.results import DescribedItem, Item
+from cartnet.shop.orders.results import Contact, Order
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.http.routes import ROUTES, HttpRoute
 from cartnet.web.monitoring.report import ClusterReport, EventKind
@@ -28,7 +31,7 @@ from cartnet.web.monitoring.report import ClusterReport, EventKind
 DOCS: Final = Path(__file__).resolve().parent.parent / "docs"
 
 EXPLAINED: Final = {
-    responses.PricedCart: "cart",
+    PricedCart: "cart",
     Order: "order",
     DescribedItem: "described item",
     Item: "item",
@@ -39,7 +42,7 @@ EXPLAINED: Final = {
 
 SPELT_OUT: Final = (
     field_types.OrdersLimit,
-    field_types.LogLines,
+    LogLines,
     field_types.ControlCommand,
 )
 """Field types to describe in place, because the table of limits omits them."""

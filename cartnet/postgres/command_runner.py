@@ -17,28 +17,28 @@ from cartnet.postgres import restores
 from cartnet.postgres.dialect import GroupCursor
 from cartnet.postgres.locks import lock, lock_items, prefetch
 from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
-from cartnet.replication.objects.group import group_id
-from cartnet.replication.objects.machine import machine_for
-from cartnet.replication.objects.tables import Tables
-from cartnet.shop.checkout import allocation, messages
-from cartnet.shop.machines import state
-from cartnet.shop.machines.commands import (
-    Decision,
-    FinishRestock,
+from cartnet.replication.objects.commands import (
+    CommandRejected,
     InitGroup,
     RecordClockSkew,
     TimestampedCommand,
 )
-from cartnet.shop.machines.results import CheckoutBegun, CommandRejected, RestockBegun
-from cartnet.shop.machines.state import GroupRow, InventoryCountersRow, ShardCountersRow
+from cartnet.replication.objects.group import GroupRow, group_id
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.checkout import allocation, messages
+from cartnet.shop.checkout.commands import Decision, FinishRestock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow, ShardCountersRow
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster import topology
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import Machine
-    from cartnet.shop.machines.commands import Command
     from cartnet.shop.machines.results import CommandResult
+
 
 # This locks the counter's row until the commit, so feed offsets commit in order.
 _NEXT_FEED_OFFSET: Final = """
@@ -191,7 +191,7 @@ class CommandRunner:
 def _restock(
     begun: RestockBegun, shard: _Participant, inventory: _Participant
 ) -> CommandResult:
-    order = shard.objects.get(state.OrderRow, begun.index)
+    order = shard.objects.get(OrderRow, begun.index)
     assert order is not None, "it has just been cancelled"
     lock_items(inventory.objects, [line.item for line in order.lines])
     answer = inventory.apply(messages.restock_command(begun))

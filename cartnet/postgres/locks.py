@@ -13,76 +13,82 @@ from typing import TYPE_CHECKING, Any, assert_never
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.shop.accounts.rules import OPERATOR
-from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.accounts.commands import (
     AssignShard,
-    BeginCheckout,
-    CancelOrder,
     ChangeAccount,
     CloseSession,
-    ConfirmPayment,
-    ConfirmRefund,
     CreateAccount,
     CreateGuest,
     CreateResetToken,
+    CreateToken,
     DeleteAccount,
     EndSessions,
-    ExpireOrder,
     ExtendSession,
-    FinishCheckout,
-    FinishRestock,
-    InitGroup,
-    KeyedCommand,
-    MarkOrder,
-    MergeCart,
     OpenSession,
-    RecordClockSkew,
-    RecordCurrency,
-    RemoveFromCart,
+    PutStaff,
+    RemoveToken,
     RevokeResets,
+    SetOperatorPassword,
     SetPassword,
+)
+from cartnet.shop.accounts.rules import OPERATOR
+from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.carts.commands import (
+    AddToCart,
+    MergeCart,
+    RemoveFromCart,
     SetQuantity,
 )
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    AssignOffsets,
+from cartnet.shop.carts.tables import CartLineRow, CartRow
+from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
-    CreateToken,
     ImportItems,
-    PruneSubscribers,
     PutItem,
-    PutStaff,
-    RecordMailFailure,
     RemoveItem,
-    RemoveMailFailure,
-    RemoveToken,
     ResetInventory,
-    Restock,
-    RetryMail,
-    SetOperatorPassword,
     SetStock,
     StageItems,
+)
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.commands import (
+    AllocateStock,
+    BeginCheckout,
+    FinishCheckout,
+    FinishRestock,
+    Restock,
+)
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.shard import CartCommand, OrderCommand
+from cartnet.shop.notifications.commands import (
+    PruneSubscribers,
+    RecordMailFailure,
+    RemoveMailFailure,
+    RetryMail,
     UpdateSubscriber,
 )
-from cartnet.shop.machines.shard import CartCommand, OrderCommand
-from cartnet.shop.machines.state import (
-    CartLineRow,
-    CartRow,
-    CurrencyRow,
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.commands import (
+    AssignOffsets,
+    CancelOrder,
+    ConfirmPayment,
+    ConfirmRefund,
+    ExpireOrder,
+    MarkOrder,
+)
+from cartnet.shop.orders.rules import parse_log_index
+from cartnet.shop.orders.tables import (
     HoldRow,
-    ItemRow,
     OrderEventRow,
     OrderLineRow,
     OrderRow,
     PaymentRow,
-    SessionRow,
 )
-from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.rules import parse_log_index
+from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -90,8 +96,11 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import DirectoryCommand, ShardCommand
-    from cartnet.shop.machines.inventory_commands import InventoryCommand
+    from cartnet.shop.machines.registry import (
+        DirectoryCommand,
+        InventoryCommand,
+        ShardCommand,
+    )
 
     AnyCommand = DirectoryCommand | ShardCommand | InventoryCommand
 

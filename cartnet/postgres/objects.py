@@ -9,13 +9,13 @@ import msgspec
 from msgspec.structs import replace
 from typing_extensions import override
 
+from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.rows import table_diffs
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines.state import (
-    GroupRow,
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.orders.tables import (
     InventoryCountersRow,
-    ItemRow,
     OrderEventRow,
     PaymentRow,
     ShardCountersRow,

@@ -9,9 +9,9 @@ from msgspec.structs import replace
 from cartnet.base import versions
 from cartnet.postgres import restores
 from cartnet.postgres.transaction import set_timeouts
+from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.replication.objects.machine import machine_for
-from cartnet.shop.machines.state import GroupRow
+from cartnet.shop.machines.factory import machine_for
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

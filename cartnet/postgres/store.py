@@ -24,29 +24,27 @@ from cartnet.postgres.transaction import (
     BEGIN_WRITE,
     Transaction,
 )
+from cartnet.replication.objects.commands import RecordClockSkew
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.commands import (
-    BeginCheckout,
-    CancelOrder,
+from cartnet.shop.accounts.commands import (
     CloseSession,
+    CreateToken,
+    PutStaff,
+    RemoveToken,
+)
+from cartnet.shop.catalogue.commands import ImportItems, SetStock, StageItems
+from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.shard import OrderCommand
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
+    CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
-    KeyedCommand,
-    RecordClockSkew,
 )
-from cartnet.shop.machines.inventory_commands import (
-    CreateToken,
-    ImportItems,
-    PutStaff,
-    RemoveToken,
-    SetStock,
-    StageItems,
-)
-from cartnet.shop.machines.shard import OrderCommand
-from cartnet.shop.orders import rules as orders
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -57,10 +55,10 @@ if TYPE_CHECKING:
     from cartnet.config.shop import Terms
     from cartnet.postgres.pool import ConnectionPool, Job
     from cartnet.replication.cluster import topology as groups
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import Command
 
 T = TypeVar("T")
 

@@ -29,7 +29,6 @@ from cartnet.base.logs.terminal import warn
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.timing import Ticks
 from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.fault_gate import FaultGate
@@ -43,6 +42,7 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.api.missing_shards import ShardCheck
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.machines.factory import machine_for
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.cluster import Cluster

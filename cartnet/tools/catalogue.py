@@ -26,8 +26,8 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.config.configuration import Configuration
+    from cartnet.shop.catalogue.results import DescribedItem
     from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
-    from cartnet.shop.machines.results import DescribedItem
 
 
 class CatalogueFile:

@@ -18,7 +18,7 @@ from cartnet.tools.line_client import Answer
 from cartnet.tools.operator_client import UPGRADING, Asking, Shop, is_done
 
 if TYPE_CHECKING:
-    from cartnet.shop.machines.inventory_commands import StagedItem
+    from cartnet.shop.catalogue.commands import StagedItem
 
 _FIELDS: Final = ("name", "price", "stock")
 """What such an inventory knows of an item."""

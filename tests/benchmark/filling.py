@@ -18,18 +18,14 @@ import msgspec
 from twisted.python.failure import Failure
 
 from cartnet.config.configuration import parse
-from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage.storage import Owner, Storage, Write
+from cartnet.shop.accounts.commands import CreateAccount, OpenSession
 from cartnet.shop.accounts.session_tokens import hash_token
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    Command,
-    CreateAccount,
-    OpenSession,
-    TimestampedCommand,
-)
-from cartnet.shop.machines.inventory_commands import PutItem
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import PutItem
+from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import InlineDisk, sqlite
 
 if TYPE_CHECKING:

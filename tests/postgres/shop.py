@@ -15,9 +15,12 @@ from cartnet.postgres import schema
 from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
+from cartnet.replication.objects.commands import InitGroup
+from cartnet.shop.accounts.commands import CreateAccount, OpenSession
+from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines import commands
-from cartnet.shop.machines.results import Order
+from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.orders.results import Order
 
 TOPOLOGY = Topology(
     "shop",
@@ -61,14 +64,14 @@ class DatabaseShop:
         """Create the tables and initialise the groups, unless that is already done."""
         await self.pool.prepare(lambda connection: schema.create(TOPOLOGY, connection))
         for name, store in self.groups.items():
-            await store.propose(commands.InitGroup(f"{name}id"))
+            await store.propose(InitGroup(f"{name}id"))
 
     async def new_customer(self, shard: str = "s1") -> LoggedInCustomer:
         """Register a new customer and log them in."""
         name = f"user{id(self)}-{next(self._names)}"
         store = self.groups[shard]
-        await store.propose(commands.CreateAccount(name, "hash", None))
-        await store.propose(commands.OpenSession(name, "hash", f"session of {name}"))
+        await store.propose(CreateAccount(name, "hash", None))
+        await store.propose(OpenSession(name, "hash", f"session of {name}"))
         return LoggedInCustomer(store, f"session of {name}")
 
     def advance_clock(self, seconds: int) -> None:
@@ -92,14 +95,14 @@ class LoggedInCustomer:
         self.store, self.session = store, session
 
     async def add(self, item: str = "A", quantity: int = 1) -> None:
-        command = commands.AddToCart(self.session, None, item, quantity)
+        command = AddToCart(self.session, None, item, quantity)
         await self.store.propose(command)
 
     async def order(self, item: str = "A", quantity: int = 1) -> Order:
         """Add an item to the cart and check out."""
         await self.add(item, quantity)
         answer = await self.store.propose(
-            commands.BeginCheckout(self.session, None, None, decimals=2)
+            BeginCheckout(self.session, None, None, decimals=2)
         )
         assert isinstance(answer, Order), answer
         return answer

@@ -10,9 +10,10 @@ from twisted.trial.unittest import TestCase
 from cartnet.config.shop import Terms
 from cartnet.postgres.dialect import translate
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines.commands import ConfirmPayment
-from cartnet.shop.machines.inventory_commands import PutItem, UpdateSubscriber
+from cartnet.shop.catalogue.commands import PutItem
+from cartnet.shop.notifications.commands import UpdateSubscriber
 from cartnet.shop.orders import feed_offsets, search
+from cartnet.shop.orders.commands import ConfirmPayment
 from tests.postgres.server import Server
 from tests.postgres.shop import DatabaseShop
 

@@ -16,9 +16,12 @@ import pytest
 
 from cartnet.ops.errors import ToolError
 from cartnet.postgres import schema
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.layout import TABLES
 from cartnet.replication.storage.lock import FileLock
-from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import RemoveItem, SetStock
+from cartnet.shop.checkout.commands import BeginCheckout, FinishCheckout
 from cartnet.tools.backup import backup, restore
 from cartnet.tools.backup import copy as copying
 from cartnet.tools.main import main
@@ -72,9 +75,9 @@ def test_database_backup_restores_into_either_engine(
 def test_round_trip_preserves_all_tables(shop: CopiedShop) -> None:
     """After a round trip, only the log time and the version differ."""
     shard = shop.files.groups["s1"]
-    begun = shard.propose(commands.BeginCheckout("session-of-cat", "cut-off", None))
+    begun = shard.propose(BeginCheckout("session-of-cat", "cut-off", None))
     taken = shop.files.take("s1", begun)
-    shard.propose(commands.FinishCheckout(begun.order, taken))
+    shard.propose(FinishCheckout(begun.order, taken))
     shop.files.close()
 
     assert shop.copy() == "3 users, 3 items, 7 orders"
@@ -93,7 +96,7 @@ def test_pending_checkouts_are_resolved(shop: CopiedShop) -> None:
     files = shop.files
     taken = files.begin("bob", "s2", None)
     files.take("s2", taken)
-    files.groups["it"].propose(inventory_commands.SetStock("A", 0))
+    files.groups["it"].propose(SetStock("A", 0))
     refused = files.begin("ann", "s1", "too late")
     files.take("s1", refused)
     files.close()
@@ -123,7 +126,7 @@ def test_orders_placed_during_the_copy_are_left_out(shop: CopiedShop) -> None:
 
     def keep_shopping() -> None:
         files.checkout("ann", "s1", "later")
-        remove = inventory_commands.RemoveItem(session=None, key=None, item="B")
+        remove = RemoveItem(session=None, key=None, item="B")
         files.groups["it"].propose(remove)
 
     shop.on_step["copying it0"] = keep_shopping
@@ -155,8 +158,8 @@ def test_new_indexes_and_revisions_exceed_the_copied_ones(shop: CopiedShop) -> N
 def test_clock_skew_is_preserved(shop: CopiedShop) -> None:
     """Log time that is ahead of the database's clock is recorded as clock skew."""
     ((now,),) = shop.sql("SELECT extract(epoch FROM now())::bigint")
-    command = commands.AddToCart("session-of-bob", None, "C", 1)
-    late = commands.TimestampedCommand(int(now) + 1_000_000, command)
+    command = AddToCart("session-of-bob", None, "C", 1)
+    late = TimestampedCommand(int(now) + 1_000_000, command)
     shop.files.groups["s2"].append(msgspec.json.encode(late))
     shop.files.close()
 

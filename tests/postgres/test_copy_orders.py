@@ -11,8 +11,9 @@ from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.raft.messages import Upgrade
 from cartnet.shop.checkout import messages
-from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
+from cartnet.shop.checkout.commands import FinishRestock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
 from tests.postgres.copied_shop import CopiedShop
 
 HOUR = 3_600
@@ -38,16 +39,16 @@ class OrderDriver:
     def cancel(self, shard: str, begun: CheckoutBegun, steps: int) -> None:
         """Run the first ``steps`` of a cancellation: begin, restock and finish."""
         log = self.files.groups[shard]
-        command = commands.CancelOrder(None, None, begun.order, by="operator")
+        command = CancelOrder(None, None, begun.order, by="operator")
         returning = log.propose(command)
         assert isinstance(returning, RestockBegun)
         if steps > 1:
             self.files.groups["it"].propose(messages.restock_command(returning))
         if steps > 2:
-            log.propose(commands.FinishRestock(begun.order))
+            log.propose(FinishRestock(begun.order))
 
     def report(self, shard: str, events: int) -> None:
-        command = inventory_commands.AssignOffsets(f"id-of-{shard}", events)
+        command = AssignOffsets(f"id-of-{shard}", events)
         self.files.groups["it"].propose(command)
 
     def stock(self) -> int:

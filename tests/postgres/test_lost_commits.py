@@ -13,11 +13,12 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.base.limits import ORDER_NUMBERS_SKIPPED_MIN, ORDERS_PER_DAY_MAX
 from cartnet.config.shop import Terms
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines.commands import ConfirmPayment
-from cartnet.shop.machines.results import CommandRejected, Order
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import ConfirmPayment
+from cartnet.shop.orders.results import Order
 from tests.postgres.server import pair
 from tests.postgres.shop import DatabaseShop
 from tests.system.conditions import eventually

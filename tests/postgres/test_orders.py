@@ -13,11 +13,19 @@ from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
 from cartnet.postgres.connection import DatabaseConnection
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import CommandRejected, OffsetRange, Order
+from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
+    CancelOrder,
+    ConfirmPayment,
+    ExpireOrder,
+    MarkOrder,
+)
+from cartnet.shop.orders.results import OffsetRange, Order
 from tests.postgres.server import Server
 from tests.postgres.shop import DatabaseShop
 
@@ -69,7 +77,7 @@ class OrderTests(TestCase):
     async def test_each_order_has_one_feed_offset(self) -> None:
         """Concurrent orders from several processes get unique numbers and offsets."""
         processes = [await self.shop(), await self.shop()]
-        await processes[0].groups["it"].propose(inventory_commands.SetStock("A", 1_000))
+        await processes[0].groups["it"].propose(SetStock("A", 1_000))
         shoppers = await concurrently(
             processes[n % 2].new_customer("s1" if n % 3 else "s2") for n in range(50)
         )
@@ -88,7 +96,7 @@ class OrderTests(TestCase):
             shopper = await shop.new_customer()
             await shopper.order()
             await shopper.add()
-            begin = commands.BeginCheckout(shopper.session, "key", None, decimals=2)
+            begin = BeginCheckout(shopper.session, "key", None, decimals=2)
             self.assertEqual(
                 await self.count_round_trips(shopper.store.propose, begin), 3
             )
@@ -99,8 +107,8 @@ class OrderTests(TestCase):
         shop = await self.shop(PREPAYMENT)
         order = await (await shop.new_customer()).order()
         for command in (
-            commands.ConfirmPayment(None, None, order.id, 100, "ref", by="bank"),
-            commands.MarkOrder(None, None, order.id, "shipped", "track", by="operator"),
+            ConfirmPayment(None, None, order.id, 100, "ref", by="bank"),
+            MarkOrder(None, None, order.id, "shipped", "track", by="operator"),
         ):
             trips = await self.count_round_trips(shop.groups["s1"].propose, command)
             self.assertEqual(trips, 2)
@@ -132,9 +140,9 @@ class OrderTests(TestCase):
         async def end(number: int, way: int) -> Order:
             order, shopper = unpaid[number], shoppers[number]
             ways = (
-                commands.ExpireOrder(order.id),
-                commands.CancelOrder(shopper.session, None, order.id),
-                commands.ConfirmPayment(None, None, order.id, 200, "ref", by="bank"),
+                ExpireOrder(order.id),
+                CancelOrder(shopper.session, None, order.id),
+                ConfirmPayment(None, None, order.id, 200, "ref", by="bank"),
             )
             store = processes[(number + way) % 2].groups["s1"]
             answer = await store.propose(ways[(number + way) % 3])
@@ -167,7 +175,7 @@ class OrderTests(TestCase):
         shop = await self.shop()
         order = await (await shop.new_customer()).order("B", 7)
         self.assertEqual(await shop.stock("B"), 93)
-        cancel = partial(commands.CancelOrder, None, order=order.id, by="operator")
+        cancel = partial(CancelOrder, None, order=order.id, by="operator")
         store = shop.groups["s1"]
         answers = await gatherResults(
             [store.propose(cancel(key)) for key in ("one", "two", None, None)]
@@ -185,7 +193,7 @@ class OrderTests(TestCase):
             await (await shop.new_customer(name)).order() for name in ("s1", "s2")
         ]
         paid = await (await shop.new_customer()).order()
-        payment = commands.ConfirmPayment(None, None, paid.id, 100, "ref", by="bank")
+        payment = ConfirmPayment(None, None, paid.id, 100, "ref", by="bank")
         placed = await shop.groups["s1"].propose(payment)
         self.assertEqual((placed.status, placed.payment.amount), ("placed", 100))
         stores = [each.groups[name] for each in processes for name in ("s1", "s2")]

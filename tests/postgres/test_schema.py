@@ -12,7 +12,7 @@ from cartnet.base import versions
 from cartnet.postgres import schema
 from cartnet.postgres.dialect import translate
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
-from cartnet.shop.machines.state import OrderRow
+from cartnet.shop.orders.tables import OrderRow
 from tests.postgres.server import Server
 
 TOPOLOGY = Topology(

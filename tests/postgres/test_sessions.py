@@ -6,9 +6,10 @@ import pytest
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
+from cartnet.shop.accounts.commands import ExtendSession
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.machines.commands import AddToCart, ExtendSession
-from cartnet.shop.machines.state import SessionRow
+from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.carts.commands import AddToCart
 from tests.postgres.shop import DatabaseShop
 
 

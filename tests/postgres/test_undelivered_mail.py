@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cartnet.shop.machines.inventory_commands import RecordMailFailure, UpdateSubscriber
+from cartnet.shop.notifications.commands import RecordMailFailure, UpdateSubscriber
 from tests.postgres.copied_shop import CopiedShop
 from tests.postgres.test_copy_orders import OrderDriver
 

@@ -17,12 +17,12 @@ from typing import Any, Final
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.storage import Write
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import state
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.machines.factory import machine_for
 from cartnet.verification.simulator import release
 from tests import TIMES, released
 from tests.replication.storage.doubles import InlineDisk, sqlite, storage
@@ -65,7 +65,7 @@ def rows(cursor: Any, tables: list[str]) -> Rows:
 
 
 def plain(answer: Any) -> tuple[str, Any]:
-    if isinstance(answer, state.CartRow):
+    if isinstance(answer, CartRow):
         answer = carts.to_response(
             answer
         )  # A cart is formatted only for a waiting client.

@@ -11,20 +11,18 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.cluster.topology import Kind
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.layout import create
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply as applying
-from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import state
-from cartnet.shop.machines.commands import (
-    Command,
+from cartnet.shop.accounts.commands import (
     CreateAccount,
-    InitGroup,
     OpenSession,
-    TimestampedCommand,
+    SetOperatorPassword,
 )
-from cartnet.shop.machines.inventory_commands import SetOperatorPassword
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
@@ -85,9 +83,7 @@ class Group:
         payload = msgspec.json.encode(TimestampedCommand(self.time, command))
         self.log.append((self.index, payload))
         result = self.replica.apply(self.index, payload)
-        return (
-            carts.to_response(result) if isinstance(result, state.CartRow) else result
-        )
+        return carts.to_response(result) if isinstance(result, CartRow) else result
 
     def read(self, query: Callable[[Tables], T]) -> T:
         """Run a query against the flushed tables."""

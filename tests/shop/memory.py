@@ -26,17 +26,17 @@ from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.topology import group_of_addresses
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.layout import create
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
-from cartnet.shop.machines.commands import TimestampedCommand
+from cartnet.shop.machines.factory import machine_for
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network
     from cartnet.replication.cluster.topology import Group, Kind
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.machines.commands import Command
     from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")

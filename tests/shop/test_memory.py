@@ -4,10 +4,10 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import InitGroup
 from cartnet.replication.objects.machine import group_id
-from cartnet.shop.machines.commands import InitGroup
+from cartnet.shop.catalogue.commands import SetStock
 from cartnet.shop.machines.inventory import find, items
-from cartnet.shop.machines.inventory_commands import SetStock
 from cartnet.shop.machines.results import NoResult
 from tests.shop.memory import MemoryGroup
 

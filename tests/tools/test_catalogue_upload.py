@@ -12,9 +12,9 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.ops.errors import ToolError
+from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
-from cartnet.shop.machines.results import DescribedItem, Imported
 from cartnet.tools import line_client as connection
 from cartnet.tools.catalogue_upload import Import
 from cartnet.tools.operator_client import PAUSE_SECONDS, Asking

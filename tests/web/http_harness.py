@@ -22,7 +22,7 @@ from cartnet.replication.replica.interfaces import Caller
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
-from cartnet.shop.machines.results import Inventory
+from cartnet.shop.catalogue.results import Inventory
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.http.proxies import TrustedProxies

@@ -16,7 +16,7 @@ from cartnet.shop.api.admin_commands import (
     REPLICA_CONTROLS,
     RUN_REPLICA,
 )
-from cartnet.shop.machines.results import Inventory
+from cartnet.shop.catalogue.results import Inventory
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Sequence

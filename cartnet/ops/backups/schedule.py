@@ -13,7 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import pause
 from cartnet.ops.backups.folder import BackupFolder, Listing
 from cartnet.replication.replica.status import BackupStatus
-from cartnet.shop.machines.results import OffsetRanges
+from cartnet.shop.orders.results import OffsetRanges
 
 if TYPE_CHECKING:
     from pathlib import Path

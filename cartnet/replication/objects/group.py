@@ -6,16 +6,39 @@ every replica and never decreases.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Annotated, Final
 
+import msgspec
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.shop.machines.results import CommandRejected
-from cartnet.shop.machines.state import GroupRow
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.layout import Since, stored
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
+
+@stored("machine", "id", always=True, kept=True)
+class GroupRow(msgspec.Struct, frozen=True, gc=False):
+    """The single row that describes the group itself.
+
+    :ivar group_id: The group's random id; null before its first command.
+    :ivar log_time: The log time of the last command, in Unix seconds.
+    :ivar version: The group's format version; see :mod:`cartnet.base.versions`.
+    :ivar ahead: The number of seconds by which log time is ahead of the members'
+        clocks.
+    :ivar first_version: The format version at the group's first command; 0 if that was
+        below 7.
+    """
+
+    id: int = 1
+    group_id: str | None = None
+    log_time: int = 0
+    version: Annotated[int, Since(3)] = versions.FIRST
+    ahead: Annotated[int, Since(3)] = 0
+    first_version: Annotated[int, Since(7)] = 0
+
 
 NOT_BOOTSTRAPPED: Final = CommandRejected(
     "unavailable", "The group is still being formed; try again in a moment."

@@ -8,21 +8,18 @@ an invariant is broken, and stops the replica.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol, assert_never
+from typing import TYPE_CHECKING, Any, Protocol
 
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.accounts.directory import Directory
-from cartnet.shop.machines.inventory import InventoryMachine
-from cartnet.shop.machines.results import CommandRejected, CommandResult
-from cartnet.shop.machines.shard import ShardMachine
+from cartnet.shop.machines.results import CommandResult
 
 if TYPE_CHECKING:
     import msgspec
 
-    from cartnet.replication.cluster.topology import Kind
     from cartnet.replication.objects.tables import Tables
 
-__all__ = ["CommandRejected", "CommandResult", "Machine", "group_id", "machine_for"]
+__all__ = ["CommandRejected", "CommandResult", "Machine", "group_id"]
 
 
 class Machine(Protocol):
@@ -38,19 +35,6 @@ class Machine(Protocol):
         """Apply the command of the log entry at ``index``.
 
         ``payload`` is the JSON of a
-        :class:`~cartnet.shop.machines.commands.TimestampedCommand`. The caller must
-        pass increasing indexes and apply each entry only once.
+        :class:`~cartnet.replication.objects.commands.TimestampedCommand`. The caller
+        must pass increasing indexes and apply each entry only once.
         """
-
-
-def machine_for(kind: Kind) -> Machine:
-    """Return the state machine for a kind of group."""
-    match kind:
-        case "balancer":
-            return Directory()
-        case "shard":
-            return ShardMachine()
-        case "inventory":
-            return InventoryMachine()
-        case _:
-            assert_never(kind)

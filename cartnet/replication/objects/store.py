@@ -13,9 +13,9 @@ if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import Command
 
 T = TypeVar("T")
 

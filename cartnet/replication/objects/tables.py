@@ -15,7 +15,7 @@ import msgspec
 from cartnet.base.limits import OBJECTS_CACHED_MAX, STATEMENT_ROWS
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table, interned
 from cartnet.replication.objects.rows import ObjectChanges, table_diffs
-from cartnet.shop.machines.state import CartRow
+from cartnet.shop.carts.tables import CartRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator

@@ -19,6 +19,7 @@ from cartnet.base.limits import (
     REPORT_TICKS,
     TICK_SECONDS,
 )
+from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
 from cartnet.replication.replica.backup_source import BackupSource
@@ -41,7 +42,6 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
 from cartnet.shop.api.arguments import AddReplica, ReadCopy, RemoveReplica
 from cartnet.shop.api.definitions import decode_arguments
-from cartnet.shop.machines.commands import Command, TimestampedCommand
 
 if TYPE_CHECKING:
     from twisted.internet.defer import DeferredLock

@@ -15,6 +15,7 @@ from cartnet.base.limits import (
     REQUEST_ID_CHARACTERS_MAX,
     SESSION_CHARACTERS_MAX,
 )
+from cartnet.replication.rpc.field_types import CallName, Key, RequestId
 from cartnet.replication.rpc.framing import encode_line
 from cartnet.replication.rpc.strict_json import (
     BACKSLASH,
@@ -25,7 +26,6 @@ from cartnet.replication.rpc.strict_json import (
     parse_strictly,
 )
 from cartnet.shop.api.definitions import CALLS, READS
-from cartnet.shop.api.field_types import CallName, Key, RequestId
 
 NO_ARGUMENTS: Final = msgspec.Raw(b"{}")
 

@@ -12,9 +12,9 @@ from cartnet.base.limits import (
     ROWS_READ_AHEAD_MAX,
     SESSIONS_READ_AHEAD_MAX,
 )
+from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.state import SessionRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor

@@ -57,7 +57,7 @@ from cartnet.replication.storage.transaction import (
     apply,
     perform,
 )
-from cartnet.shop.machines.state import CartRow
+from cartnet.shop.carts.tables import CartRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk, Worker

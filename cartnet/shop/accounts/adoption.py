@@ -11,8 +11,8 @@ from msgspec.structs import replace
 
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.machines.state import OrderEventRow, OrderRow
 from cartnet.shop.orders import events
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

@@ -14,18 +14,18 @@ from cartnet.base.limits import (
     OPEN_ORDER_SECONDS_MAX,
     ORDERS_ANONYMISED_AT_ONCE_MAX,
 )
-from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.results import AccountDeleted, CommandRejected
-from cartnet.shop.machines.state import (
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts.results import AccountDeleted
+from cartnet.shop.accounts.tables import (
     AccountRow,
-    CartRow,
     LookAlikeRow,
-    OrderEventRow,
-    OrderRow,
     ResetTokenRow,
     SessionRow,
 )
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.machines import idempotency
+from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

@@ -12,15 +12,17 @@ from typing import TYPE_CHECKING, assert_never
 import msgspec
 
 from cartnet.replication.objects import group
-from cartnet.shop.machines.commands import (
-    AssignShard,
-    DirectoryCommand,
+from cartnet.replication.objects.commands import (
     InitGroup,
     RecordClockSkew,
     TimestampedCommand,
 )
-from cartnet.shop.machines.results import CommandResult, NoResult, ShardAssigned
-from cartnet.shop.machines.state import GroupRow, ShardAssignmentRow
+from cartnet.replication.objects.group import GroupRow
+from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.accounts.results import ShardAssigned
+from cartnet.shop.accounts.tables import ShardAssignmentRow
+from cartnet.shop.machines.registry import DirectoryCommand
+from cartnet.shop.machines.results import CommandResult, NoResult
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

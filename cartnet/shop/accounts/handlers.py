@@ -11,11 +11,7 @@ from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX, RESET_MAILS_PER_H
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import shard_rules
-from cartnet.shop.accounts.deletion import GUEST_PREFIX, is_guest
-from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hash_token, new_token
-from cartnet.shop.accounts.usernames import is_plain, skeleton
-from cartnet.shop.api.throttle import RateLimit
-from cartnet.shop.machines.commands import (
+from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CreateAccount,
     CreateGuest,
@@ -25,7 +21,11 @@ from cartnet.shop.machines.commands import (
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.machines.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.deletion import GUEST_PREFIX, is_guest
+from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.session_tokens import TOKEN_BYTES, hash_token, new_token
+from cartnet.shop.accounts.usernames import is_plain, skeleton
+from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.notifications.mail_addresses import is_address
 
 if TYPE_CHECKING:
@@ -35,10 +35,11 @@ if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.logins import Logins
+    from cartnet.shop.accounts.results import AccountDetails
+    from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.machines import results
-    from cartnet.shop.machines.state import AccountRow
+
 
 GUEST_LETTERS: Final = 16
 """The number of random letters in a guest's name, enough to make it unique."""
@@ -92,7 +93,7 @@ class CommonAccountHandlers:
             ),
         )
 
-    async def _get(self, context: RequestContext) -> results.AccountDetails:
+    async def _get(self, context: RequestContext) -> AccountDetails:
         account, now = await self.find_account(context), self.dispatcher.store.now()
         return await self.dispatcher.read_linearizable(
             context,

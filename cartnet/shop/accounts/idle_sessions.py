@@ -18,8 +18,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import SESSION_IDLE_SLACK_SHARE, SESSIONS_CACHED_MAX
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.commands import ExtendSession
 from cartnet.shop.accounts.session_tokens import hash_token
-from cartnet.shop.machines.commands import ExtendSession
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Mapping

@@ -13,6 +13,7 @@ from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
+from cartnet.shop.accounts.commands import CloseSession, OpenSession
 from cartnet.shop.accounts.passwords import is_weak
 from cartnet.shop.accounts.session_tokens import (
     TOKEN_BYTES,
@@ -21,15 +22,14 @@ from cartnet.shop.accounts.session_tokens import (
     was_issued_for,
 )
 from cartnet.shop.api.throttle import LoginAttempt, LoginFailures
-from cartnet.shop.machines.commands import CloseSession, OpenSession
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.shop.accounts.passwords import Passwords
+    from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.machines.state import AccountRow
 
 
 class Logins:

@@ -9,8 +9,8 @@ from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.shop.accounts.commands import SetOperatorPassword
 from cartnet.shop.accounts.rules import OPERATOR, find
-from cartnet.shop.machines.inventory_commands import SetOperatorPassword
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.machines.state import AccountRow
+    from cartnet.shop.accounts.tables import AccountRow
 
 P = ParamSpec("P")
 T = TypeVar("T")

@@ -18,25 +18,27 @@ from cartnet.base.limits import (
     SESSIONS_PER_USER_MAX,
 )
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import deletion
-from cartnet.shop.machines import idempotency, results
-from cartnet.shop.machines.results import (
+from cartnet.shop.accounts.results import (
     AccountCreated,
+    AccountDetails,
     AccountExists,
-    CommandRejected,
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.machines.state import AccountRow, LookAlikeRow, SessionRow
+from cartnet.shop.accounts.tables import AccountRow, LookAlikeRow, SessionRow
+from cartnet.shop.machines import idempotency
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import (
+    from cartnet.shop.accounts.commands import (
         CreateAccount,
         CreateGuest,
         OpenSession,
         SetPassword,
     )
+
 
 OPERATOR: Final = "operator"
 """The username of the operator's account, which lives in the inventory group."""
@@ -68,13 +70,11 @@ def session_user(tables: Tables, session: str | None, now: int) -> str | None:
     return None if row is None or row.ends_at <= now else row.username
 
 
-def to_response(
-    tables: Tables, account: AccountRow, now: int
-) -> results.AccountDetails:
+def to_response(tables: Tables, account: AccountRow, now: int) -> AccountDetails:
     """Return an account as the API shows it, counting the sessions valid at ``now``."""
     condition = "username = ? AND ends_at > ?"
     sessions = tables.select(SessionRow, condition, account.username, now)
-    return results.AccountDetails(
+    return AccountDetails(
         account.username, account.created_at, len(sessions), account.email
     )
 
@@ -111,7 +111,7 @@ def open_guest(
 
 def set_password(
     tables: Tables, now: int, command: SetPassword, *, is_reset: bool = False
-) -> results.AccountDetails | CommandRejected:
+) -> AccountDetails | CommandRejected:
     """Change an account's password, and end all its sessions except the command's.
 
     :param is_reset: whether a valid reset link was presented, so that the old password

@@ -13,9 +13,10 @@ from cartnet.base.limits import (
     SESSIONS_ENDED_AT_ONCE_MAX,
 )
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import adoption, deletion
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.machines.commands import (
+from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CloseSession,
     CreateAccount,
@@ -28,13 +29,15 @@ from cartnet.shop.machines.commands import (
     RevokeResets,
     SetPassword,
 )
-from cartnet.shop.machines.results import AccountCreated, CommandRejected, NoResult
-from cartnet.shop.machines.state import ResetTokenRow
+from cartnet.shop.accounts.results import AccountCreated
+from cartnet.shop.accounts.tables import ResetTokenRow
+from cartnet.shop.machines.results import NoResult
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines import results
+    from cartnet.shop.accounts.results import AccountDetails
     from cartnet.shop.machines.results import CommandResult
+
 
 AccountCommand = (
     CreateAccount
@@ -113,7 +116,7 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 
 def _set_password(
     tables: Tables, now: int, command: SetPassword
-) -> results.AccountDetails | CommandRejected:
+) -> AccountDetails | CommandRejected:
     """Set a password, given the old one or a reset token, and revoke all resets."""
     is_reset = may_reset(tables, now, command.username, command.reset)
     result = accounts.set_password(tables, now, command, is_reset=is_reset)

@@ -5,14 +5,16 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, assert_never, get_args
 
 from cartnet.base.limits import STAFF_MAX, TOKENS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
+from cartnet.shop.accounts.results import Staff, StaffMember, Token, Tokens
 from cartnet.shop.accounts.rules import OPERATOR
-from cartnet.shop.machines import results, state
-from cartnet.shop.machines.inventory_commands import CreateToken, PutStaff, RemoveToken
-from cartnet.shop.machines.results import CommandRejected, Tokens
+from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
 
 Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]
 
@@ -44,7 +46,7 @@ def find(tables: Tables, session: str | None, now: int) -> Principal | None:
     """Return the operator or API token that ``session`` identifies, or ``None``."""
     if accounts.session_user(tables, session, now) == OPERATOR:
         return Principal(OPERATOR, RIGHTS)
-    token = None if session is None else tables.get(state.ApiTokenRow, session)
+    token = None if session is None else tables.get(ApiTokenRow, session)
     if token is None or token.ends_at <= now:
         return None
     return Principal(token.name, tuple(token.rights.split()))
@@ -62,7 +64,7 @@ def reject_unless_operator(
 
 def apply_staff_command(
     tables: Tables, now: int, command: CreateToken | RemoveToken | PutStaff
-) -> Tokens | results.Staff | CommandRejected:
+) -> Tokens | Staff | CommandRejected:
     """Apply one of the operator's commands about API tokens or staff."""
     match command:
         case CreateToken():
@@ -75,26 +77,24 @@ def apply_staff_command(
             assert_never(command)
 
 
-def put_staff(tables: Tables, command: PutStaff) -> results.Staff | CommandRejected:
+def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
     """Replace a user's rights. A user without any is removed from the staff."""
-    known = tables.get(state.StaffMemberRow, command.user)
+    known = tables.get(StaffMemberRow, command.user)
     if command.rights:
         if known is None and len(list_staff(tables).staff) >= STAFF_MAX:
             return TOO_MANY_STAFF
         rights = " ".join(command.rights)
-        tables.put(state.StaffMemberRow(command.user, rights, command.created_at))
+        tables.put(StaffMemberRow(command.user, rights, command.created_at))
     elif known is not None:
         tables.remove(known)
     return list_staff(tables)
 
 
-def list_staff(tables: Tables) -> results.Staff:
+def list_staff(tables: Tables) -> Staff:
     """Return all staff members, ordered by username."""
-    found = tables.select(state.StaffMemberRow, "TRUE ORDER BY username")
-    members = [
-        results.StaffMember(each.username, tuple(each.rights.split())) for each in found
-    ]
-    return results.Staff(tuple(members))
+    found = tables.select(StaffMemberRow, "TRUE ORDER BY username")
+    members = [StaffMember(each.username, tuple(each.rights.split())) for each in found]
+    return Staff(tuple(members))
 
 
 def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]:
@@ -103,7 +103,7 @@ def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]
     :param created_at: when the account was created. This stops a new account from
         inheriting the rights of a deleted one with the same name.
     """
-    found = tables.get(state.StaffMemberRow, username)
+    found = tables.get(StaffMemberRow, username)
     if found is None or found.created_at != created_at:
         return ()
     return tuple(found.rights.split())
@@ -113,8 +113,8 @@ def create_token(
     tables: Tables, now: int, command: CreateToken
 ) -> Tokens | CommandRejected:
     """Create an API token. Repeating the command changes nothing."""
-    if tables.get(state.ApiTokenRow, command.token) is None:
-        for expired in tables.select(state.ApiTokenRow, "ends_at <= ?", now):
+    if tables.get(ApiTokenRow, command.token) is None:
+        for expired in tables.select(ApiTokenRow, "ends_at <= ?", now):
             tables.remove(expired)
         names = [each.name for each in list_tokens(tables, now).tokens]
         if command.name in names:
@@ -123,7 +123,7 @@ def create_token(
             return TOO_MANY_TOKENS
         ends_at = now + command.days * _DAY_SECONDS
         rights = " ".join(command.rights)
-        tables.add(state.ApiTokenRow(command.token, command.name, rights, now, ends_at))
+        tables.add(ApiTokenRow(command.token, command.name, rights, now, ends_at))
     return list_tokens(tables, now)
 
 
@@ -131,7 +131,7 @@ def remove_token(
     tables: Tables, now: int, command: RemoveToken
 ) -> Tokens | CommandRejected:
     """Revoke an API token."""
-    found = tables.select(state.ApiTokenRow, "name = ?", command.name)
+    found = tables.select(ApiTokenRow, "name = ?", command.name)
     if not found:
         return UNKNOWN_TOKEN
     tables.remove(found[0])
@@ -140,11 +140,11 @@ def remove_token(
 
 def list_tokens(tables: Tables, now: int) -> Tokens:
     """Return all API tokens that are valid at log time ``now``."""
-    found = tables.select(state.ApiTokenRow, "ends_at > ? ORDER BY name", now)
+    found = tables.select(ApiTokenRow, "ends_at > ? ORDER BY name", now)
     return Tokens(
         tuple(
             [
-                results.Token(
+                Token(
                     each.name, tuple(each.rights.split()), each.created_at, each.ends_at
                 )
                 for each in found

@@ -22,12 +22,20 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
     TOKEN_DAYS_DEFAULT,
 )
+from cartnet.replication.rpc.field_types import (
+    CommandName,
+    Hash,
+    LogLines,
+    ReplicaAddress,
+    ReplicaName,
+    RequestId,
+)
+from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
 from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.field_types import (
     OPERATOR,
     Address,
     Batch,
-    CommandName,
     ControlCommand,
     Days,
     Delivery,
@@ -38,14 +46,12 @@ from cartnet.shop.api.field_types import (
     Flag,
     GroupId,
     GroupName,
-    Hash,
     Host,
     Index,
     ItemId,
     ItemName,
     Label,
     LinkSecret,
-    LogLines,
     Note,
     OrderId,
     OrdersLimit,
@@ -59,9 +65,6 @@ from cartnet.shop.api.field_types import (
     Quantity,
     QuantityChange,
     QuantityOrZero,
-    ReplicaAddress,
-    ReplicaName,
-    RequestId,
     Revision,
     Rights,
     RightsOrEmpty,
@@ -74,9 +77,12 @@ from cartnet.shop.api.field_types import (
     Tracking,
     Username,
 )
-from cartnet.shop.machines import commands, inventory_commands, results
-from cartnet.shop.machines.inventory_commands import RequestedLine
+from cartnet.shop.carts.commands import CartItem, MergeCart, SetQuantity
+from cartnet.shop.catalogue.commands import ChangeItem, StagedItem, StageItems
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
+from cartnet.shop.machines import commands
 from cartnet.shop.notifications.mail_addresses import encode_address, is_address
+from cartnet.shop.orders.results import Contact
 
 __all__ = [
     "OPERATOR",
@@ -383,7 +389,7 @@ def _check_lines(take: Any) -> None:
 
 
 _contact = arguments_for(
-    results.Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
+    Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
 )
 _contact.__doc__ = "Who gets an order."
 *_others, _last = _contact.__struct_fields__
@@ -401,28 +407,28 @@ class CheckoutArgs(Arguments, frozen=True):
         _check_email("contact.email", self.contact and self.contact.email)
 
 
-SetQuantityArgs = arguments_for(commands.SetQuantity, quantity=QuantityOrZero)
+SetQuantityArgs = arguments_for(SetQuantity, quantity=QuantityOrZero)
 MergeCartArgs = arguments_for(
-    commands.MergeCart,
-    items=_list_of(commands.CartItem, CART_LINES_MAX, "of {item, quantity}"),
+    MergeCart,
+    items=_list_of(CartItem, CART_LINES_MAX, "of {item, quantity}"),
 )
-ChangeItemArgs = arguments_for(inventory_commands.ChangeItem, _check_change)
+ChangeItemArgs = arguments_for(ChangeItem, _check_change)
 StageItemsArgs = arguments_for(
-    inventory_commands.StageItems,
-    items=_list_of(inventory_commands.StagedItem, STAGED_ITEMS_MAX, "items"),
+    StageItems,
+    items=_list_of(StagedItem, STAGED_ITEMS_MAX, "items"),
 )
-PutStaffArgs = arguments_for(inventory_commands.PutStaff, rights=RightsOrEmpty)
+PutStaffArgs = arguments_for(PutStaff, rights=RightsOrEmpty)
 CreateTokenArgs = arguments_for(
-    inventory_commands.CreateToken,
+    CreateToken,
     defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
     name=TokenName,
     rights=Rights,
     days=Days,
     token=Hash,
 )
-RemoveTokenArgs = arguments_for(inventory_commands.RemoveToken, name=TokenName)
+RemoveTokenArgs = arguments_for(RemoveToken, name=TokenName)
 AllocateStockArgs = arguments_for(
-    inventory_commands.AllocateStock,
+    AllocateStock,
     _check_lines,
     lines=tuple[RequestedLine, ...],
     tax=Total,

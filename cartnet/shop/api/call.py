@@ -23,8 +23,8 @@ from cartnet.shop.api.arguments import (
     describe_type,
     fields_of,
 )
+from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.machines.commands import KeyedCommand
-from cartnet.shop.machines.inventory_commands import RequestedLine
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
 """The callers who may make a call.

@@ -11,12 +11,12 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts import directory
+from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.usernames import directory_key, is_plain
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.shop.machines.commands import AssignShard
-from cartnet.shop.machines.results import ShardAssigned
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence

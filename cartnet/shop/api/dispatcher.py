@@ -11,6 +11,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts.idle_sessions import SessionKeepAlive
 from cartnet.shop.accounts.rules import UNAUTHENTICATED, session_user
@@ -19,7 +20,6 @@ from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.api.audit import AUDITED, Audit
 from cartnet.shop.api.definitions import CALLS, decode_arguments
 from cartnet.shop.api.request_context import Handler, RequestContext
-from cartnet.shop.machines.results import CommandRejected
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -27,11 +27,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.machines.commands import Command, KeyedCommand
+    from cartnet.shop.machines.commands import KeyedCommand
     from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")

@@ -12,7 +12,6 @@ from msgspec import Meta
 
 from cartnet.base.limits import (
     ADDRESS_CHARACTERS_MAX,
-    CALL_CHARACTERS_MAX,
     CATALOGUE_ITEMS_MAX,
     CATEGORY_CHARACTERS_MAX,
     CONTACT_CHARACTERS_MAX,
@@ -20,8 +19,6 @@ from cartnet.base.limits import (
     INTEGER_MAX,
     ITEM_ID_CHARACTERS_MAX,
     ITEM_NAME_CHARACTERS_MAX,
-    KEY_CHARACTERS_MAX,
-    LOG_LINES_MAX,
     NOTE_CHARACTERS_MAX,
     ORDER_ID_CHARACTERS_MAX,
     ORDERS_PER_PAGE_MAX,
@@ -30,7 +27,6 @@ from cartnet.base.limits import (
     PICTURE_CHARACTERS_MAX,
     PRICE_MAX,
     QUANTITY_MAX,
-    REQUEST_ID_CHARACTERS_MAX,
     STOCK_MAX,
     TOKEN_DAYS_MAX,
     USERNAME_CHARACTERS_MAX,
@@ -41,27 +37,6 @@ from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
 OPERATOR: Final = "operator"
 """The operator's username, which is reserved."""
 
-RequestId = Annotated[
-    Annotated[int, Meta(ge=-INTEGER_MAX, le=INTEGER_MAX)]
-    | Annotated[str, Meta(min_length=1, max_length=REQUEST_ID_CHARACTERS_MAX)],
-    Meta(
-        description=f"an integer within {-INTEGER_MAX} to {INTEGER_MAX} or a string of"
-        f" 1 to {REQUEST_ID_CHARACTERS_MAX} characters"
-    ),
-]
-CallName = Annotated[
-    str,
-    Meta(
-        min_length=1, max_length=CALL_CHARACTERS_MAX, description="the name of a call"
-    ),
-]
-Key = Annotated[
-    str,
-    Meta(
-        pattern=rf"\A[ -~]{{1,{KEY_CHARACTERS_MAX}}}\Z",
-        description=f"1 to {KEY_CHARACTERS_MAX} printable ASCII characters",
-    ),
-]
 ItemId = Annotated[
     str,
     Meta(
@@ -289,16 +264,8 @@ LinkSecret = Annotated[
     str,
     Meta(pattern=r"\A[A-Za-z0-9_-]{1,64}\Z", description="the end of the link"),
 ]
-Hash = Annotated[str, Meta(pattern=r"\A[0-9a-f]{64}\Z", description="a SHA-256 in hex")]
 GroupId = Annotated[
     str, Meta(pattern=r"\A[!-~]{1,128}\Z", description="a group's random id")
-]
-ReplicaName = Annotated[
-    str,
-    Meta(pattern=r"\A[A-Za-z0-9._-]{1,64}\Z", description="the name of a replica"),
-]
-ReplicaAddress = Annotated[
-    str, Meta(pattern=r"\A[!-~]{1,256}\Z", description="an address, as host:port")
 ]
 Host = Annotated[str, Meta(min_length=1, max_length=255, description="a host")]
 GroupName = Annotated[
@@ -314,13 +281,6 @@ ControlCommand = Annotated[
     Meta(
         description=f"one of {', '.join(REPLICA_CONTROLS[:-1])} and {REPLICA_CONTROLS[-1]}"
     ),
-]
-LogLines = Annotated[
-    int,
-    Meta(ge=1, le=LOG_LINES_MAX, description=f"an integer from 1 to {LOG_LINES_MAX}"),
-]
-CommandName = Annotated[
-    str, Meta(pattern=r"\A[a-z_-]{1,32}\Z", description="the name of a command")
 ]
 Flag = Annotated[bool, Meta(description="true or false")]
 

@@ -18,26 +18,25 @@ from cartnet.shop.accounts.staff_handlers import StaffHandlers
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.shop.api.responses import (
+from cartnet.shop.catalogue import stock_ledger
+from cartnet.shop.catalogue.handlers import CatalogueHandlers, require_initialised
+from cartnet.shop.checkout.commands import AllocateStock, Restock
+from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import (
+    PruneSubscribers,
+    RetryMail,
+    UpdateSubscriber,
+)
+from cartnet.shop.notifications.results import (
     Receivers,
     ReceiverState,
     UndeliveredMail,
     UndeliveredMails,
 )
-from cartnet.shop.catalogue import stock_ledger
-from cartnet.shop.catalogue.handlers import CatalogueHandlers, require_initialised
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    AssignOffsets,
-    PruneSubscribers,
-    Restock,
-    RetryMail,
-    UpdateSubscriber,
-)
-from cartnet.shop.machines.results import OffsetRanges
-from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.shop.orders.offset_feed import OffsetFeed
+from cartnet.shop.orders.results import OffsetRanges
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
 
 if TYPE_CHECKING:
@@ -55,7 +54,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.operator import InitialPasswordStore
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
-    from cartnet.shop.machines.state import SubscriberRow
+    from cartnet.shop.notifications.tables import SubscriberRow
 
 T = TypeVar("T")
 

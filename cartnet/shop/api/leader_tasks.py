@@ -15,8 +15,8 @@ from cartnet.base.limits import (
     LEADER_TASK_RETRY_SECONDS_MIN,
 )
 from cartnet.base.timeouts import Backoff, pause, with_timeout
+from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.group import clock_skew, group_id
-from cartnet.shop.machines.commands import InitGroup, RecordClockSkew
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable

@@ -21,8 +21,8 @@ from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.forwarder import Forwarder
 from cartnet.shop.api.rate_limits import CallRateLimits
 from cartnet.shop.api.request_context import Handler, RequestContext
-from cartnet.shop.api.responses import PricedCart
 from cartnet.shop.api.shop_info import shop_info
+from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes

@@ -11,6 +11,7 @@ from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id, time_at
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
@@ -21,30 +22,21 @@ from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartFeed
+from cartnet.shop.carts.results import Cart, CartFrozen
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.coordinator import Coordinator, LeadershipLostError
+from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.checkout.saga import Superseded
-from cartnet.shop.machines import state
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    BeginCheckout,
-    KeyedCommand,
-    MergeCart,
-    SetQuantity,
-)
-from cartnet.shop.machines.results import (
-    Cart,
-    CartFrozen,
-    CheckoutBegun,
-    CommandRejected,
-    Contact,
-    Order,
-)
+from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.shard import known_result
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.orders.handlers import OrderHandlers
+from cartnet.shop.orders.results import Contact, Order
 from cartnet.shop.orders.views import for_customer
 from cartnet.shop.pricing.shop_currency import (
     CurrencyRecorder,
@@ -68,6 +60,7 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.checkout.saga import SagaOutcome
     from cartnet.shop.machines.results import CommandResult
+
 
 ANY_ITEM: Final = "A"
 """The item looked up to probe the inventory's leader. It need not exist."""
@@ -207,7 +200,7 @@ class ShardHandlers:
             return self._dispatcher.read_response(context, query)
         return self._store.read(query)
 
-    def _shown(self, cart: state.CartRow) -> Cart:
+    def _shown(self, cart: CartRow) -> Cart:
         return carts.to_response(cart, checkout_arguments(self._store.version))
 
     async def _watch_cart(self, context: RequestContext) -> object:
@@ -242,7 +235,7 @@ class ShardHandlers:
         if isinstance(result, CommandRejected):
             result.raise_()
         if result is not None:
-            assert isinstance(result, state.CartRow)
+            assert isinstance(result, CartRow)
             return self._shown(result)
         unknown = not await self._is_sold(context, command.item)
         return await self._change_in_time(
@@ -288,7 +281,7 @@ class ShardHandlers:
     def _changed(
         self, result: CommandResult, context: RequestContext, command: KeyedCommand
     ) -> Cart | Deferred[Cart]:
-        if isinstance(result, state.CartRow):
+        if isinstance(result, CartRow):
             return self._shown(result)
         if isinstance(result, CommandRejected):
             result.raise_()
@@ -305,7 +298,7 @@ class ShardHandlers:
         self, context: RequestContext, command: KeyedCommand
     ) -> Cart:
         result = await self._propose_thawed(context, command)
-        assert isinstance(result, state.CartRow)
+        assert isinstance(result, CartRow)
         return self._shown(result)
 
     async def _propose_thawed(

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
-    from cartnet.shop.machines.results import Cart
+    from cartnet.shop.carts.results import Cart
 
 _encode = msgspec.json.Encoder().encode
 

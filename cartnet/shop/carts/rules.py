@@ -11,16 +11,19 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 from msgspec.structs import replace
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.layout import interned
 from cartnet.replication.objects.tables import CacheView
-from cartnet.shop.machines import results, state
-from cartnet.shop.machines.results import CartFrozen, CommandRejected
+from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
+from cartnet.shop.carts.tables import CartLineRow, CartRow
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import CartItem
+    from cartnet.shop.carts.commands import CartItem
+
 
 LINES_TOO_MANY: Final = CommandRejected(
     "too_large", f"A cart holds at most {CART_LINES_MAX} different items."
@@ -36,47 +39,45 @@ _SESSIONS_PER_QUERY: Final = 500
 """The number of sessions per SQL statement, which allows only so many parameters."""
 
 
-def find(tables: Tables, username: str) -> state.CartRow:
+def find(tables: Tables, username: str) -> CartRow:
     """Return the user's cart row, or an empty cart of version 0 if there is none."""
-    return tables.get(state.CartRow, username) or state.CartRow(username)
+    return tables.get(CartRow, username) or CartRow(username)
 
 
-def read(tables: Tables, username: str) -> results.Cart:
+def read(tables: Tables, username: str) -> Cart:
     """Return the user's cart as a response."""
     return to_response(find(tables, username))
 
 
-def to_response(
-    cart: state.CartRow, checkout_takes: tuple[str, ...] = ()
-) -> results.Cart:
+def to_response(cart: CartRow, checkout_takes: tuple[str, ...] = ()) -> Cart:
     """Convert a cart row to a response.
 
     Commands return the row itself, so that followers do not pay for this conversion.
     """
-    lines = tuple([results.CartLine(line.item, line.quantity) for line in cart.lines])
-    return results.Cart(cart.version, lines, cart.pending, checkout_takes)
+    lines = tuple([CartLine(line.item, line.quantity) for line in cart.lines])
+    return Cart(cart.version, lines, cart.pending, checkout_takes)
 
 
 def set_quantity(
-    tables: Tables, index: int, cart: state.CartRow, item: str, quantity: int
-) -> state.CartRow | CartFrozen | CommandRejected:
+    tables: Tables, index: int, cart: CartRow, item: str, quantity: int
+) -> CartRow | CartFrozen | CommandRejected:
     """Set the quantity of ``item`` and store the cart. A quantity of 0 removes it."""
     changed = with_quantity(cart, index, item, quantity)
-    if isinstance(changed, state.CartRow) and changed is not cart:
+    if isinstance(changed, CartRow) and changed is not cart:
         tables.put(changed)
     return changed
 
 
 def merge(
-    tables: Tables, index: int, cart: state.CartRow, items: Sequence[CartItem]
-) -> state.CartRow | CartFrozen | CommandRejected:
+    tables: Tables, index: int, cart: CartRow, items: Sequence[CartItem]
+) -> CartRow | CartFrozen | CommandRejected:
     """Add several items to a cart. If any is rejected, the cart stays unchanged."""
     merged = cart
     for each in items:
         assert each.quantity > 0, "form is checked before the log"
         quantity = quantity_of(merged, each.item) + each.quantity
         changed = with_quantity(merged, index, each.item, quantity)
-        if not isinstance(changed, state.CartRow):
+        if not isinstance(changed, CartRow):
             return changed
         merged = changed
     merged = replace(merged, version=cart.version + 1)
@@ -85,8 +86,8 @@ def merge(
 
 
 def with_quantity(
-    cart: state.CartRow, index: int, item: str, quantity: int
-) -> state.CartRow | CartFrozen | CommandRejected:
+    cart: CartRow, index: int, item: str, quantity: int
+) -> CartRow | CartFrozen | CommandRejected:
     """Return a copy of the cart with ``quantity`` of ``item``, or the rejection."""
     assert quantity >= 0, "form is checked before the log"
     if cart.pending is not None:
@@ -113,12 +114,12 @@ def with_quantity(
         last = lines[-1].added_index if lines else 0
         lines = (
             *lines,
-            state.CartLineRow(interned(item), max(index, last + 1), quantity),
+            CartLineRow(interned(item), max(index, last + 1), quantity),
         )
-    return state.CartRow(cart.username, cart.version + 1, None, lines)
+    return CartRow(cart.username, cart.version + 1, None, lines)
 
 
-def quantity_of(cart: state.CartRow, item: str) -> int:
+def quantity_of(cart: CartRow, item: str) -> int:
     """Return the quantity of an item in a cart, or 0."""
     for line in cart.lines:
         if line.item == item:
@@ -126,7 +127,7 @@ def quantity_of(cart: state.CartRow, item: str) -> int:
     return 0
 
 
-def freeze(tables: Tables, cart: state.CartRow, order: str) -> None:
+def freeze(tables: Tables, cart: CartRow, order: str) -> None:
     """Block changes to the cart until the checkout of ``order`` is finished."""
     tables.put(replace(cart, pending=order))
 
@@ -138,7 +139,7 @@ def unfreeze(tables: Tables, username: str) -> None:
 
 def empty(tables: Tables, username: str) -> None:
     """Empty and unfreeze the cart after its order was placed."""
-    tables.put(state.CartRow(username, find(tables, username).version + 1))
+    tables.put(CartRow(username, find(tables, username).version + 1))
 
 
 class CartState(NamedTuple):
@@ -159,7 +160,7 @@ def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, CartS
     # Avoid SQL here, which would force a flush on every poll.
     if isinstance(tables, CacheView):
         for session in sessions:
-            known = tables.get(state.SessionRow, session)
+            known = tables.get(SessionRow, session)
             if known is not None and known.ends_at > now:
                 cart = find(tables, known.username)
                 found[session] = CartState(cart.username, cart.version, cart.pending)

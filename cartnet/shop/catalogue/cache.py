@@ -8,7 +8,7 @@ import msgspec
 from twisted.internet import defer
 
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX
-from cartnet.shop.machines.results import CatalogueChanges, Inventory, Item
+from cartnet.shop.catalogue.results import CatalogueChanges, Inventory, Item
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -16,8 +16,8 @@ from cartnet.base.limits import (
 )
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.poller import FeedSubscription, Subscribers
+from cartnet.shop.catalogue.results import CatalogueChanges
 from cartnet.shop.machines.inventory import changes
-from cartnet.shop.machines.results import CatalogueChanges
 
 if TYPE_CHECKING:
     from collections.abc import Callable

@@ -15,14 +15,14 @@ from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.definitions import writes_via
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.feed import CatalogueFeed
-from cartnet.shop.machines import inventory
-from cartnet.shop.machines.inventory_commands import (
+from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
     ChangeItem,
     PutItem,
     SetStock,
 )
+from cartnet.shop.catalogue.feed import CatalogueFeed
+from cartnet.shop.machines import inventory
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -31,12 +31,12 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.base.environment import Environment
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import Handler, RequestContext
-    from cartnet.shop.machines.commands import Command
-    from cartnet.shop.machines.results import DescribedItem
+    from cartnet.shop.catalogue.results import DescribedItem
 
 T = TypeVar("T")
 

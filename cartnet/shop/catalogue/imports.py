@@ -7,14 +7,16 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 from cartnet.base.limits import STAGED_SECONDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines import state
-from cartnet.shop.machines.inventory_commands import StagedItem
-from cartnet.shop.machines.results import CommandRejected, Imported, Staged
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import Imported, Staged
+from cartnet.shop.catalogue.tables import StagedItemsRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import ImportItems, StageItems
+    from cartnet.shop.catalogue.commands import ImportItems, StageItems
+
 
 PARTS_MISSING: Final = CommandRejected(
     "not_found",
@@ -32,10 +34,10 @@ _IMPORTED = msgspec.json.Decoder(Imported)
 def stage(tables: Tables, now: int, command: StageItems) -> Staged:
     """Store one part of an import, and delete the staged parts that have expired."""
     oldest = now - STAGED_SECONDS_MAX
-    for old in tables.select(state.StagedItemsRow, "staged_at < ?", oldest):
+    for old in tables.select(StagedItemsRow, "staged_at < ?", oldest):
         tables.remove(old)
     items = _encode(command.items).decode()
-    tables.put(state.StagedItemsRow(command.batch, command.part, now, items))
+    tables.put(StagedItemsRow(command.batch, command.part, now, items))
     return Staged(command.batch, command.part)
 
 
@@ -43,9 +45,7 @@ def apply(
     tables: Tables, index: int, now: int, command: ImportItems
 ) -> Imported | CommandRejected:
     """Apply all parts of an import, or reject it. A retry returns the stored result."""
-    staged = tables.select(
-        state.StagedItemsRow, "batch = ? ORDER BY part", command.batch
-    )
+    staged = tables.select(StagedItemsRow, "batch = ? ORDER BY part", command.batch)
     if staged and staged[0].part == _RESULT_PART:
         return _IMPORTED.decode(staged[0].items)
     if [each.part for each in staged] != list(range(command.parts)):
@@ -65,11 +65,11 @@ def apply(
     for part in staged:
         tables.remove(part)
     done = _encode(outcome).decode()
-    tables.put(state.StagedItemsRow(command.batch, _RESULT_PART, now, done))
+    tables.put(StagedItemsRow(command.batch, _RESULT_PART, now, done))
     return outcome
 
 
-def _items_of(staged: list[state.StagedItemsRow]) -> list[StagedItem]:
+def _items_of(staged: list[StagedItemsRow]) -> list[StagedItem]:
     return [item for part in staged for item in _ITEMS.decode(part.items)]
 
 

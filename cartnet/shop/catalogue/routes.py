@@ -10,11 +10,10 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.api.definitions import CALLS
-from cartnet.shop.api.responses import Items
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.api.shared_read import SharedRead
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
-from cartnet.shop.machines.results import Inventory
+from cartnet.shop.catalogue.results import Inventory, Items
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping

@@ -15,23 +15,24 @@ from cartnet.base.limits import (
     STOCK_MAX,
 )
 from cartnet.config.shop import format_tax_rate, parse_tax_rate
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import version
-from cartnet.shop.machines import state
-from cartnet.shop.machines.inventory_commands import StagedItem
-from cartnet.shop.machines.results import (
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import (
     CatalogueChanges,
-    CommandRejected,
     DescribedItem,
     DescribedItems,
     Inventory,
     Item,
 )
+from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import ChangeItem, PutItem
+    from cartnet.shop.catalogue.commands import ChangeItem, PutItem
+
 
 INITIAL_ITEMS: Final = (
     Item("A", "Item A", 100, 100),
@@ -70,9 +71,7 @@ class CatalogueSize(NamedTuple):
     items: int = 0
     length: int = 0
 
-    def with_change(
-        self, old: state.ItemRow | None, new: state.ItemRow | None
-    ) -> CatalogueSize:
+    def with_change(self, old: ItemRow | None, new: ItemRow | None) -> CatalogueSize:
         """Return the size after ``old`` is replaced with ``new``."""
         items, length = self
         for item, sign in ((old, -1), (new, 1)):
@@ -101,7 +100,7 @@ class CatalogueSize(NamedTuple):
         return None
 
 
-def _length(item: state.ItemRow) -> int:
+def _length(item: ItemRow) -> int:
     texts = (item.item, item.name, item.category, item.picture, item.item_group)
     return _ITEM_BYTES + len(_encode((*texts, item.option)))
 
@@ -111,16 +110,16 @@ def _length(item: state.ItemRow) -> int:
 
 def revision(tables: Tables) -> int:
     """Return the log index of the latest change to any item, or 0 if there is none."""
-    latest: int | None = tables.notes.get(state.ItemRow)
+    latest: int | None = tables.notes.get(ItemRow)
     if latest is None:
         tables.flush()
         tables.cursor.execute("SELECT COALESCE(MAX(revision), 0) FROM items")
         latest = int(tables.cursor.fetchone()[0])
-        tables.note(state.ItemRow, latest)
+        tables.note(ItemRow, latest)
     return latest
 
 
-def to_response(item: state.ItemRow) -> Item:
+def to_response(item: ItemRow) -> Item:
     """Convert an item row to a response."""
     return Item(
         item.item,
@@ -141,7 +140,7 @@ def items(tables: Tables, *, hidden: bool = True) -> Inventory:
 
     :param hidden: Whether to include hidden items.
     """
-    found = tables.select(state.ItemRow, "removed = 0 ORDER BY item")
+    found = tables.select(ItemRow, "removed = 0 ORDER BY item")
     listed = [to_response(item) for item in found if hidden or not item.hidden]
     return Inventory(revision(tables), tuple(listed))
 
@@ -175,23 +174,23 @@ def changes(
     )
 
 
-def _changed_since(tables: Tables, after: int) -> list[state.ItemRow]:
+def _changed_since(tables: Tables, after: int) -> list[ItemRow]:
     """Return the items changed after a revision. Recent changes come from memory."""
     recent = tables.notes.get(_RECENT)
     if recent is None or after < recent[0]:
-        return tables.select(state.ItemRow, "revision > ?", after)
+        return tables.select(ItemRow, "revision > ?", after)
     return [item for item in recent[1].values() if item.revision > after]
 
 
 def find(tables: Tables, item: str) -> Item | None:
     """Return an item, or None if it does not exist or was removed."""
-    found = tables.get(state.ItemRow, item)
+    found = tables.get(ItemRow, item)
     return None if found is None or found.removed else to_response(found)
 
 
 def with_description(tables: Tables, item: Item) -> DescribedItem:
     """Return an item together with its description."""
-    description_row = tables.get(state.DescriptionRow, item.id)
+    description_row = tables.get(DescriptionRow, item.id)
     return DescribedItem(
         **asdict(item),
         description=None if description_row is None else description_row.text,
@@ -202,9 +201,7 @@ def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedIt
     """Return up to ``length_max`` bytes of described items, after item ``after``."""
     listed: list[DescribedItem] = []
     length = 0
-    rows = tables.select(
-        state.ItemRow, "removed = 0 AND item > ? ORDER BY item", after or ""
-    )
+    rows = tables.select(ItemRow, "removed = 0 AND item > ? ORDER BY item", after or "")
     for row in rows:
         item = with_description(tables, to_response(row))
         length += len(_encode(item)) + 1
@@ -219,7 +216,7 @@ def size(tables: Tables) -> CatalogueSize:
     known: CatalogueSize | None = tables.notes.get(CatalogueSize)
     if known is None:
         known = CatalogueSize()
-        for item in tables.select(state.ItemRow, "removed = 0"):
+        for item in tables.select(ItemRow, "removed = 0"):
             known = known.with_change(None, item)
         tables.note(CatalogueSize, known)
     return known
@@ -230,17 +227,17 @@ def size(tables: Tables) -> CatalogueSize:
 
 def before_and_after(
     tables: Tables, index: int, command: PutItem | ChangeItem | StagedItem
-) -> tuple[state.ItemRow | None, state.ItemRow]:
+) -> tuple[ItemRow | None, ItemRow]:
     """Return an item's row before and after a command, without storing anything.
 
     Fields that the command omits keep their value, or are empty in a new item. The
     first stock that an id ever gets is its ``initial_stock``; later changes count
     towards ``operator_changes``.
     """
-    old = tables.get(state.ItemRow, command.item)
+    old = tables.get(ItemRow, command.item)
     present = old is not None and not old.removed
     before = old if old is not None and present else None
-    blank = state.ItemRow(command.item, "", 0, 0, 0, 0, 0, 0)
+    blank = ItemRow(command.item, "", 0, 0, 0, 0, 0, 0)
     base = before or blank
     stock = base.stock if command.stock is None else command.stock
     assert 0 <= stock <= STOCK_MAX, "form is checked before the log"
@@ -248,7 +245,7 @@ def before_and_after(
     if old is not None:
         initial = old.initial_stock
         operator_changes = old.operator_changes + stock - old.stock
-    new = state.ItemRow(
+    new = ItemRow(
         command.item,
         base.name if command.name is None else command.name,
         base.price if command.price is None else command.price,
@@ -305,7 +302,7 @@ def put(
 
 
 def _check_size(
-    tables: Tables, new_size: CatalogueSize, old: state.ItemRow | None
+    tables: Tables, new_size: CatalogueSize, old: ItemRow | None
 ) -> CommandRejected | None:
     """Reject a catalogue that is too large for the group's format version."""
     if version(tables) >= versions.V5_ITEM_DETAILS:
@@ -315,8 +312,8 @@ def _check_size(
 
 def differs(
     tables: Tables,
-    old: state.ItemRow,
-    new: state.ItemRow,
+    old: ItemRow,
+    new: ItemRow,
     command: PutItem | ChangeItem | StagedItem,
 ) -> bool:
     """Return whether a command changes an item or its description."""
@@ -324,7 +321,7 @@ def differs(
         return True
     if command.description is None:
         return False
-    description_row = tables.get(state.DescriptionRow, command.item)
+    description_row = tables.get(DescriptionRow, command.item)
     return command.description != (
         "" if description_row is None else description_row.text
     )
@@ -333,8 +330,8 @@ def differs(
 def _set_description(tables: Tables, item: str, text: str) -> None:
     """Set an item's description. An empty string deletes it."""
     if text:
-        tables.put(state.DescriptionRow(item, text))
-    elif (description_row := tables.get(state.DescriptionRow, item)) is not None:
+        tables.put(DescriptionRow(item, text))
+    elif (description_row := tables.get(DescriptionRow, item)) is not None:
         tables.remove(description_row)
 
 
@@ -418,7 +415,7 @@ def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> Non
         )
 
 
-def write(tables: Tables, old: state.ItemRow | None, new: state.ItemRow) -> None:
+def write(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
     """Store an item's new row, and update the cached size of the catalogue."""
     known: CatalogueSize | None = tables.notes.get(CatalogueSize)
     if known is not None:
@@ -426,16 +423,16 @@ def write(tables: Tables, old: state.ItemRow | None, new: state.ItemRow) -> None
     _write(tables, new)
 
 
-def _write(tables: Tables, item: state.ItemRow) -> None:
+def _write(tables: Tables, item: ItemRow) -> None:
     tables.put(item)
-    if tables.notes.get(state.ItemRow) != item.revision:
-        tables.note(state.ItemRow, item.revision)
+    if tables.notes.get(ItemRow) != item.revision:
+        tables.note(ItemRow, item.revision)
     if _RECENT not in tables.notes:
         tables.note(_RECENT, (item.revision, {}))
     tables.note(item.item, item, tables.notes[_RECENT][1])
 
 
-def _existing_row(tables: Tables, item: str) -> state.ItemRow:
-    found = tables.get(state.ItemRow, item)
+def _existing_row(tables: Tables, item: str) -> ItemRow:
+    found = tables.get(ItemRow, item)
     assert found is not None, "it has just been found"
     return found

@@ -14,8 +14,10 @@ from msgspec.structs import replace
 
 from cartnet.config.shop import parse_tax_rate
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines.commands import (
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     AlreadyFinished,
@@ -24,24 +26,19 @@ from cartnet.shop.machines.commands import (
     PriceChanged,
     Shortage,
 )
-from cartnet.shop.machines.results import CommandRejected, NoResult
-from cartnet.shop.machines.state import (
+from cartnet.shop.checkout.tables import (
     AllocationLineRow,
     AllocationRow,
-    InventoryCountersRow,
-    ItemRow,
     RejectedAllocationRow,
     RestockRow,
     ShardProgressRow,
 )
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders.tables import InventoryCountersRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import (
-        AllocateStock,
-        RequestedLine,
-        Restock,
-    )
+    from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
 
 OTHER_ORDER: Final = CommandRejected(
     "conflict",

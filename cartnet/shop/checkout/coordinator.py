@@ -26,17 +26,18 @@ from cartnet.base.limits import (
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.machine import group_id
-from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
-from cartnet.shop.machines.commands import (
+from cartnet.shop.checkout.commands import (
+    AllocateStock,
     Decision,
-    ExpireOrder,
     FinishCheckout,
     FinishRestock,
+    Restock,
 )
-from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
-from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
-from cartnet.shop.machines.state import ShardCountersRow
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import ExpireOrder
+from cartnet.shop.orders.tables import ShardCountersRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

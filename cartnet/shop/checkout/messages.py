@@ -6,12 +6,16 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from cartnet.shop.machines.commands import Decision, FinishCheckout
-from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
+from cartnet.shop.checkout.commands import (
+    AllocateStock,
+    Decision,
+    FinishCheckout,
+    Restock,
+)
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
+    from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 
 
 def allocate_command(

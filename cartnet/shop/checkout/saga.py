@@ -10,30 +10,27 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, TypeAlias, assert_never
 
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocateStock,
+    AlreadyFinished,
+    Decision,
+    FinishCheckout,
+    FinishRestock,
+    OutOfStock,
+    PriceChanged,
+    Restock,
+)
 from cartnet.shop.checkout.messages import (
     allocate_command,
     finish_command,
     restock_command,
 )
-from cartnet.shop.machines.commands import (
-    Allocated,
-    AlreadyFinished,
-    Decision,
-    ExpireOrder,
-    FinishCheckout,
-    FinishRestock,
-    OutOfStock,
-    PriceChanged,
-)
-from cartnet.shop.machines.inventory_commands import AllocateStock, Restock
-from cartnet.shop.machines.results import (
-    CheckoutBegun,
-    CommandRejected,
-    Order,
-    RestockBegun,
-    out_of_stock,
-    price_changed,
-)
+from cartnet.shop.checkout.rejections import out_of_stock, price_changed
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.orders.commands import ExpireOrder
+from cartnet.shop.orders.results import Order
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms

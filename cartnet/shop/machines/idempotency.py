@@ -21,7 +21,7 @@ from cartnet.base.limits import (
     KEYS_EXPIRED_AT_ONCE_MAX,
     KEYS_PER_USER_MAX,
 )
-from cartnet.shop.machines.results import CommandRejected
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.state import IdempotencyKeyRow
 
 if TYPE_CHECKING:

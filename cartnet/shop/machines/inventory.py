@@ -15,76 +15,74 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.replication.objects import group
-from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts import staff_rules
-from cartnet.shop.catalogue import imports
-from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.rules import changes, find, items
-from cartnet.shop.checkout import allocation
-from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.commands import (
-    CloseSession,
-    EndSessions,
-    ExtendSession,
+from cartnet.replication.objects.commands import (
+    CommandRejected,
     InitGroup,
-    OpenSession,
     RecordClockSkew,
-    RecordCurrency,
-    SetPassword,
     TimestampedCommand,
 )
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    AssignOffsets,
+from cartnet.replication.objects.group import GroupRow
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts import staff_rules
+from cartnet.shop.accounts.commands import (
+    CloseSession,
+    CreateToken,
+    EndSessions,
+    ExtendSession,
+    OpenSession,
+    PutStaff,
+    RemoveToken,
+    SetOperatorPassword,
+    SetPassword,
+)
+from cartnet.shop.accounts.tables import (
+    AccountRow,
+    ApiTokenRow,
+    SessionRow,
+    StaffMemberRow,
+)
+from cartnet.shop.catalogue import imports
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
-    CreateToken,
     ImportItems,
-    InventoryCommand,
-    PruneSubscribers,
     PutItem,
-    PutStaff,
-    RecordMailFailure,
     RemoveItem,
-    RemoveMailFailure,
-    RemoveToken,
     ResetInventory,
-    Restock,
-    RetryMail,
-    SetOperatorPassword,
     SetStock,
     StageItems,
-    UpdateSubscriber,
 )
-from cartnet.shop.machines.results import (
-    CommandRejected,
-    CommandResult,
-    InventoryChanged,
-    NoResult,
-)
-from cartnet.shop.machines.state import (
-    AccountRow,
+from cartnet.shop.catalogue.results import InventoryChanged
+from cartnet.shop.catalogue.rules import changes, find, items
+from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, StagedItemsRow
+from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout.commands import AllocateStock, Restock
+from cartnet.shop.checkout.tables import (
     AllocationRow,
-    ApiTokenRow,
-    CurrencyRow,
-    DescriptionRow,
-    FeedOffsetsRow,
-    GroupRow,
-    IdempotencyKeyRow,
-    InventoryCountersRow,
-    ItemRow,
     RejectedAllocationRow,
     RestockRow,
-    SessionRow,
     ShardProgressRow,
-    StaffMemberRow,
-    StagedItemsRow,
-    SubscriberRow,
-    UndeliveredMailRow,
 )
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.registry import InventoryCommand
+from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.state import IdempotencyKeyRow
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import (
+    PruneSubscribers,
+    RecordMailFailure,
+    RemoveMailFailure,
+    RetryMail,
+    UpdateSubscriber,
+)
+from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders.commands import AssignOffsets
+from cartnet.shop.orders.tables import FeedOffsetsRow, InventoryCountersRow
 from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

@@ -12,62 +12,75 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import (
+    CommandRejected,
+    InitGroup,
+    RecordClockSkew,
+    TimestampedCommand,
+)
+from cartnet.replication.objects.group import GroupRow
 from cartnet.shop.accounts import deletion, shard_rules
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.tables import (
+    AccountRow,
+    LookAlikeRow,
+    ResetTokenRow,
+    SessionRow,
+)
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import idempotency, results, state
-from cartnet.shop.machines.commands import (
+from cartnet.shop.carts.commands import (
     AddToCart,
+    MergeCart,
+    RemoveFromCart,
+    SetQuantity,
+)
+from cartnet.shop.carts.results import CartFrozen
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.checkout.commands import (
     Allocated,
     AlreadyFinished,
     BeginCheckout,
+    FinishCheckout,
+    FinishRestock,
+    OutOfStock,
+    PriceChanged,
+)
+from cartnet.shop.checkout.rejections import (
+    already_finished,
+    cart_changed,
+    out_of_stock,
+    price_changed,
+)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines import idempotency
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.registry import ShardCommand
+from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.state import IdempotencyKeyRow
+from cartnet.shop.orders import contacts, fulfilment
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
     CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
-    FinishCheckout,
-    FinishRestock,
-    InitGroup,
-    KeyedCommand,
     MarkOrder,
-    MergeCart,
-    OutOfStock,
-    PriceChanged,
-    RecordClockSkew,
-    RecordCurrency,
-    RemoveFromCart,
-    SetQuantity,
-    ShardCommand,
-    TimestampedCommand,
 )
-from cartnet.shop.machines.results import (
-    CartFrozen,
-    CheckoutBegun,
-    CommandRejected,
-    CommandResult,
-    NoResult,
-    Order,
-)
-from cartnet.shop.machines.state import (
-    AccountRow,
-    CartRow,
-    CurrencyRow,
-    GroupRow,
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.tables import (
     HoldRow,
-    IdempotencyKeyRow,
-    LookAlikeRow,
     OrderEventRow,
+    OrderRow,
     PaymentRow,
-    ResetTokenRow,
-    SessionRow,
     ShardCountersRow,
 )
-from cartnet.shop.orders import contacts, fulfilment
-from cartnet.shop.orders import rules as orders
 from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
 
 CartCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginCheckout
 """The commands that act on the cart of a logged-in customer."""
@@ -98,7 +111,7 @@ class ShardMachine:
         SessionRow,
         IdempotencyKeyRow,
         CartRow,
-        state.OrderRow,
+        OrderRow,
         ShardCountersRow,
         OrderEventRow,
         HoldRow,
@@ -171,7 +184,7 @@ def _stored_result(
         return stored.refusal
     if stored.order_index is None:
         return carts.find(tables, keyed.username)
-    order = tables.get(state.OrderRow, stored.order_index)
+    order = tables.get(OrderRow, stored.order_index)
     assert order is not None, "a refused checkout's key answers with its refusal"
     return (
         orders.to_checkout_begun(order)
@@ -266,7 +279,7 @@ def _apply_order_command_once(
     tables: Tables,
     index: int,
     now: int,
-    order: state.OrderRow,
+    order: OrderRow,
     command: MarkOrder | ConfirmRefund,
 ) -> CommandResult:
     """Apply an order command, unless its key already has a stored outcome.
@@ -300,7 +313,7 @@ def _begin_checkout(
     if cart.pending is not None:
         return CartFrozen(cart.pending)
     if command.cart_version not in (None, cart.version):
-        return results.cart_changed(carts.to_response(cart))
+        return cart_changed(carts.to_response(cart))
     if not cart.lines:
         return EMPTY_CART
     if deletion.is_guest(cart.username):
@@ -332,7 +345,7 @@ def _finish_checkout(
 
 
 def _apply_decision(
-    tables: Tables, now: int, order: state.OrderRow, command: FinishCheckout
+    tables: Tables, now: int, order: OrderRow, command: FinishCheckout
 ) -> Order | CommandRejected:
     decision = command.decision
     match decision:
@@ -340,13 +353,13 @@ def _apply_decision(
             carts.empty(tables, order.username)
             return orders.place(tables, now, order, decision, command.payment_seconds)
         case OutOfStock():
-            rejection = results.out_of_stock(decision)
+            rejection = out_of_stock(decision)
         case PriceChanged():
-            rejection = results.price_changed(decision)
+            rejection = price_changed(decision)
         case AlreadyFinished():
             # Allocations are never deleted, so this order had none, and cannot get one
             # now.
-            rejection = results.already_finished()
+            rejection = already_finished()
         case _:
             assert_never(decision)
     tables.remove(order)

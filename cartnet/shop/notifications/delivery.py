@@ -20,8 +20,7 @@ from cartnet.base.limits import (
 )
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.machines import state
-from cartnet.shop.machines.inventory_commands import UpdateSubscriber
+from cartnet.shop.notifications.commands import UpdateSubscriber
 from cartnet.shop.notifications.errors import (
     SubscriberGone,
     Undelivered,
@@ -29,6 +28,7 @@ from cartnet.shop.notifications.errors import (
 )
 from cartnet.shop.notifications.mail import MailSubscriber
 from cartnet.shop.notifications.mail_queue import MailQueue
+from cartnet.shop.notifications.tables import SubscriberRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -41,6 +41,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
+
 
 T = TypeVar("T")
 
@@ -141,7 +142,7 @@ class SubscriberDelivery:
         progress, feed_id = await self._read_progress()
         if progress is None:
             # Register a new subscriber. The state machine starts it at the feed's end.
-            await self._record(state.SubscriberRow(self._subscriber.name, 0))
+            await self._record(SubscriberRow(self._subscriber.name, 0))
             progress, feed_id = await self._read_progress()
         while progress is not None and not progress.stopped:
             after = f"{feed_id}-{progress.place}" if progress.place else None
@@ -151,8 +152,8 @@ class SubscriberDelivery:
                     break
 
     async def _deliver_event(
-        self, event: FeedEvent, progress: state.SubscriberRow
-    ) -> state.SubscriberRow:
+        self, event: FeedEvent, progress: SubscriberRow
+    ) -> SubscriberRow:
         """Retry an event until it is accepted or the subscriber is suspended."""
         backoff = Backoff(
             self._random,
@@ -170,13 +171,9 @@ class SubscriberDelivery:
                 await pause(self._clock, max(requested, backoff.next()))
             else:
                 offset = int(event.cursor.rpartition("-")[2])
-                return await self._record_delivery(
-                    state.SubscriberRow(progress.name, offset)
-                )
+                return await self._record_delivery(SubscriberRow(progress.name, offset))
 
-    async def _record_delivery(
-        self, progress: state.SubscriberRow
-    ) -> state.SubscriberRow:
+    async def _record_delivery(self, progress: SubscriberRow) -> SubscriberRow:
         """Record a delivery, with retries, so that the event is not sent again."""
         while True:
             with suppress(ApiError):
@@ -204,8 +201,8 @@ class SubscriberDelivery:
             raise Undelivered(describe_error(error)) from None
 
     async def _record_failure(
-        self, progress: state.SubscriberRow, error: Undelivered
-    ) -> state.SubscriberRow:
+        self, progress: SubscriberRow, error: Undelivered
+    ) -> SubscriberRow:
         """Record a failure, unless its reason is already recorded.
 
         The subscriber is suspended if it is gone or has been failing for days.
@@ -223,21 +220,21 @@ class SubscriberDelivery:
             why=why,
         )
         recorded = await self._record(
-            state.SubscriberRow(progress.name, progress.place, since, why, stopped)
+            SubscriberRow(progress.name, progress.place, since, why, stopped)
         )
         if stopped:
             await self._on_suspended(progress.name, why)
         return recorded
 
-    async def _read_progress(self) -> tuple[state.SubscriberRow | None, str | None]:
+    async def _read_progress(self) -> tuple[SubscriberRow | None, str | None]:
         name = self._subscriber.name
 
-        def query(tables: Tables) -> tuple[state.SubscriberRow | None, str | None]:
-            return tables.get(state.SubscriberRow, name), group_id(tables)
+        def query(tables: Tables) -> tuple[SubscriberRow | None, str | None]:
+            return tables.get(SubscriberRow, name), group_id(tables)
 
         return await self._with_timeout(self._store.read(query))
 
-    async def _record(self, progress: state.SubscriberRow) -> state.SubscriberRow:
+    async def _record(self, progress: SubscriberRow) -> SubscriberRow:
         """Record the subscriber's state in the inventory's log."""
         await self._with_timeout(
             self._store.propose(UpdateSubscriber(*astuple(progress)))

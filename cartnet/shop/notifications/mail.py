@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.config.notifications import Mail
-    from cartnet.shop.machines.results import Order
     from cartnet.shop.notifications.mail_texts import MailMessage
+    from cartnet.shop.orders.results import Order
 
 
 class Mailer:

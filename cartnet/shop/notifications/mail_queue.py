@@ -20,15 +20,12 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS
 from cartnet.base.timeouts import IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.machines.inventory_commands import (
-    RecordMailFailure,
-    RemoveMailFailure,
-)
-from cartnet.shop.machines.results import Order
-from cartnet.shop.machines.state import UndeliveredMailRow
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import RecordMailFailure, RemoveMailFailure
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail_texts import latest_change
+from cartnet.shop.notifications.tables import UndeliveredMailRow
+from cartnet.shop.orders.results import Order
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Coroutine
@@ -37,9 +34,9 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
     from twisted.python.failure import Failure
 
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import Command
     from cartnet.shop.notifications.mail import MailSubscriber
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.config.shop import ShopConfig
-    from cartnet.shop.machines.results import Order, ShownLine
+    from cartnet.shop.orders.results import Order, ShownLine
 
 _ISOLATED: Final = "\u2068{}\u2069"
 """Unicode's first strong isolate, which keeps a text's direction from leaking out."""

@@ -7,11 +7,11 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.state import SubscriberRow, UndeliveredMailRow
+from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import (
+    from cartnet.shop.notifications.commands import (
         RecordMailFailure,
         RemoveMailFailure,
         RetryMail,

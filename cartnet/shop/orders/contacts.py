@@ -6,7 +6,7 @@ import unicodedata
 
 import msgspec
 
-from cartnet.shop.machines.results import Contact
+from cartnet.shop.orders.results import Contact
 
 _encode = msgspec.json.Encoder().encode
 _decode = msgspec.json.Decoder(Contact).decode

@@ -11,11 +11,17 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.shop.machines import state
-from cartnet.shop.machines.results import Change, Paid
+from cartnet.shop.orders.results import Change, Paid
+from cartnet.shop.orders.tables import (
+    OrderEventRow,
+    OrderRow,
+    PaymentRow,
+    ShardCountersRow,
+)
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
 
 FIRST_EVENT_KINDS: Final = ("placed", "unpaid")
 """The kinds of an order's first event. All later events count as changes."""
@@ -27,19 +33,19 @@ BY_ORDER: Final = "order_index = ? ORDER BY number"
 def record(
     tables: Tables,
     now: int,
-    order: state.OrderRow,
+    order: OrderRow,
     kind: str,
     by: str | None = None,
     note: str | None = None,
     internal_note: str | None = None,
-) -> state.OrderEventRow:
+) -> OrderEventRow:
     """Store the changed row of an order, and append an event for the change."""
-    last = tables.get(state.ShardCountersRow, 1)
+    last = tables.get(ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     if kind not in FIRST_EVENT_KINDS:
         order = replace(order, changes=order.changes + 1)
     tables.put(order)
-    event = state.OrderEventRow(
+    event = OrderEventRow(
         last.events + 1,
         order.log_index,
         group.to_wall_time(tables, now),
@@ -53,7 +59,7 @@ def record(
     )
     tables.put(replace(last, events=event.number))
     tables.add(event)
-    cached = tables.notes.get((state.OrderEventRow, order.log_index))
+    cached = tables.notes.get((OrderEventRow, order.log_index))
     if cached is not None:
         cache(tables, order.log_index, [*cached, event])
     return event
@@ -61,33 +67,33 @@ def record(
 
 def count(tables: Tables) -> int:
     """Return the number of the shard's latest event."""
-    last = tables.get(state.ShardCountersRow, 1)
+    last = tables.get(ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     return last.events
 
 
-def between(tables: Tables, after: int, through: int) -> list[state.OrderEventRow]:
+def between(tables: Tables, after: int, through: int) -> list[OrderEventRow]:
     """Return the events with the numbers ``after + 1`` to ``through``."""
     return tables.select(
-        state.OrderEventRow,
+        OrderEventRow,
         "number > ? AND number <= ? ORDER BY number",
         after,
         through,
     )
 
 
-def cache(tables: Tables, order_index: int, events: list[state.OrderEventRow]) -> None:
+def cache(tables: Tables, order_index: int, events: list[OrderEventRow]) -> None:
     """Cache all events of an order, which the caller has read with :data:`BY_ORDER`."""
-    tables.note((state.OrderEventRow, order_index), events)
+    tables.note((OrderEventRow, order_index), events)
 
 
-def changes(tables: Tables, order: state.OrderRow, through: int | None) -> list[Change]:
+def changes(tables: Tables, order: OrderRow, through: int | None) -> list[Change]:
     """Return an order's history after its first event, up to event ``through``."""
     if order.changes == 0:
         return []
-    events = tables.notes.get((state.OrderEventRow, order.log_index))
+    events = tables.notes.get((OrderEventRow, order.log_index))
     if events is None:
-        events = tables.select(state.OrderEventRow, BY_ORDER, order.log_index)
+        events = tables.select(OrderEventRow, BY_ORDER, order.log_index)
     return [
         Change(event.at, event.by, event.what, event.note, event.internal_note)
         for event in events
@@ -96,13 +102,11 @@ def changes(tables: Tables, order: state.OrderRow, through: int | None) -> list[
     ]
 
 
-def payment(
-    tables: Tables, order: state.OrderRow, history: list[Change]
-) -> Paid | None:
+def payment(tables: Tables, order: OrderRow, history: list[Change]) -> Paid | None:
     """Return an order's payment, if the given part of its history includes one."""
     if not any(change.what in ("paid", "settled") for change in history):
         return None
-    paid = tables.get(state.PaymentRow, order.log_index)
+    paid = tables.get(PaymentRow, order.log_index)
     assert paid is not None, "there is an event of it"
     refund = None
     if order.status == "cancelled":

@@ -14,7 +14,7 @@ from cartnet.base.limits import (
     ORDERS_PAGE_BYTES_MAX,
 )
 from cartnet.base.timeouts import pause
-from cartnet.shop.machines.results import OffsetRange, OffsetRanges
+from cartnet.shop.orders.results import OffsetRange, OffsetRanges
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator, Mapping

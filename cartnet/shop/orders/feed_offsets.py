@@ -6,22 +6,17 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from cartnet.shop.machines.results import NoResult, OffsetRange
-from cartnet.shop.machines.state import (
-    FeedOffsetsRow,
-    InventoryCountersRow,
-    ShardProgressRow,
-    SubscriberRow,
-)
+from cartnet.shop.checkout.tables import ShardProgressRow
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.tables import SubscriberRow
+from cartnet.shop.orders.results import OffsetRange
+from cartnet.shop.orders.tables import FeedOffsetsRow, InventoryCountersRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.inventory_commands import (
-        AssignOffsets,
-        PruneSubscribers,
-        UpdateSubscriber,
-    )
+    from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
+    from cartnet.shop.orders.commands import AssignOffsets
 
 
 def last_offset(tables: Tables) -> int:

@@ -11,20 +11,21 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
-from cartnet.shop.machines import state
-from cartnet.shop.machines.results import CommandRejected
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import record
+from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines import results
-    from cartnet.shop.machines.commands import (
+    from cartnet.shop.orders.commands import (
         CancelOrder,
         ConfirmPayment,
         ConfirmRefund,
         MarkOrder,
     )
+    from cartnet.shop.orders.results import Order
+
 
 CancelResult = orders.OrderOrSaga | CommandRejected
 
@@ -51,8 +52,8 @@ NOTHING_DUE: Final = CommandRejected(
 
 
 def mark(
-    tables: Tables, now: int, order: state.OrderRow, command: MarkOrder
-) -> results.Order | CommandRejected:
+    tables: Tables, now: int, order: OrderRow, command: MarkOrder
+) -> Order | CommandRejected:
     """Set an order's delivery status and tracking number."""
     if order.placed_at is None:
         return PENDING
@@ -71,7 +72,7 @@ def mark(
 
 
 def cancel(
-    tables: Tables, now: int, order: state.OrderRow, command: CancelOrder, user: str
+    tables: Tables, now: int, order: OrderRow, command: CancelOrder, user: str
 ) -> CancelResult:
     """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
@@ -92,9 +93,9 @@ def cancel(
     return orders.response_or_saga(tables, _reload(tables, order))
 
 
-def expire(tables: Tables, now: int, order: state.OrderRow) -> orders.OrderOrSaga:
+def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
     """Cancel an unpaid order if its payment deadline has passed."""
-    hold = tables.get(state.HoldRow, order.log_index)
+    hold = tables.get(HoldRow, order.log_index)
     if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
         _cancel(tables, now, order, None, "not paid in time", restock=True)
     return orders.response_or_saga(tables, _reload(tables, order))
@@ -103,18 +104,18 @@ def expire(tables: Tables, now: int, order: state.OrderRow) -> orders.OrderOrSag
 def _cancel(
     tables: Tables,
     now: int,
-    order: state.OrderRow,
+    order: OrderRow,
     by: str | None,
     reason: str | None,
     *,
     restock: bool,
 ) -> None:
-    hold = tables.get(state.HoldRow, order.log_index)
+    hold = tables.get(HoldRow, order.log_index)
     if restock:
-        tables.put(state.HoldRow(order.log_index, 0))
+        tables.put(HoldRow(order.log_index, 0))
     elif hold is not None:
         tables.remove(hold)
-    paid = tables.get(state.PaymentRow, order.log_index)
+    paid = tables.get(PaymentRow, order.log_index)
     if paid is not None:
         tables.put(replace(paid, due=1))
     delivery = "returned" if order.delivery == "shipped" else order.delivery
@@ -122,17 +123,17 @@ def _cancel(
     record(tables, now, cancelled, "cancelled", by, reason)
 
 
-def finish_restock(tables: Tables, order: state.OrderRow) -> results.Order:
+def finish_restock(tables: Tables, order: OrderRow) -> Order:
     """Drop a cancelled order's hold, now that the inventory has restocked its lines."""
-    hold = tables.get(state.HoldRow, order.log_index)
+    hold = tables.get(HoldRow, order.log_index)
     if hold is not None and order.status == "cancelled":
         tables.remove(hold)
     return orders.to_response(tables, order)
 
 
 def confirm_payment(
-    tables: Tables, now: int, order: state.OrderRow, command: ConfirmPayment, user: str
-) -> results.Order | CommandRejected:
+    tables: Tables, now: int, order: OrderRow, command: ConfirmPayment, user: str
+) -> Order | CommandRejected:
     """Record a payment. It places an unpaid order; for a cancelled one, a refund is
     due.
 
@@ -146,25 +147,25 @@ def confirm_payment(
             f"The order's total is {order.total}, not {command.amount}.",
             {"total": order.total},
         )
-    paid = tables.get(state.PaymentRow, order.log_index)
+    paid = tables.get(PaymentRow, order.log_index)
     if paid is not None:
         if paid.reference != command.reference:
             return OTHER_PAYMENT
-        event = tables.get(state.OrderEventRow, paid.event)
+        event = tables.get(OrderEventRow, paid.event)
         assert event is not None, "events are kept for ever"
         return orders.order_at_event(tables, event)
     placed, kind = order, "paid"
     if order.status is None:
         kind = "settled"  # The order was placed without waiting for payment.
     elif order.status == "unpaid":
-        hold = tables.get(state.HoldRow, order.log_index)
+        hold = tables.get(HoldRow, order.log_index)
         assert hold is not None, "an unpaid order has its stock for a time"
         tables.remove(hold)
         placed = replace(order, status=None)
     event = record(tables, now, placed, kind, user, command.reference)
     due = int(order.status == "cancelled")
     tables.put(
-        state.PaymentRow(
+        PaymentRow(
             order.log_index, command.reference, command.amount, event.number, due
         )
     )
@@ -172,10 +173,10 @@ def confirm_payment(
 
 
 def confirm_refund(
-    tables: Tables, now: int, order: state.OrderRow, command: ConfirmRefund, user: str
-) -> results.Order | CommandRejected:
+    tables: Tables, now: int, order: OrderRow, command: ConfirmRefund, user: str
+) -> Order | CommandRejected:
     """Record that the payment for a cancelled order has been refunded."""
-    paid = tables.get(state.PaymentRow, order.log_index)
+    paid = tables.get(PaymentRow, order.log_index)
     if paid is None or order.status != "cancelled":
         return NOTHING_DUE
     if paid.due:
@@ -186,11 +187,11 @@ def confirm_refund(
     return _current_response(tables, order)
 
 
-def _reload(tables: Tables, order: state.OrderRow) -> state.OrderRow:
-    current = tables.get(state.OrderRow, order.log_index)
+def _reload(tables: Tables, order: OrderRow) -> OrderRow:
+    current = tables.get(OrderRow, order.log_index)
     assert current is not None, "a placed order stays"
     return current
 
 
-def _current_response(tables: Tables, order: state.OrderRow) -> results.Order:
+def _current_response(tables: Tables, order: OrderRow) -> Order:
     return orders.to_response(tables, _reload(tables, order))

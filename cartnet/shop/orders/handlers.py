@@ -14,10 +14,11 @@ from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.deletion import GUEST_PREFIX
 from cartnet.shop.api.definitions import writes_via
 from cartnet.shop.checkout.coordinator import LeadershipLostError
-from cartnet.shop.machines.results import Order, RestockBegun
+from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search
 from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.views import for_customer, for_staff
 
 if TYPE_CHECKING:
@@ -27,7 +28,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import Handler, RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
-    from cartnet.shop.machines.results import Orders
+    from cartnet.shop.orders.results import Orders
 
 
 class OrderHandlers:

@@ -14,10 +14,10 @@ from cartnet.shop.accounts.usernames import canonical_username
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.field_types import GroupId, is_valid
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
-from cartnet.shop.machines.results import Order
 from cartnet.shop.orders import views
 from cartnet.shop.orders.feed import OrderFeed, OrderSubscription
 from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.search import OrderPosition
 
 if TYPE_CHECKING:

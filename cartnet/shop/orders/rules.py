@@ -17,29 +17,38 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX, RESTOCKS_AT_ONCE_MAX
 from cartnet.replication.objects import group
-from cartnet.shop.machines import results, state
-from cartnet.shop.machines.inventory_commands import RequestedLine
-from cartnet.shop.machines.results import CheckoutBegun, Orders, RestockBegun, ShownLine
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.results import Order, Orders, ShownLine
+from cartnet.shop.orders.tables import (
+    HoldRow,
+    OrderEventRow,
+    OrderLineRow,
+    OrderRow,
+    ShardCountersRow,
+)
 from cartnet.shop.pricing import rules as currency
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import Allocated, BeginCheckout
+    from cartnet.shop.checkout.commands import Allocated, BeginCheckout
+
 
 INDEX_MAX: Final = 2**63 - 1
 
-OrderOrSaga = CheckoutBegun | RestockBegun | results.Order
+OrderOrSaga = CheckoutBegun | RestockBegun | Order
 """An order, or the saga that must finish before the order is returned to a caller."""
 
 
 # --- Reads ---------------------------------------------------------------------------
 
 
-def find(tables: Tables, username: str | None, order: str) -> results.Order | None:
+def find(tables: Tables, username: str | None, order: str) -> Order | None:
     """Return an order by id, or None if it does not exist or belongs to another user.
 
     :param username: The required owner, or None to accept any owner.
@@ -77,9 +86,9 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
     return Orders(tuple(page), page[-1].id if len(page) < len(indexes) else None)
 
 
-def page_by_size(found: Iterable[results.Order]) -> list[results.Order]:
+def page_by_size(found: Iterable[Order]) -> list[Order]:
     """Return the leading orders that fit in one response."""
-    page: list[results.Order] = []
+    page: list[Order] = []
     bytes_left = ORDERS_PAGE_BYTES_MAX
     for order in found:
         bytes_left -= len(msgspec.json.encode(order)) + 1
@@ -89,15 +98,15 @@ def page_by_size(found: Iterable[results.Order]) -> list[results.Order]:
     return page
 
 
-def _existing_row(tables: Tables, index: int) -> state.OrderRow:
-    found = tables.get(state.OrderRow, index)
+def _existing_row(tables: Tables, index: int) -> OrderRow:
+    found = tables.get(OrderRow, index)
     assert found is not None, "it has just been found, and a placed one stays"
     return found
 
 
 def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
     """Return the orders that await the inventory's decision, oldest first."""
-    undecided = tables.select(state.OrderRow, "placed_at IS NULL ORDER BY log_index")
+    undecided = tables.select(OrderRow, "placed_at IS NULL ORDER BY log_index")
     return tuple([to_checkout_begun(order) for order in undecided])
 
 
@@ -107,7 +116,7 @@ def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
     Unpaid orders among them must be cancelled before they are restocked.
     """
     ended = tables.select(
-        state.HoldRow,
+        HoldRow,
         "ends_at <= ? ORDER BY ends_at, log_index LIMIT ?",
         now,
         RESTOCKS_AT_ONCE_MAX,
@@ -120,7 +129,7 @@ def next_hold_end(tables: Tables) -> int:
     """Return the log time at which the next hold expires, or ``INDEX_MAX`` if none
     does.
     """
-    first = tables.select(state.HoldRow, "TRUE ORDER BY ends_at LIMIT 1")
+    first = tables.select(HoldRow, "TRUE ORDER BY ends_at LIMIT 1")
     return first[0].ends_at if first else INDEX_MAX
 
 
@@ -128,7 +137,7 @@ def unpaid_units(tables: Tables, username: str) -> Counter[str]:
     """Return the units of each item in a user's unpaid orders."""
     held: Counter[str] = Counter()
     condition = "username = ? AND status = 'unpaid'"
-    for order in tables.select(state.OrderRow, condition, username):
+    for order in tables.select(OrderRow, condition, username):
         for line in order.lines:
             held[line.item] += line.quantity
     return held
@@ -140,21 +149,19 @@ def finished_index(tables: Tables) -> int:
     oldest = tables.cursor.fetchone()[0]
     if oldest is not None:
         return int(oldest) - 1
-    last = tables.get(state.ShardCountersRow, 1)
+    last = tables.get(ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     return last.log_index
 
 
-def by_id(tables: Tables, order: str) -> state.OrderRow | None:
+def by_id(tables: Tables, order: str) -> OrderRow | None:
     """Return an order's row by id, regardless of its owner."""
     index = parse_log_index(order)
-    found = None if index is None else tables.get(state.OrderRow, index)
+    found = None if index is None else tables.get(OrderRow, index)
     return found if found is not None and found.order_id == order else None
 
 
-def to_response(
-    tables: Tables, order: state.OrderRow, through: int | None = None
-) -> results.Order:
+def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> Order:
     """Convert an order row to a response.
 
     :param through: The number of the last event to include in its history.
@@ -164,11 +171,11 @@ def to_response(
     status = order.status or ("pending" if order.placed_at is None else "placed")
     pay_by = None
     if status == "unpaid":
-        hold = tables.get(state.HoldRow, order.log_index)
+        hold = tables.get(HoldRow, order.log_index)
         # For a past event, the order may have been paid or cancelled since.
         if hold is not None and hold.ends_at:
             pay_by = group.to_wall_time(tables, hold.ends_at)
-    return results.Order(
+    return Order(
         order.order_id,
         status,
         tuple(lines),
@@ -190,7 +197,7 @@ def to_response(
     )
 
 
-def order_at_event(tables: Tables, event: state.OrderEventRow) -> results.Order:
+def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
     """Return an order as it was just after an event, but with its current contact."""
     order = replace(
         _existing_row(tables, event.order_index),
@@ -201,13 +208,11 @@ def order_at_event(tables: Tables, event: state.OrderEventRow) -> results.Order:
     return to_response(tables, order, event.number)
 
 
-def orders_at_events(
-    tables: Tables, after: int, through: int
-) -> Iterator[results.Order]:
+def orders_at_events(tables: Tables, after: int, through: int) -> Iterator[Order]:
     """Yield the order of each event in a range, as it was just after that event."""
     # Cache all the orders with one query, to save round trips to PostgreSQL.
     tables.select(
-        state.OrderRow,
+        OrderRow,
         "log_index IN"
         " (SELECT order_index FROM order_events WHERE number > ? AND number <= ?)",
         after,
@@ -217,18 +222,18 @@ def orders_at_events(
         yield order_at_event(tables, event)
 
 
-def to_checkout_begun(order: state.OrderRow) -> CheckoutBegun:
+def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
     """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
     lines = tuple([RequestedLine(line.item, line.quantity) for line in order.lines])
     return CheckoutBegun(order.order_id, order.log_index, lines, order.expected_total)
 
 
-def response_or_saga(tables: Tables, order: state.OrderRow) -> OrderOrSaga:
+def response_or_saga(tables: Tables, order: OrderRow) -> OrderOrSaga:
     """Return an order as a response, or the saga that has to finish first."""
     if order.placed_at is None:
         return to_checkout_begun(order)
-    if order.status == "cancelled" and tables.get(state.HoldRow, order.log_index):
+    if order.status == "cancelled" and tables.get(HoldRow, order.log_index):
         return RestockBegun(order.order_id, order.log_index)
     return to_response(tables, order)
 
@@ -240,12 +245,12 @@ def begin(
     tables: Tables,
     index: int,
     group_id: str,
-    cart: state.CartRow,
+    cart: CartRow,
     command: BeginCheckout,
-) -> state.OrderRow:
+) -> OrderRow:
     """Copy the lines of a non-empty cart into a new pending order."""
     assert cart.lines, "an empty cart has been refused"
-    order = state.OrderRow(
+    order = OrderRow(
         index,
         f"{group_id}-{index}",
         cart.username,
@@ -259,13 +264,13 @@ def begin(
         decimals=command.decimals,
         lines=tuple(
             [
-                state.OrderLineRow(line.added_index, line.item, line.quantity)
+                OrderLineRow(line.added_index, line.item, line.quantity)
                 for line in cart.lines
             ]
         ),
     )
     tables.add(order)
-    last = tables.get(state.ShardCountersRow, 1)
+    last = tables.get(ShardCountersRow, 1)
     assert last is not None, "it is there from the start"
     tables.put(replace(last, log_index=index))
     return order
@@ -274,10 +279,10 @@ def begin(
 def place(
     tables: Tables,
     now: int,
-    order: state.OrderRow,
+    order: OrderRow,
     allocated: Allocated,
     payment_seconds: int,
-) -> results.Order:
+) -> Order:
     """Place a pending order with the names, prices and total of its allocation.
 
     :param payment_seconds: The time for which stock is held for an unpaid order; 0 if
@@ -303,7 +308,7 @@ def place(
         ),
     )
     if payment_seconds:
-        tables.add(state.HoldRow(order.log_index, now + payment_seconds))
+        tables.add(HoldRow(order.log_index, now + payment_seconds))
     if group.version(tables) >= versions.V4_FULFILMENT:
         order_events.record(tables, now, placed, placed.status or "placed")
     else:

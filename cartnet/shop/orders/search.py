@@ -8,10 +8,10 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 import msgspec
 
 from cartnet.replication.objects import group
-from cartnet.shop.machines import state
-from cartnet.shop.machines.results import Order, Orders
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.contacts import normalise
+from cartnet.shop.orders.results import Order, Orders
+from cartnet.shop.orders.tables import OrderRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -88,7 +88,7 @@ def find(tables: Tables, criteria: OrderFilter) -> Orders:
             conditions.append("placed_at <= ?")
             values.append(position.placed_at)
     found = tables.select(
-        state.OrderRow,
+        OrderRow,
         f"{' AND '.join(conditions)} ORDER BY placed_at DESC, log_index DESC LIMIT ?",
         *values,
         criteria.limit + 1,

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from cartnet.shop.accounts.deletion import GUEST_PREFIX
 
 if TYPE_CHECKING:
-    from cartnet.shop.machines.results import Order
+    from cartnet.shop.orders.results import Order
 
 
 def for_customer(order: Order) -> Order:

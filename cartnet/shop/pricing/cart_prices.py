@@ -7,15 +7,14 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from cartnet.shop.api import capabilities
-from cartnet.shop.api.responses import PricedCart, PricedLine
+from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
 from cartnet.shop.checkout.allocation import shipping_of
-from cartnet.shop.machines.results import Cart
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.results import Item
+    from cartnet.shop.catalogue.results import Item
 
 
 class _ShardCart(Cart, frozen=True):

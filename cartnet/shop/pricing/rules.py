@@ -11,12 +11,12 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from cartnet.base.currencies import Currency
-from cartnet.shop.machines.state import CurrencyRow
+from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.machines.commands import RecordCurrency
-    from cartnet.shop.machines.state import OrderRow
+    from cartnet.shop.orders.tables import OrderRow
+    from cartnet.shop.pricing.commands import RecordCurrency
 
 
 def record(tables: Tables, command: RecordCurrency) -> None:

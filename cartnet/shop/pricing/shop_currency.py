@@ -11,8 +11,8 @@ from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import with_timeout
-from cartnet.shop.machines.commands import RecordCurrency
 from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.commands import RecordCurrency
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable

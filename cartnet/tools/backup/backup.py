@@ -24,12 +24,12 @@ from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup import file_reader
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.verification.report import count

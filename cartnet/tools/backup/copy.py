@@ -20,7 +20,7 @@ from cartnet.postgres import bulk
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.lock import LockHeldError, shared_lock
-from cartnet.shop.machines.state import InventoryCountersRow
+from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup import file_reader, file_writer
 from cartnet.tools.backup.consistency import check_groups, check_stock, summary
 from cartnet.tools.backup.group_copy import GroupCopy

@@ -14,10 +14,10 @@ from typing import TYPE_CHECKING
 from cartnet.base import versions
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects.layout import create
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.database import choose_library
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.group_copy import GroupCopy
 from cartnet.tools.databases import connect_read_only
 from cartnet.verification.offline.digests import latest_state

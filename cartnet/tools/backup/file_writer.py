@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base import versions
 from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import layout
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import (
     apply,
@@ -25,6 +24,7 @@ from cartnet.replication.storage import (
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.group_copy import GroupCopy
 from cartnet.verification.offline.files import PARTS
 

@@ -6,18 +6,18 @@ from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines.commands import TimestampedCommand
+from cartnet.shop.machines.factory import machine_for
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable, Iterator
 
     from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.layout import Row, Table
     from cartnet.replication.objects.machine import CommandResult
-    from cartnet.shop.machines.commands import Command
 
 BATCH_ROWS: Final = 512
 

@@ -17,28 +17,29 @@ from msgspec.structs import replace
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.checkout import messages
-from cartnet.shop.machines.commands import (
+from cartnet.shop.checkout.commands import (
     AlreadyFinished,
-    CancelOrder,
     Decision,
     FinishRestock,
+    Restock,
 )
-from cartnet.shop.machines.inventory_commands import AssignOffsets, Restock
-from cartnet.shop.machines.results import RestockBegun
-from cartnet.shop.machines.state import (
+from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.checkout.tables import (
     AllocationRow,
+    RejectedAllocationRow,
+    RestockRow,
+    ShardProgressRow,
+)
+from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
+from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
     HoldRow,
     InventoryCountersRow,
-    RejectedAllocationRow,
-    RestockRow,
     ShardCountersRow,
-    ShardProgressRow,
-    SubscriberRow,
-    UndeliveredMailRow,
 )
-from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders import rules as orders
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Mapping

@@ -17,22 +17,17 @@ from cartnet.base.limits import (
     ORDERS_PER_DAY_MAX,
 )
 from cartnet.replication.objects import group as groups
+from cartnet.replication.objects.group import GroupRow
 from cartnet.shop.accounts import directory
+from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.deletion import is_guest
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines.commands import AssignShard
-from cartnet.shop.machines.state import (
-    AccountRow,
-    AllocationLineRow,
-    AllocationRow,
-    GroupRow,
-    InventoryCountersRow,
-    ItemRow,
-    OrderRow,
-    RestockRow,
-    SubscriberRow,
-)
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.checkout.tables import AllocationLineRow, AllocationRow, RestockRow
+from cartnet.shop.notifications.tables import SubscriberRow
+from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
 from cartnet.tools.backup.pending_orders import shard_id_of, undo_allocation
 
 if TYPE_CHECKING:

@@ -18,7 +18,6 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import slot_of
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.replica.status import Status
 from cartnet.replication.storage import digest, join_marker, journal, owner
@@ -27,6 +26,7 @@ from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.group_copy import GroupCopy
 from cartnet.tools.backup.reconcile import (
     bump_item_revisions,

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING
 
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.storage import owner
 from cartnet.replication.storage.lock import FileLock, LockHeldError
 from cartnet.replication.storage.owner import StartError
@@ -18,6 +17,7 @@ from cartnet.replication.storage.recovery import (
     force_single_voter,
     latest_configuration,
 )
+from cartnet.shop.machines.factory import machine_for
 from cartnet.verification.offline import digests, logs
 from cartnet.verification.offline.files import copy_database, open_copies
 from cartnet.verification.report import CheckReport

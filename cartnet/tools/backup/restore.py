@@ -21,7 +21,7 @@ from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import index_after_gap
 from cartnet.shop.accounts import deletion
-from cartnet.shop.machines.state import AccountRow
+from cartnet.shop.accounts.tables import AccountRow
 from cartnet.tools.backup import file_writer, reconcile
 from cartnet.tools.backup.archive import open_backup
 from cartnet.tools.backup.consistency import check_groups, check_stock, summary

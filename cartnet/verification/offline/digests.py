@@ -13,11 +13,11 @@ from collections.abc import Sequence
 from cartnet.base import versions
 from cartnet.base.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
 from cartnet.replication.objects.layout import create
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import digest, journal
 from cartnet.replication.storage.apply import apply, migrate
+from cartnet.shop.machines.factory import machine_for
 from cartnet.verification.offline.files import ReplicaFile, voters
 from cartnet.verification.report import Progress, ReportSection
 

@@ -10,18 +10,18 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import STOCK_MAX
 from cartnet.shop.api.responses import ShopInfo
+from cartnet.shop.catalogue.results import (
+    DescribedItem,
+    DescribedItems,
+    Imported,
+    Staged,
+)
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
 from cartnet.shop.catalogue.spreadsheets.money import IntegerUnit
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions
 from cartnet.shop.catalogue.spreadsheets.writer import DECIMALS, SEPARATORS, export_csv
-from cartnet.shop.machines.results import (
-    DescribedItem,
-    DescribedItems,
-    Imported,
-    Staged,
-)
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.files.workbook_process import read_catalogue
 from cartnet.web.http.requests import read_query, reject_cross_origin

@@ -17,7 +17,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import ORDERS_PER_EXPORT_PAGE
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.machines.results import Orders
+from cartnet.shop.orders.results import Orders
 from cartnet.web.files.order_rows import OrderCsvFormat
 from cartnet.web.files.retry import call_with_retry
 from cartnet.web.http.requests import (

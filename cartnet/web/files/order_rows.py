@@ -17,13 +17,13 @@ from typing import TYPE_CHECKING, Final
 
 from cartnet.base.currencies import Currency, format_amount
 from cartnet.shop.accounts.deletion import is_guest
-from cartnet.shop.machines.results import Contact
+from cartnet.shop.orders.results import Contact
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
     from zoneinfo import ZoneInfo
 
-    from cartnet.shop.machines.results import Order, ShownLine
+    from cartnet.shop.orders.results import Order, ShownLine
 
 BYTE_ORDER_MARK: Final = "\ufeff"
 COLUMNS: Final = (

@@ -24,7 +24,7 @@ from cartnet.base.limits import (
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.requests import Request
-from cartnet.shop.api.responses import Session, Whoami
+from cartnet.shop.accounts.results import Session, Whoami
 from cartnet.web.files import upload_limits as uploads
 from cartnet.web.files.catalogue import CatalogueFileHandlers
 from cartnet.web.files.order_export import OrderExport

@@ -20,10 +20,10 @@ from cartnet.base.limits import (
     USERNAME_CHARACTERS_MAX,
 )
 from cartnet.shop.api.arguments import Arguments
-from cartnet.shop.api.responses import PricedCart, PricedLine
+from cartnet.shop.carts.results import PricedCart, PricedLine
 from cartnet.shop.catalogue.spreadsheets.report import Report
-from cartnet.shop.machines.commands import Shortage
-from cartnet.shop.machines.results import Contact
+from cartnet.shop.checkout.commands import Shortage
+from cartnet.shop.orders.results import Contact
 from cartnet.web.files.order_export import DECIMALS, FILTERS, SEPARATORS
 from cartnet.web.files.routes import FILE_ROUTES, FileRoute
 from cartnet.web.http.cookies import cookie_name

@@ -11,9 +11,9 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import INTEGER_MAX
+from cartnet.replication.rpc.field_types import Key
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.rpc.strict_json import NotJson, parse_strictly
-from cartnet.shop.api.field_types import Key
 from cartnet.web.http.cookies import TOKEN, is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError
 

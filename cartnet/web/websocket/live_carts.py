@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.api.request_context import RequestContext
-    from cartnet.shop.api.responses import PricedCart
     from cartnet.shop.api.router import Router
+    from cartnet.shop.carts.results import PricedCart
     from cartnet.shop.catalogue.cache import CatalogueCache
 
 _encode = msgspec.json.Encoder().encode

@@ -9,36 +9,30 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects import tables
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import idempotency
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    Allocated,
-    AllocatedLine,
-    BeginCheckout,
+from cartnet.shop.accounts.commands import (
     CloseSession,
-    Command,
     CreateAccount,
-    FinishCheckout,
-    InitGroup,
     OpenSession,
-    OutOfStock,
-    RemoveFromCart,
-    SetQuantity,
-    Shortage,
-    TimestampedCommand,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    ChangeStock,
-    PutItem,
-    RemoveItem,
-    RequestedLine,
     SetOperatorPassword,
 )
-from cartnet.shop.machines.results import CheckoutBegun
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
+from cartnet.shop.catalogue.commands import ChangeStock, PutItem, RemoveItem
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocatedLine,
+    AllocateStock,
+    BeginCheckout,
+    FinishCheckout,
+    OutOfStock,
+    RequestedLine,
+    Shortage,
+)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines import idempotency
 from tests.shop.feeding import START, Replica
 
 SMALL = {

@@ -11,14 +11,14 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 from twisted.internet.defer import Deferred, fail, succeed
 
+from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Entry
 from cartnet.replication.storage import join_marker
 from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.storage import Owner, Storage
-from cartnet.shop.machines.results import ShardAssigned
-from cartnet.shop.machines.state import GroupRow
+from cartnet.shop.accounts.results import ShardAssigned
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk

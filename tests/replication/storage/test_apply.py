@@ -12,8 +12,8 @@ from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.environment import Cursor
 from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.layout import TABLES
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage import digest, owner, schema
@@ -23,15 +23,10 @@ from cartnet.replication.storage.storage import (
     Write,
     WriteResult,
 )
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    BeginCheckout,
-    Command,
-    CreateAccount,
-    InitGroup,
-    OpenSession,
-    TimestampedCommand,
-)
+from cartnet.shop.accounts.commands import CreateAccount, OpenSession
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import InlineDisk, entry, read_flushed, storage
 
 

@@ -7,14 +7,15 @@ from twisted.python.failure import Failure
 
 from cartnet.base.limits import KEYS_PER_USER_MAX
 from cartnet.replication.objects import tables
-from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.tables import NotInMemory
 from cartnet.replication.storage.read_ahead import newest_sessions, read_some
 from cartnet.replication.storage.storage import Write
 from cartnet.replication.storage.transaction import WriterState
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.machines.commands import AddToCart, RemoveFromCart, TimestampedCommand
-from cartnet.shop.machines.state import SessionRow
+from cartnet.shop.accounts.tables import SessionRow
+from cartnet.shop.carts.commands import AddToCart, RemoveFromCart
+from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import Contents, InlineDisk, entry, storage
 from tests.shop import feeding
 

@@ -12,8 +12,9 @@ import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import APPLY_ENTRIES_MAX
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
+from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import create
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.messages import HardState, Incarnation
 from cartnet.replication.storage import digest, journal
@@ -25,14 +26,11 @@ from cartnet.replication.storage.storage import (
     Write,
 )
 from cartnet.replication.storage.transaction import WriterState
-from cartnet.shop.machines.commands import (
-    AssignShard,
-    Command,
-    InitGroup,
-    TimestampedCommand,
-)
-from cartnet.shop.machines.state import CartRow, GroupRow, OrderRow
+from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.machines.factory import machine_for
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.tables import OrderRow
 from tests.replication.storage.doubles import (
     InlineDisk,
     Till,

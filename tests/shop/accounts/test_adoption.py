@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.accounts.commands import CreateAccount, CreateGuest
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     BeginCheckout,
-    CancelOrder,
-    CreateAccount,
-    CreateGuest,
     FinishCheckout,
 )
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import CancelOrder
 from tests.shop.feeding import START, shard
 
 CONTACT = '{"email":"guest@example.org"}'

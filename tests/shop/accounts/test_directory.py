@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.group import clock_skew, time_at, to_wall_time
 from cartnet.replication.objects.machine import group_id
 from cartnet.shop.accounts import directory
-from cartnet.shop.machines.commands import AssignShard, InitGroup, RecordClockSkew
-from cartnet.shop.machines.results import ShardAssigned
+from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.accounts.results import ShardAssigned
 from tests.shop.feeding import Group
 
 

@@ -16,13 +16,9 @@ from hypothesis.stateful import (
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import RESET_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.usernames import skeleton
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    Allocated,
-    AllocatedLine,
-    BeginCheckout,
+from cartnet.shop.accounts.commands import (
     ChangeAccount,
     CloseSession,
     CreateAccount,
@@ -30,23 +26,25 @@ from cartnet.shop.machines.commands import (
     CreateResetToken,
     DeleteAccount,
     EndSessions,
-    FinishCheckout,
-    MarkOrder,
     OpenSession,
-    OutOfStock,
     SetPassword,
+)
+from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.usernames import skeleton
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocatedLine,
+    BeginCheckout,
+    FinishCheckout,
+    OutOfStock,
     Shortage,
 )
-from cartnet.shop.machines.results import (
-    AccountCreated,
-    AccountDeleted,
-    AccountExists,
-    CheckoutBegun,
-    CommandRejected,
-    CommandResult,
-    Contact,
-)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.orders import contacts
+from cartnet.shop.orders.commands import MarkOrder
+from cartnet.shop.orders.results import Contact
 from tests import examples
 from tests.shop.feeding import shard
 

@@ -6,22 +6,22 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_PER_USER_MAX
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.rules import UNAUTHENTICATED, WRONG_CREDENTIALS
-from cartnet.shop.machines.commands import (
+from cartnet.shop.accounts.commands import (
     CloseSession,
     CreateAccount,
     ExtendSession,
     OpenSession,
-    RemoveFromCart,
+    SetOperatorPassword,
 )
-from cartnet.shop.machines.inventory_commands import SetOperatorPassword
-from cartnet.shop.machines.results import (
+from cartnet.shop.accounts.results import (
     AccountCreated,
     AccountExists,
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.machines.state import AccountRow
+from cartnet.shop.accounts.rules import UNAUTHENTICATED, WRONG_CREDENTIALS
+from cartnet.shop.accounts.tables import AccountRow
+from cartnet.shop.carts.commands import RemoveFromCart
 from tests.shop.feeding import Group, inventory, shard
 
 

@@ -5,24 +5,22 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import STAFF_MAX, TOKENS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import staff_rules
-from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.machines import inventory as shop
-from cartnet.shop.machines.commands import EndSessions, OpenSession, SetPassword
-from cartnet.shop.machines.inventory_commands import (
+from cartnet.shop.accounts.commands import (
     CreateToken,
-    PutItem,
+    EndSessions,
+    OpenSession,
     PutStaff,
     RemoveToken,
+    SetPassword,
 )
-from cartnet.shop.machines.results import (
-    CommandRejected,
-    CommandResult,
-    InventoryChanged,
-    Staff,
-    StaffMember,
-    Tokens,
-)
+from cartnet.shop.accounts.results import Staff, StaffMember, Tokens
+from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.catalogue.commands import PutItem
+from cartnet.shop.catalogue.results import InventoryChanged
+from cartnet.shop.machines import inventory as shop
+from cartnet.shop.machines.results import CommandResult
 from tests.shop.feeding import inventory
 
 DAY = 24 * 3_600

@@ -16,7 +16,7 @@ from cartnet.base.limits import (
 )
 from cartnet.shop.api import arguments
 from cartnet.shop.api.definitions import CALLS, decode_arguments
-from cartnet.shop.machines.inventory_commands import RequestedLine
+from cartnet.shop.checkout.commands import RequestedLine
 
 
 def decode(call: str, args: Any, *, trusted: bool = False) -> Any:

@@ -7,8 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
+from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.api.directory_handlers import DirectoryHandlers, local_locator
-from cartnet.shop.machines.commands import AssignShard
 from tests.replication.client.scripted import ok
 from tests.shop.api.balancer_fixture import (
     REQUEST_TIMEOUT,

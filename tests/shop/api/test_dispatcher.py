@@ -9,9 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.accounts.commands import CloseSession
 from cartnet.shop.api.dispatcher import Dispatcher
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.shop.machines.commands import CloseSession
 from tests.shop.api.groups_fixture import REPLICA, STRANGER, FakeConnection
 from tests.shop.memory import MemoryGroup, counting_bytes, memory_seams, quiet
 

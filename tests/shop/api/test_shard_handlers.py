@@ -14,7 +14,7 @@ from cartnet.base.limits import (
     SETTLEMENT_RETRY_SECONDS_MAX,
 )
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.machines.commands import FinishCheckout, OutOfStock
+from cartnet.shop.checkout.commands import FinishCheckout, OutOfStock
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, ShopFixture
 
 LEADER, FOLLOWER = "s1r0", "s1r1"

@@ -5,20 +5,21 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import CART_LINES_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import CacheView, Tables
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.carts.rules import LINES_TOO_MANY, QUANTITY_TOO_LARGE
-from cartnet.shop.machines.commands import (
+from cartnet.shop.carts.commands import (
     AddToCart,
-    BeginCheckout,
     CartItem,
     MergeCart,
     RemoveFromCart,
     SetQuantity,
 )
-from cartnet.shop.machines.results import Cart, CartFrozen, CartLine, CommandRejected
+from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
+from cartnet.shop.carts.rules import LINES_TOO_MANY, QUANTITY_TOO_LARGE
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.machines.shard import UNKNOWN_ITEM
 from tests.shop.feeding import Group, shard
 

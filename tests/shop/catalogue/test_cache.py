@@ -11,7 +11,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, WATCH_KEEPALIVE_SECONDS
 from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
-from cartnet.shop.machines.results import Inventory, Item
+from cartnet.shop.catalogue.results import Inventory, Item
 from tests import examples
 from tests.replication.client.scripted import ScriptedGroup, ok
 

@@ -15,10 +15,10 @@ from cartnet.base.limits import (
     FEED_SECONDS_MIN,
     WATCH_KEEPALIVE_SECONDS,
 )
+from cartnet.replication.objects.commands import InitGroup
+from cartnet.shop.catalogue.commands import PutItem, RemoveItem, SetStock
 from cartnet.shop.catalogue.feed import CatalogueFeed
-from cartnet.shop.machines.commands import InitGroup
 from cartnet.shop.machines.inventory import items
-from cartnet.shop.machines.inventory_commands import PutItem, RemoveItem, SetStock
 from tests import examples
 from tests.shop.memory import MemoryGroup, quiet
 

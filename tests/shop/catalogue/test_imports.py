@@ -10,16 +10,11 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.limits import CATALOGUE_ITEMS_MAX, ENTRIES_LOST_MAX, STAGED_ITEMS_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    ImportItems,
-    PutItem,
-    RequestedLine,
-    StagedItem,
-    StageItems,
-)
-from cartnet.shop.machines.results import CommandRejected, DescribedItem, Imported
+from cartnet.shop.catalogue.commands import ImportItems, PutItem, StagedItem, StageItems
+from cartnet.shop.catalogue.results import DescribedItem, Imported
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from tests import examples
 from tests.shop.feeding import Group
 from tests.shop.feeding import inventory as inventory_group

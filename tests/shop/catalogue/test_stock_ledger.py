@@ -8,15 +8,14 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.shop.catalogue import stock_ledger
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
+from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,
     RemoveItem,
-    RequestedLine,
     ResetInventory,
     SetStock,
 )
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from tests.shop.feeding import inventory
 
 

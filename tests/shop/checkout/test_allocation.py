@@ -5,29 +5,27 @@ from __future__ import annotations
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
-from cartnet.shop.checkout.allocation import OTHER_ORDER
-from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import (
-    Allocated,
-    AllocatedLine,
-    AlreadyFinished,
-    Command,
-    InitGroup,
-    OutOfStock,
-    PriceChanged,
-    Shortage,
-    TimestampedCommand,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
+from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
     PutItem,
     RemoveItem,
-    RequestedLine,
     ResetInventory,
 )
+from cartnet.shop.checkout.allocation import OTHER_ORDER
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocatedLine,
+    AllocateStock,
+    AlreadyFinished,
+    OutOfStock,
+    PriceChanged,
+    RequestedLine,
+    Shortage,
+)
+from cartnet.shop.machines import inventory
 from cartnet.shop.machines.results import CommandResult
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import START, Replica

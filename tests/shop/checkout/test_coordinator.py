@@ -11,16 +11,14 @@ from cartnet.base.limits import (
     SETTLEMENTS_AT_ONCE_MAX,
 )
 from cartnet.config.shop import Terms
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import Allocated, FinishCheckout
 from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.checkout.saga import SagaOutcome
-from cartnet.shop.machines.commands import Allocated, CancelOrder, FinishCheckout
-from cartnet.shop.machines.results import (
-    CheckoutBegun,
-    CommandRejected,
-    Order,
-    RestockBegun,
-)
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.results import Order
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 
 

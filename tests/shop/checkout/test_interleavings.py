@@ -16,13 +16,11 @@ from hypothesis.stateful import (
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import PENDING_SCAN_SECONDS, SETTLEMENT_RETRY_SECONDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.checkout.coordinator import LeadershipLostError
-from cartnet.shop.machines.results import (
-    CartFrozen,
-    CheckoutBegun,
-    CommandRejected,
-    Order,
-)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
 

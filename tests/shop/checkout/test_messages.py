@@ -5,17 +5,14 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms
+from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.checkout import messages
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    Allocated,
-    BeginCheckout,
-    CancelOrder,
-    FinishRestock,
-)
-from cartnet.shop.machines.results import CheckoutBegun, Order, RestockBegun
+from cartnet.shop.checkout.commands import Allocated, BeginCheckout, FinishRestock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import CancelOrder
+from cartnet.shop.orders.results import Order
 from tests.shop.feeding import inventory, shard
 
 TERMS = Terms(payment_seconds=60, shipping=500, tax=800)

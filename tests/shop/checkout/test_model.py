@@ -11,37 +11,32 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    Allocated,
-    AlreadyFinished,
-    BeginCheckout,
-    CancelOrder,
-    ConfirmPayment,
-    ExpireOrder,
-    FinishCheckout,
-    FinishRestock,
-    OutOfStock,
-    PriceChanged,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.carts.results import Cart
+from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,
     RemoveItem,
     ResetInventory,
+)
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocateStock,
+    AlreadyFinished,
+    BeginCheckout,
+    FinishCheckout,
+    FinishRestock,
+    OutOfStock,
+    PriceChanged,
     Restock,
 )
-from cartnet.shop.machines.results import (
-    Cart,
-    CheckoutBegun,
-    CommandRejected,
-    NoResult,
-    Order,
-    RestockBegun,
-)
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, ExpireOrder
+from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import Group

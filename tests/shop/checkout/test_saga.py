@@ -3,31 +3,25 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.shop import Terms
-from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, Superseded
-from cartnet.shop.machines.commands import (
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
+    AllocateStock,
     AlreadyFinished,
-    ExpireOrder,
     FinishCheckout,
     FinishRestock,
     OutOfStock,
     PriceChanged,
-    Shortage,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
     RequestedLine,
     Restock,
+    Shortage,
 )
-from cartnet.shop.machines.results import (
-    CheckoutBegun,
-    CommandRejected,
-    NoResult,
-    Order,
-    RestockBegun,
-    ShownLine,
-)
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, Superseded
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.orders.commands import ExpireOrder
+from cartnet.shop.orders.results import Order, ShownLine
 
 BEGUN = CheckoutBegun("shard-7", 7, (RequestedLine("A", 2),), 200)
 TAKEN = Allocated((AllocatedLine("A", "Apple", 2, 100),), 200, 1_000)

@@ -14,18 +14,15 @@ from twisted.internet.task import Clock
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.config.shop import Terms
+from cartnet.replication.objects.commands import InitGroup
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.commands import CreateAccount, OpenSession
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.checkout.commands import AllocateStock, BeginCheckout, Restock
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    BeginCheckout,
-    CreateAccount,
-    InitGroup,
-    OpenSession,
-)
-from cartnet.shop.machines.inventory_commands import AllocateStock, Restock, SetStock
 from cartnet.shop.orders import rules as orders
 from tests.shop.memory import MemoryGroup, quiet
 
@@ -34,7 +31,8 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.machines.results import Cart, CommandResult
+    from cartnet.shop.carts.results import Cart
+    from cartnet.shop.machines.results import CommandResult
 
 REQUEST_TIMEOUT = 3.0
 INITIAL_STOCK = 100

@@ -4,23 +4,21 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.carts.commands import AddToCart, SetQuantity
+from cartnet.shop.catalogue.commands import ChangeStock, SetStock
+from cartnet.shop.checkout.commands import (
     Allocated,
+    AllocateStock,
     BeginCheckout,
     FinishCheckout,
     OutOfStock,
-    SetQuantity,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    ChangeStock,
     RequestedLine,
-    SetStock,
 )
-from cartnet.shop.machines.results import CheckoutBegun, CommandRejected, Order
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines import inventory
+from cartnet.shop.orders.results import Order
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import inventory as inventory_group
 from tests.shop.feeding import shard

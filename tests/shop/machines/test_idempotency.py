@@ -10,32 +10,27 @@ from cartnet.base.limits import (
     KEYS_PER_USER_MAX,
     QUANTITY_MAX,
 )
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
+from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.rules import QUANTITY_TOO_LARGE
-from cartnet.shop.machines import shard, state
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.carts.tables import CartLineRow, CartRow
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     BeginCheckout,
     FinishCheckout,
     OutOfStock,
     PriceChanged,
-    RemoveFromCart,
-    SetQuantity,
     Shortage,
 )
+from cartnet.shop.machines import shard
 from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.results import (
-    Cart,
-    CartFrozen,
-    CartLine,
-    CommandRejected,
-    CommandResult,
-    Order,
-)
+from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM
+from cartnet.shop.orders.results import Order
 from tests.shop.feeding import shard as shard_group
 
 TAKEN = Allocated((AllocatedLine("A", "Item A", 1, 100),), 100, 1_700_000_000)
@@ -202,9 +197,7 @@ class KeyTests(SynchronousTestCase):
 
         self.assertEqual(
             ask(AddToCart(self.session, "k", "A", 1)),
-            state.CartRow(
-                "ada", 1, None, (state.CartLineRow("A", self.group.index, 1),)
-            ),
+            CartRow("ada", 1, None, (CartLineRow("A", self.group.index, 1),)),
         )
         self.assertEqual(ask(AddToCart(self.session, "k", "A", 2)), CONFLICT)
         self.assertIsNone(ask(AddToCart(self.session, "new", "A", 1)))

@@ -12,30 +12,28 @@ from cartnet.base.limits import (
     PRICE_MAX,
     STOCK_MAX,
 )
+from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
-from cartnet.shop.catalogue.rules import INITIAL_ITEMS, STOCK_TOO_LARGE, STOCK_TOO_SMALL
-from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import Command, InitGroup
-from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.inventory import ITEM_UNKNOWN
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
+from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
     PutItem,
     RemoveItem,
-    RequestedLine,
     ResetInventory,
     SetStock,
 )
-from cartnet.shop.machines.results import (
+from cartnet.shop.catalogue.results import (
     CatalogueChanges,
-    CommandRejected,
-    CommandResult,
     Inventory,
     InventoryChanged,
     Item,
 )
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS, STOCK_TOO_LARGE, STOCK_TOO_SMALL
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
+from cartnet.shop.machines import inventory
+from cartnet.shop.machines.idempotency import CONFLICT
+from cartnet.shop.machines.inventory import ITEM_UNKNOWN
+from cartnet.shop.machines.results import CommandResult
 from tests.shop.feeding import inventory as inventory_group
 
 

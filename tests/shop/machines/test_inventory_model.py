@@ -15,37 +15,33 @@ from hypothesis.stateful import (
 from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.catalogue.rules import INITIAL_ITEMS
-from cartnet.shop.checkout.allocation import OTHER_ORDER
-from cartnet.shop.machines import inventory
-from cartnet.shop.machines.commands import (
-    Allocated,
-    AllocatedLine,
-    AlreadyFinished,
-    Command,
-    Decision,
-    OutOfStock,
-    PriceChanged,
-    Shortage,
-)
-from cartnet.shop.machines.inventory_commands import (
-    AllocateStock,
-    AssignOffsets,
+from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,
     RemoveItem,
-    RequestedLine,
     ResetInventory,
-    Restock,
     SetStock,
 )
-from cartnet.shop.machines.results import (
-    CatalogueChanges,
-    CommandRejected,
-    CommandResult,
-    Item,
+from cartnet.shop.catalogue.results import CatalogueChanges, Item
+from cartnet.shop.catalogue.rules import INITIAL_ITEMS
+from cartnet.shop.checkout.allocation import OTHER_ORDER
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocatedLine,
+    AllocateStock,
+    AlreadyFinished,
+    Decision,
+    OutOfStock,
+    PriceChanged,
+    RequestedLine,
+    Restock,
+    Shortage,
 )
+from cartnet.shop.machines import inventory
+from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import inventory as inventory_group

@@ -15,39 +15,36 @@ from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import KEY_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts.commands import OpenSession
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines import results
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
+from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     AlreadyFinished,
     BeginCheckout,
     Decision,
     FinishCheckout,
-    OpenSession,
     OutOfStock,
     PriceChanged,
-    RemoveFromCart,
-    SetQuantity,
+    RequestedLine,
     Shortage,
 )
-from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.inventory_commands import RequestedLine
-from cartnet.shop.machines.results import (
-    Cart,
-    CartFrozen,
-    CartLine,
-    CheckoutBegun,
-    CommandRejected,
-    CommandResult,
-    NoResult,
-    Order,
-    ShownLine,
+from cartnet.shop.checkout.rejections import (
+    already_finished,
+    cart_changed,
+    out_of_stock,
+    price_changed,
 )
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines.idempotency import CONFLICT
+from cartnet.shop.machines.results import CommandResult, NoResult
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import Order, ShownLine
 from tests import examples
 from tests.shop.feeding import shard
 
@@ -276,7 +273,7 @@ class ShardModel(RuleBasedStateMachine):
                 user.lines.pop(command.item, None)
             case BeginCheckout():
                 if command.cart_version not in (None, user.version):
-                    return results.cart_changed(user.cart())
+                    return cart_changed(user.cart())
                 if not user.lines:
                     return EMPTY_CART
                 lines = tuple(
@@ -320,11 +317,11 @@ class ShardModel(RuleBasedStateMachine):
         del user.orders[index]
         match decision:
             case OutOfStock():
-                refusal = results.out_of_stock(decision)
+                refusal = out_of_stock(decision)
             case PriceChanged():
-                refusal = results.price_changed(decision)
+                refusal = price_changed(decision)
             case AlreadyFinished():
-                refusal = results.already_finished()
+                refusal = already_finished()
         for key, (time, used_for, outcome) in user.keys.items():
             if outcome == index:
                 user.keys[key] = (time, used_for, refusal)

@@ -11,8 +11,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.config.notifications import CUSTOMERS
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.machines.inventory_commands import PruneSubscribers, UpdateSubscriber
-from cartnet.shop.machines.results import Order
+from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
 from cartnet.shop.notifications.delivery import SubscriberDelivery
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import MailSubscriber
@@ -27,6 +26,7 @@ from cartnet.shop.notifications.mail_queue import (
 )
 from cartnet.shop.notifications.mail_texts import MailMessage, customer_mail
 from cartnet.shop.orders.feed import OrderFeed
+from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds
 from tests.shop.market import TIMEOUT, Market
 from tests.shop.memory import quiet

@@ -5,8 +5,8 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from cartnet.config.shop import ShopConfig
-from cartnet.shop.machines.results import Change, Contact, Order, ShownLine
 from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
+from cartnet.shop.orders.results import Change, Contact, Order, ShownLine
 
 SHOP = ShopConfig(url="https://shop.example", currency="JPY", decimals=0)
 ORDER = Order(

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from cartnet.shop.machines.inventory_commands import (
+from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import (
     PruneSubscribers,
     RecordMailFailure,
     RemoveMailFailure,
     RetryMail,
     UpdateSubscriber,
 )
-from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.orders import feed_offsets
 from tests.shop.feeding import START, inventory
 

@@ -6,12 +6,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.machines.inventory_commands import (
-    AssignOffsets,
-    PruneSubscribers,
-    UpdateSubscriber,
-)
+from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscriber
 from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples
 from tests.shop.feeding import inventory
 

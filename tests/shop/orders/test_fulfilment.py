@@ -5,25 +5,21 @@ from __future__ import annotations
 from typing import Any
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
-from cartnet.shop.machines.commands import (
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import FinishCheckout, FinishRestock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.machines.results import CommandResult
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders import search
+from cartnet.shop.orders.commands import (
     CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
-    FinishCheckout,
-    FinishRestock,
     MarkOrder,
 )
-from cartnet.shop.machines.results import (
-    CheckoutBegun,
-    CommandRejected,
-    CommandResult,
-    Order,
-    RestockBegun,
-)
-from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders import rules as orders
-from cartnet.shop.orders import search
+from cartnet.shop.orders.results import Order
 from tests.shop.orders.test_rules import OrderCase
 
 

@@ -15,31 +15,26 @@ from hypothesis.stateful import (
 from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     BeginCheckout,
+    FinishCheckout,
+    FinishRestock,
+)
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.orders import events
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.commands import (
     CancelOrder,
-    Command,
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
-    FinishCheckout,
-    FinishRestock,
     MarkOrder,
 )
-from cartnet.shop.machines.results import (
-    Change,
-    CheckoutBegun,
-    CommandRejected,
-    Order,
-    Paid,
-    RestockBegun,
-    ShownLine,
-)
-from cartnet.shop.orders import events
-from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
 from tests import examples
 from tests.shop.feeding import shard
 

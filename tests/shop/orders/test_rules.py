@@ -7,10 +7,12 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import CART_LINES_MAX, ORDERS_PAGE_BYTES_MAX
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.machines.commands import (
-    AddToCart,
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.carts.results import Cart
+from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
     AlreadyFinished,
@@ -18,21 +20,14 @@ from cartnet.shop.machines.commands import (
     Decision,
     FinishCheckout,
     OutOfStock,
+    RequestedLine,
     Shortage,
 )
-from cartnet.shop.machines.inventory_commands import RequestedLine
-from cartnet.shop.machines.results import (
-    Cart,
-    CheckoutBegun,
-    CommandRejected,
-    CommandResult,
-    NoResult,
-    Order,
-    Orders,
-    ShownLine,
-)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines.results import CommandResult, NoResult
 from cartnet.shop.machines.shard import EMPTY_CART, ShardMachine
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import Order, Orders, ShownLine
 from tests.shop.feeding import Replica, shard
 
 SHORT = OutOfStock((Shortage("B", 2, 1),))

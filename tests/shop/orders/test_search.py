@@ -4,15 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from cartnet.shop.machines.commands import (
-    AddToCart,
-    BeginCheckout,
-    CancelOrder,
-    ConfirmPayment,
-    MarkOrder,
-)
-from cartnet.shop.machines.results import CheckoutBegun, Contact
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders import contacts, search
+from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, MarkOrder
+from cartnet.shop.orders.results import Contact
 from tests.shop.orders.test_rules import OrderCase
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from cartnet.shop.machines.results import Change, Contact, Order
+from cartnet.shop.orders.results import Change, Contact, Order
 from cartnet.shop.orders.views import for_customer, for_payments, for_staff
 
 PARTS = {"ann", "home", "parcel", "reason", "internal", "secret", "reference"}

@@ -7,8 +7,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.config.shop import ShopConfig, Terms
-from cartnet.shop.api.responses import PricedCart
-from cartnet.shop.machines.results import Cart, CartLine, Item
+from cartnet.shop.carts.results import Cart, CartLine, PricedCart
+from cartnet.shop.catalogue.results import Item
 from cartnet.shop.pricing.cart_prices import price_cart
 from tests import examples
 from tests.shop.api import groups_fixture

@@ -7,9 +7,11 @@ import pytest
 from cartnet.base import versions
 from cartnet.base.currencies import Currency
 from cartnet.replication.objects import group
-from cartnet.shop.machines.commands import AddToCart, BeginCheckout, RecordCurrency
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.commands import RecordCurrency
 from tests.shop.feeding import Group, inventory, shard
 
 TODAY = Currency("EUR", 3)

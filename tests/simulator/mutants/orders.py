@@ -10,11 +10,12 @@ import msgspec
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.rights import RightsChecker
 from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.checkout.coordinator import Coordinator
-from cartnet.shop.machines import state
-from cartnet.shop.machines.inventory_commands import Restock
+from cartnet.shop.checkout.tables import RestockRow, ShardProgressRow
 from cartnet.shop.orders import feed_offsets, fulfilment
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.tables import FeedOffsetsRow, HoldRow, OrderRow, PaymentRow
 from tests.simulator.mutants.mutant import Replace, mutant
 
 changed = msgspec.structs.replace
@@ -23,7 +24,7 @@ changed = msgspec.structs.replace
 @mutant("M92", "stock goes back as often as it is asked for")
 def _(replace: Replace) -> None:
     def take_back(tables: Any, index: int, now: int, command: Any) -> Any:
-        known = tables.get(state.RestockRow, (command.group_id, command.index))
+        known = tables.get(RestockRow, (command.group_id, command.index))
         if known is not None:
             tables.remove(known)
         return original(tables, index, now, command)
@@ -45,7 +46,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def confirm(tables: Any, now: int, order: Any, *rest: Any) -> Any:
         if order.status == "cancelled":
-            tables.put(state.HoldRow(order.log_index, now))
+            tables.put(HoldRow(order.log_index, now))
             order = changed(order, status="unpaid")
         return original(tables, now, order, *rest)
 
@@ -55,7 +56,7 @@ def _(replace: Replace) -> None:
 @mutant("M95", "an order that is cancelled holds its stock until its time is over")
 def _(replace: Replace) -> None:
     def cancel(tables: Any, now: int, order: Any, *rest: Any, **named: Any) -> None:
-        hold = tables.get(state.HoldRow, order.log_index)
+        hold = tables.get(HoldRow, order.log_index)
         original(tables, now, order, *rest, **named)
         if hold is not None:
             tables.put(hold)
@@ -66,7 +67,7 @@ def _(replace: Replace) -> None:
 @mutant("M96", "an event that is reported twice gets two places in the feed")
 def _(replace: Replace) -> None:
     def place(tables: Any, command: Any) -> Any:
-        known = tables.get(state.ShardProgressRow, command.group_id)
+        known = tables.get(ShardProgressRow, command.group_id)
         if known is not None and known.events == command.events:
             tables.put(changed(known, events=known.events - 1))
         return original(tables, command)
@@ -78,7 +79,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def parts(tables: Any, place: int, limit: int) -> Any:
         for each in tables.select(
-            state.FeedOffsetsRow, "place > ? ORDER BY place LIMIT 1", place
+            FeedOffsetsRow, "place > ? ORDER BY place LIMIT 1", place
         ):
             if each.place - each.count < place:
                 place = each.place
@@ -91,7 +92,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def confirm(tables: Any, now: int, order: Any, *rest: Any) -> Any:
         answer = original(tables, now, order, *rest)
-        paid = tables.get(state.PaymentRow, order.log_index)
+        paid = tables.get(PaymentRow, order.log_index)
         if paid is not None:
             tables.put(changed(paid, due=0))
         return answer
@@ -128,7 +129,7 @@ def _(replace: Replace) -> None:
 @mutant("M102", "an event shows its order as it is, not as it was")
 def _(replace: Replace) -> None:
     def then(tables: Any, event: Any) -> Any:
-        return orders.to_response(tables, tables.get(state.OrderRow, event.order_index))
+        return orders.to_response(tables, tables.get(OrderRow, event.order_index))
 
     replace(orders, "order_at_event", then)
 

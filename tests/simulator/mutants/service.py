@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.client.link import Link
 from cartnet.replication.client.outcome import CallOutcome
 from cartnet.replication.client.watch import Watch
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.replica.pending import PendingProposals
 from cartnet.replication.replica.reconfiguration import Reconfiguration
 from cartnet.replication.replica.replica import Replica
@@ -24,10 +25,9 @@ from cartnet.shop.catalogue import cache_feed
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.checkout import coordinator
+from cartnet.shop.checkout.commands import Allocated, OutOfStock, Shortage
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.saga import CheckoutSaga
-from cartnet.shop.machines.commands import Allocated, OutOfStock, Shortage
-from cartnet.shop.machines.results import CommandRejected
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

@@ -8,15 +8,21 @@ from typing import Any
 import msgspec
 
 from cartnet.replication.objects import group
+from cartnet.replication.objects.group import GroupRow
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.accounts.results import AccountCreated, SessionClosed
+from cartnet.shop.accounts.tables import AccountRow, ShardAssignmentRow
 from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue import imports
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout.commands import Allocated
 from cartnet.shop.machines import idempotency, inventory, state
-from cartnet.shop.machines.results import AccountCreated, SessionClosed
 from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.tables import OrderRow
 from tests.simulator.mutants.mutant import Replace, mutant
 
 changed = msgspec.structs.replace
@@ -26,7 +32,7 @@ changed = msgspec.structs.replace
 def _(replace: Replace) -> None:
     def decided(tables: Any, group_id: str, order_index: int) -> Any:
         decision = original(tables, group_id, order_index)
-        if isinstance(decision, allocation.Allocated):
+        if isinstance(decision, Allocated):
             sold = [(line.item, line.quantity) for line in decision.lines]
             catalogue.sell(tables, catalogue.revision(tables), sold)
         return decision
@@ -47,7 +53,7 @@ def _(replace: Replace) -> None:
 @mutant("M10", "the operator may take out more than there is: stock falls below zero")
 def _(replace: Replace) -> None:
     def set_stock(tables: Any, index: int, item: Any, stock: int) -> None:
-        old = tables.get(state.ItemRow, item.id)
+        old = tables.get(ItemRow, item.id)
         put_in = old.operator_changes + stock - old.stock
         new = changed(old, stock=stock, operator_changes=put_in, revision=index)
         catalogue._write(tables, new)
@@ -58,7 +64,7 @@ def _(replace: Replace) -> None:
 @mutant("M12", "a second claim of a username moves its home")
 def _(replace: Replace) -> None:
     def assign(tables: Any, command: Any) -> Any:
-        tables.remove(state.ShardAssignmentRow(command.username, ""))
+        tables.remove(ShardAssignmentRow(command.username, ""))
         return original(tables, command)
 
     original = replace(directory, "_assign", assign)
@@ -67,7 +73,7 @@ def _(replace: Replace) -> None:
 @mutant("M30", "an account is made anew where there is one: the last password counts")
 def _(replace: Replace) -> None:
     def create(tables: Any, now: int, command: Any) -> Any:
-        tables.remove(state.AccountRow(command.username, "", None, 0))
+        tables.remove(AccountRow(command.username, "", None, 0))
         original(tables, now, command)
         return AccountCreated(command.username)
 
@@ -82,7 +88,7 @@ def _(replace: Replace) -> None:
 @mutant("M32", "what a removal takes out of stock is not in the books")
 def _(replace: Replace) -> None:
     def remove(tables: Any, index: int, item: str) -> None:
-        old = tables.get(state.ItemRow, item)
+        old = tables.get(ItemRow, item)
         catalogue._write(tables, changed(old, removed=1, revision=index, stock=0))
 
     replace(catalogue, "remove", remove)
@@ -131,7 +137,7 @@ def _(replace: Replace) -> None:
 @mutant("M39", "log time goes back where a leader's clock is behind")
 def _(replace: Replace) -> None:
     def advance(tables: Any, stamped: int) -> Any:
-        tables.put(changed(tables.get(state.GroupRow, 1), log_time=stamped))
+        tables.put(changed(tables.get(GroupRow, 1), log_time=stamped))
         return stamped, False
 
     replace(group, "advance", advance)
@@ -141,7 +147,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def judge(tables: Any, now: int, take: Any) -> Any:
         decision = original(tables, now, take)
-        if isinstance(decision, allocation.Allocated):
+        if isinstance(decision, Allocated):
             return changed(decision, total=decision.total + 1)
         return decision
 
@@ -152,7 +158,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def find(tables: Any, username: str) -> Any:
         cart = original(tables, username)
-        return changed(cart, lines=cart.lines or (state.CartLineRow("i1", 0, 0),))
+        return changed(cart, lines=cart.lines or (CartLineRow("i1", 0, 0),))
 
     original = replace(carts, "find", find)
 
@@ -160,7 +166,7 @@ def _(replace: Replace) -> None:
 @mutant("M60", "a placed order begins the versions of its cart anew")
 def _(replace: Replace) -> None:
     def empty(tables: Any, username: str) -> None:
-        tables.put(state.CartRow(username, 1))
+        tables.put(CartRow(username, 1))
 
     replace(carts, "empty", empty)
 
@@ -209,7 +215,7 @@ def _(replace: Replace) -> None:
 
     def apply(self: Any, tables: Any, index: int, payload: Any) -> Any:
         for item, quantity in tables.notes.pop("sold", ()):
-            old = tables.get(state.ItemRow, item)
+            old = tables.get(ItemRow, item)
             tables.put(changed(old, stock=old.stock - quantity))
         return applied(self, tables, index, payload)
 
@@ -221,7 +227,7 @@ def _(replace: Replace) -> None:
 def _(replace: Replace) -> None:
     def with_quantity(cart: Any, index: int, item: str, quantity: int) -> Any:
         found = original(cart, index, item, quantity)
-        if not isinstance(found, state.CartRow):
+        if not isinstance(found, CartRow):
             return found
         rest = [line for line in found.lines if line.item != item]
         moved = [
@@ -237,7 +243,7 @@ def _(replace: Replace) -> None:
 @mutant("M79", "an order that is placed puts up the prices of those before it")
 def _(replace: Replace) -> None:
     def place(tables: Any, *args: Any) -> Any:
-        for old in tables.select(state.OrderRow, "placed_at IS NOT NULL"):
+        for old in tables.select(OrderRow, "placed_at IS NOT NULL"):
             dearer = [changed(line, price=line.price + 1) for line in old.lines]
             tables.put(changed(old, lines=tuple(dearer)))
         return original(tables, *args)

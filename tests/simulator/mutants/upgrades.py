@@ -11,7 +11,7 @@ from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage import apply, digest, schema
 from cartnet.replication.storage.storage import Storage
 from cartnet.shop.api import shard_handlers
-from cartnet.shop.machines.commands import BeginCheckout
+from cartnet.shop.checkout.commands import BeginCheckout
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

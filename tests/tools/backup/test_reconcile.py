@@ -11,8 +11,9 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.config.configuration import Configuration
-from cartnet.shop.machines import commands
-from cartnet.shop.machines.inventory_commands import AssignOffsets, PutItem, SetStock
+from cartnet.shop.accounts.commands import AssignShard
+from cartnet.shop.catalogue.commands import PutItem, SetStock
+from cartnet.shop.orders.commands import AssignOffsets, CancelOrder
 from cartnet.tools.backup import backup, recover
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.offline import check
@@ -89,7 +90,7 @@ class LossTests(SynchronousTestCase):
         self.groups["it"].propose(SetStock("A", 9))
         self.groups["it"].propose(PutItem(None, None, "D", "New", 5, 9))
         cancelled = self.files.checkout("ann", "s1", None)
-        self.groups["s1"].propose(commands.CancelOrder(None, None, cancelled, by="eve"))
+        self.groups["s1"].propose(CancelOrder(None, None, cancelled, by="eve"))
         self.files.add("ann", "s1", "D", None)
         stands = self.files.checkout("ann", "s1", None)
         self.recover("it0")
@@ -112,7 +113,7 @@ class LossTests(SynchronousTestCase):
 
     def test_directory(self) -> None:
         self.fall_behind("lb0")
-        self.groups["lb"].propose(commands.AssignShard("dan", "s2"))
+        self.groups["lb"].propose(AssignShard("dan", "s2"))
         self.files.register("dan", "s2")
         self.recover("lb0")
 

@@ -15,13 +15,13 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.messages import ClusterConfiguration, Upgrade
 from cartnet.replication.storage import join_marker, owner
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.lock import FileLock
 from cartnet.replication.storage.recovery import latest_configuration
 from cartnet.replication.storage.storage import Storage
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup import recover
 from cartnet.verification.offline import check
 from tests.replication.storage.doubles import InlineDisk, sqlite

@@ -20,7 +20,8 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
 from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.replication.storage import join_marker
-from cartnet.shop.machines.inventory_commands import AssignOffsets, Restock
+from cartnet.shop.checkout.commands import Restock
+from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.backup import groups_in_copy_order
 from cartnet.tools.backup.restore import restore

@@ -12,13 +12,21 @@ import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
-from cartnet.replication.objects.machine import machine_for
+from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.raft.messages import Entry, HardState
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.storage import Owner, Storage, Write
-from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.commands import Command, TimestampedCommand
-from cartnet.shop.machines.results import CheckoutBegun
+from cartnet.shop.accounts.commands import AssignShard, CreateAccount, OpenSession
+from cartnet.shop.carts.commands import AddToCart
+from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.checkout.commands import (
+    Allocated,
+    AllocateStock,
+    BeginCheckout,
+    FinishCheckout,
+)
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import InlineDisk
 
 HASH = "$argon2id$hash"
@@ -78,7 +86,7 @@ class GroupFiles:
         for storage in self.storages.values():
             done(storage.write(Write(HardState(1, group.names[0]), founders=founders)))
         self.append(NULL_COMMAND)
-        self.propose(commands.InitGroup(f"id-of-{group.name}"))
+        self.propose(InitGroup(f"id-of-{group.name}"))
 
     def propose(self, command: Command, *, behind: tuple[str, ...] = ()) -> Any:
         """Append a command on all replicas; apply it except on those ``behind``."""
@@ -119,9 +127,9 @@ class ClusterFiles:
             group.name: GroupFiles(data, group) for group in topology().groups
         }
         for user, shard in (("ann", "s1"), ("bob", "s2"), ("cat", "s1")):
-            self.groups["lb"].propose(commands.AssignShard(user, shard))
+            self.groups["lb"].propose(AssignShard(user, shard))
             self.register(user, shard)
-        self.groups["it"].propose(inventory_commands.SetStock("B", 70))
+        self.groups["it"].propose(SetStock("B", 70))
         for number in range(3):
             self.checkout("ann", "s1", f"first-{number}")
             self.checkout("bob", "s2", None)
@@ -133,8 +141,8 @@ class ClusterFiles:
 
     def register(self, user: str, shard: str) -> None:
         log = self.groups[shard]
-        log.propose(commands.CreateAccount(user, HASH, None))
-        log.propose(commands.OpenSession(user, HASH, f"session-of-{user}"))
+        log.propose(CreateAccount(user, HASH, None))
+        log.propose(OpenSession(user, HASH, f"session-of-{user}"))
 
     def add(
         self,
@@ -146,30 +154,28 @@ class ClusterFiles:
         behind: tuple[str, ...] = (),
     ) -> None:
         self.groups[shard].propose(
-            commands.AddToCart(f"session-of-{user}", key, item, 2), behind=behind
+            AddToCart(f"session-of-{user}", key, item, 2), behind=behind
         )
 
     def begin(self, user: str, shard: str, key: str | None) -> CheckoutBegun:
         self.add(user, shard, "B", None)
         self.add(user, shard, "A", key and f"{key}-add")
         begun = self.groups[shard].propose(
-            commands.BeginCheckout(f"session-of-{user}", key, None)
+            BeginCheckout(f"session-of-{user}", key, None)
         )
         assert isinstance(begun, CheckoutBegun)
         return begun
 
     def take(self, shard: str, begun: CheckoutBegun) -> Any:
         return self.groups["it"].propose(
-            inventory_commands.AllocateStock(
-                f"id-of-{shard}", begun.index, begun.lines, None, 0
-            )
+            AllocateStock(f"id-of-{shard}", begun.index, begun.lines, None, 0)
         )
 
     def checkout(self, user: str, shard: str, key: str | None) -> str:
         begun = self.begin(user, shard, key)
         decision = self.take(shard, begun)
-        assert isinstance(decision, commands.Allocated)
-        self.groups[shard].propose(commands.FinishCheckout(begun.order, decision))
+        assert isinstance(decision, Allocated)
+        self.groups[shard].propose(FinishCheckout(begun.order, decision))
         return begun.order
 
     def close(self) -> None:

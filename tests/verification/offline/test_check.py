@@ -16,12 +16,12 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
-from cartnet.replication.objects.machine import machine_for
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import journal, owner
 from cartnet.replication.storage.lock import FileLock
 from cartnet.replication.storage.storage import Storage
-from cartnet.shop.machines import commands, inventory_commands
+from cartnet.shop.checkout.commands import AllocateStock, FinishCheckout
+from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.main import main
 from cartnet.verification.offline.check import run
 from cartnet.verification.report import CheckReport
@@ -238,12 +238,10 @@ class HealthyTests(CheckCase):
         begun = cluster.begin("ann", "s1", None)
         inventory = cluster.groups["it"]
         taken = inventory.propose(
-            inventory_commands.AllocateStock(
-                "id-of-s1", begun.index, begun.lines, None, 0
-            ),
+            AllocateStock("id-of-s1", begun.index, begun.lines, None, 0),
             behind=("it1", "it2"),
         )
-        cluster.groups["s1"].propose(commands.FinishCheckout(begun.order, taken))
+        cluster.groups["s1"].propose(FinishCheckout(begun.order, taken))
         cluster.close()
         (self.data / "it0.db").unlink()
         self.assertEqual(self.problems(self.check()), {})

@@ -10,8 +10,19 @@ from typing_extensions import override
 
 from cartnet.base import versions
 from cartnet.replication.raft.messages import Upgrade
-from cartnet.shop.machines import commands, inventory_commands
-from cartnet.shop.machines.results import CheckoutBegun, RestockBegun
+from cartnet.shop.checkout.commands import (
+    AllocateStock,
+    FinishCheckout,
+    FinishRestock,
+    Restock,
+)
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.orders.commands import (
+    AssignOffsets,
+    CancelOrder,
+    ConfirmPayment,
+    MarkOrder,
+)
 from tests.verification.offline.cluster_files import ClusterFiles
 from tests.verification.offline.test_check import CheckCase
 
@@ -38,22 +49,20 @@ class FulfilmentFiles(ClusterFiles):
         shipped = self.buy()
         self.pay(shipped)
         self.shard.propose(
-            commands.MarkOrder(None, None, shipped, "shipped", "T1", None, "boss")
+            MarkOrder(None, None, shipped, "shipped", "T1", None, "boss")
         )
         cancelled = self.buy()
         self.pay(cancelled)
         self.cancel(cancelled)
         late = self.buy()
-        self.shard.propose(commands.CancelOrder(None, None, late, by="boss"))
+        self.shard.propose(CancelOrder(None, None, late, by="boss"))
         # The feed is one event behind.
-        events = inventory_commands.AssignOffsets("id-of-s1", 8)
+        events = AssignOffsets("id-of-s1", 8)
         self.groups["it"].propose(events)
 
     @override
     def take(self, shard: str, begun: CheckoutBegun) -> Any:
-        take = inventory_commands.AllocateStock(
-            f"id-of-{shard}", begun.index, begun.lines, None, 0
-        )
+        take = AllocateStock(f"id-of-{shard}", begun.index, begun.lines, None, 0)
         if self.has_terms:
             take = msgspec.structs.replace(take, numbered=True, shipping=40, tax=1900)
         return self.groups["it"].propose(take)
@@ -61,19 +70,19 @@ class FulfilmentFiles(ClusterFiles):
     def buy(self) -> str:
         begun = self.begin("ann", "s1", None)
         decision = self.take("s1", begun)
-        finish = commands.FinishCheckout(begun.order, decision, PAYMENT_SECONDS)
+        finish = FinishCheckout(begun.order, decision, PAYMENT_SECONDS)
         return self.shard.propose(finish).id
 
     def pay(self, order: str) -> None:
         total = 2 * 100 + 2 * 250 + 40
-        paid = commands.ConfirmPayment(None, None, order, total, order, "boss")
+        paid = ConfirmPayment(None, None, order, total, order, "boss")
         assert self.shard.propose(paid).status == "placed"
 
     def cancel(self, order: str) -> None:
-        begun = self.shard.propose(commands.CancelOrder(None, None, order, by="boss"))
+        begun = self.shard.propose(CancelOrder(None, None, order, by="boss"))
         assert isinstance(begun, RestockBegun)
-        self.groups["it"].propose(inventory_commands.Restock("id-of-s1", begun.index))
-        self.shard.propose(commands.FinishRestock(order))
+        self.groups["it"].propose(Restock("id-of-s1", begun.index))
+        self.shard.propose(FinishRestock(order))
 
 
 class OrderFilesTests(CheckCase):

@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import EXPORT_RETRY_SECONDS
-from cartnet.shop.machines.results import Contact, Order, Paid, ShownLine
+from cartnet.shop.orders.results import Contact, Order, Paid, ShownLine
 from cartnet.web.files import order_export
 from cartnet.web.files.order_rows import COLUMNS, OrderCsvFormat, escape_cell
 from tests.web.http_harness import ConsoleHarness, asset_folder

@@ -30,7 +30,7 @@ from cartnet.base.resources import resource
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.catalogue.cache import CatalogueCache, InventoryEvent
 from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
-from cartnet.shop.machines.results import Item
+from cartnet.shop.catalogue.results import Item
 from cartnet.web.http.site import ConsoleSite
 from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.monitoring.metrics import ConsoleMetrics

@@ -17,6 +17,8 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.config.shop import parse_tax_rate
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
 from cartnet.shop.catalogue.spreadsheets.report import (
@@ -25,8 +27,6 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Report,
     abbreviate,
 )
-from cartnet.shop.machines.inventory_commands import StagedItem
-from cartnet.shop.machines.results import DescribedItem, Imported
 
 _FIELDS: Final = tuple(name for name in StagedItem.__struct_fields__ if name != "item")
 _JSON_PUNCTUATION: Final = b'",[]{}'

@@ -16,6 +16,7 @@ from cartnet.base.limits import (
     IMPORT_ERRORS_SHOWN_MAX,
     QUOTED_CHARACTERS_MAX,
 )
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.column_names import (
     FIELD_OF,
     Field,
@@ -39,7 +40,6 @@ from cartnet.shop.catalogue.spreadsheets.report import Column, Notice, Remark
 from cartnet.shop.catalogue.spreadsheets.text import printable, quoted
 from cartnet.shop.catalogue.spreadsheets.values import FieldParser, InvalidCell
 from cartnet.shop.catalogue.spreadsheets.visibility import Visibility
-from cartnet.shop.machines.inventory_commands import StagedItem
 
 _NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
 """Words in a column title that indicate prices without tax."""

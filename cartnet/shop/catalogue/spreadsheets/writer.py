@@ -8,9 +8,9 @@ from collections.abc import Iterable
 from typing import Final
 
 from cartnet.base.currencies import format_amount
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.spreadsheets.column_names import FIELDS
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell
-from cartnet.shop.machines.results import DescribedItem
 
 SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")

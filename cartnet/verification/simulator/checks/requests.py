@@ -16,8 +16,8 @@ from cartnet.verification.workload.findings import GuaranteeViolation
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
+    from cartnet.replication.objects.commands import Command
     from cartnet.replication.replica.replica import Replica
-    from cartnet.shop.machines.commands import Command
     from cartnet.verification.simulator.checks.committed_log import CommittedLog
     from cartnet.verification.workload.findings import Tally
 

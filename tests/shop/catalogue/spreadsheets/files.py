@@ -9,12 +9,12 @@ from collections.abc import Sequence
 from decimal import Decimal
 from html import escape
 
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.reader import (
     ImportOptions,
     ParsedFile,
     read_file,
 )
-from cartnet.shop.machines.inventory_commands import StagedItem
 
 Cells = Sequence[Sequence[str | Decimal]]
 

@@ -10,6 +10,7 @@ import io
 
 import pytest
 
+from cartnet.shop.catalogue.results import Imported
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import (
@@ -18,7 +19,6 @@ from cartnet.shop.catalogue.spreadsheets.reader import (
     read_file,
 )
 from cartnet.shop.catalogue.spreadsheets.report import format_report
-from cartnet.shop.machines.results import Imported
 from tests.shop.catalogue.spreadsheets.files import csv_text, excel
 
 MAGENTO = """\

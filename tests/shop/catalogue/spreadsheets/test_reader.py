@@ -15,10 +15,10 @@ from cartnet.base.limits import (
     IMPORT_ERRORS_SHOWN_MAX,
     IMPORT_FILE_BYTES_MAX,
 )
+from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
-from cartnet.shop.machines.inventory_commands import StagedItem
 from tests.shop.catalogue.spreadsheets.files import (
     csv_text,
     excel,

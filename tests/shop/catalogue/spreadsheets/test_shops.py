@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
+from cartnet.shop.catalogue.commands import StagedItem as Item
+from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.spreadsheets.import_plan import plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
 from cartnet.shop.catalogue.spreadsheets.writer import export_csv
-from cartnet.shop.machines.inventory_commands import StagedItem as Item
-from cartnet.shop.machines.results import DescribedItem
 from tests.shop.catalogue.spreadsheets.files import parse
 
 EXPORTS = Path(__file__).with_name("exports")

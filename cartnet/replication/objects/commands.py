@@ -1,0 +1,74 @@
+"""Base types of the commands in a log, and the commands that every group has."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar, Generic, NoReturn, TypeVar
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError, Code
+
+
+class Command(
+    msgspec.Struct,
+    frozen=True,
+    forbid_unknown_fields=True,
+    tag_field="do",
+    omit_defaults=True,
+):
+    """Base class of all commands. The tag identifies the command in the log.
+
+    Fields that have their default value are not encoded. A follower on an older release
+    can therefore decode a command with a new optional field, as long as that field is
+    unused.
+
+    :cvar since: The first format version that supports the command.
+    """
+
+    since: ClassVar[int] = versions.FIRST
+
+
+class InitGroup(Command, frozen=True, tag="found"):
+    """Give a new group its random id and initial state. This is its first command."""
+
+    group_id: str
+
+
+class RecordClockSkew(Command, frozen=True, tag="note_ahead"):
+    """Record that log time has moved another ``by`` seconds ahead of the clocks."""
+
+    by: int
+
+
+C = TypeVar("C")
+
+
+class TimestampedCommand(
+    msgspec.Struct, Generic[C], frozen=True, array_like=True, forbid_unknown_fields=True
+):
+    """The payload of a log entry: a command and its leader's clock in Unix seconds."""
+
+    time: int
+    command: C
+
+
+class CommandRejected(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The result of a command that the state machine rejected. Nothing was changed.
+
+    :ivar code: The error code for the caller.
+    :ivar message: One human-readable sentence.
+    :ivar details: Machine-readable data about the error; it must be JSON-encodable.
+    """
+
+    code: Code
+    message: str
+    details: dict[str, Any] = {}
+
+    def to_error(self) -> ApiError:
+        """Convert the rejection to the exception that callers receive."""
+        return ApiError(self.code, self.message, dict(self.details))
+
+    def raise_(self) -> NoReturn:
+        """Raise the rejection as :class:`~cartnet.base.errors.ApiError`."""
+        raise self.to_error()

@@ -1,0 +1,180 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
+
+
+class AssignShard(Command, frozen=True, tag="assign_shard"):
+    """Assign ``username`` to ``shard``, unless it already has a shard."""
+
+    username: str
+    shard: str
+
+
+class CreateAccount(Command, frozen=True, tag="create_account"):
+    """Create an account. If the name is taken, return the existing account instead.
+
+    ``key`` is stored in the account's row, not with the other idempotency keys. It lets
+    a retry of the same call recognise the account as its own.
+
+    :ivar skeleton: The form shared by all usernames that look like this one; null if
+        that is the username itself.
+    :ivar guest_session: The session of a guest whose orders move to the new account;
+        since version 7.
+    """
+
+    username: str
+    password_hash: str
+    key: str | None
+    email: str | None = None
+    skeleton: str | None = None
+    guest_session: str | None = None
+
+
+class CreateGuest(Command, frozen=True, tag="open_guest"):
+    """Create a guest account, which has no password, and open its only session."""
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+    session: str
+
+
+class SetPassword(Command, frozen=True, tag="set_password"):
+    """Change an account's password and end its sessions.
+
+    The command is rejected unless ``was`` is the account's current password hash, or
+    ``reset`` is the hash of a valid reset token for the account.
+
+    :ivar session: A session to keep open.
+    """
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+    password_hash: str
+    was: str | None = None
+    reset: str | None = None
+    session: str | None = None
+
+
+class CreateResetToken(Command, frozen=True, tag="allow_reset"):
+    """Store a password reset token for an account. ``token`` is its SHA-256."""
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+    token: str
+
+
+class RevokeResets(Command, frozen=True, tag="revoke_resets"):
+    """Invalidate all password reset links of an account."""
+
+    since = versions.V7
+
+    username: str
+
+
+class ChangeAccount(Command, frozen=True, tag="change_account"):
+    """Set an account's email address, or remove it if ``email`` is null."""
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+    email: str | None
+
+
+class EndSessions(Command, frozen=True, tag="end_sessions"):
+    """End all sessions of an account."""
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+
+
+class DeleteAccount(Command, frozen=True, tag="delete_account"):
+    """Delete an account and anonymise its orders, one batch of orders per command."""
+
+    since = versions.V5_ITEM_DETAILS
+
+    username: str
+
+
+class OpenSession(Command, frozen=True, tag="open_session"):
+    """Open a session. The leader has verified the password against ``password_hash``.
+
+    The command is rejected if the account's password hash has changed since then.
+
+    :ivar session: The SHA-256 of the session token, in hex.
+    :ivar renewed: A stronger hash of the same password, which replaces the stored one;
+        since version 5.
+    :ivar seconds: The idle timeout of the session; since version 6.
+    """
+
+    username: str
+    password_hash: str
+    session: str
+    renewed: str | None = None
+    seconds: int | None = None
+
+
+class ExtendSession(Command, frozen=True, tag="keep_session"):
+    """Restart the idle timeout of a session, so that it expires in ``seconds``."""
+
+    since = versions.V6_IDLE_SESSIONS
+
+    session: str
+    seconds: int
+
+
+class CloseSession(Command, frozen=True, tag="close_session"):
+    """End a session. An unknown session is rejected with ``unauthenticated``."""
+
+    session: str
+
+
+class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
+    """Create the operator's account. Only ``replace`` changes an existing one."""
+
+    password_hash: str
+    replace: bool = False
+
+
+class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
+    """Create an API token. ``token`` is its SHA-256, in hex."""
+
+    since = versions.V4_FULFILMENT
+    call = "create_token"
+
+    name: str
+    rights: tuple[str, ...]
+    days: int
+    token: str
+
+
+class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
+    """Revoke an API token."""
+
+    since = versions.V4_FULFILMENT
+    call = "remove_token"
+
+    name: str
+
+
+class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
+    """Set the staff rights of an account. Empty ``rights`` remove it from the staff.
+
+    :ivar created_at: The account's creation time. It prevents a later account with the
+        same name from inheriting the rights.
+    """
+
+    since = versions.V5_ITEM_DETAILS
+    call = "put_staff"
+    key_fields = ("user", "rights")
+
+    user: str
+    rights: tuple[str, ...]
+    created_at: int = 0

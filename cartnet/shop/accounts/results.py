@@ -1,0 +1,145 @@
+"""TODO."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class ShardAssigned(msgspec.Struct, frozen=True):
+    """The shard that a username is permanently assigned to."""
+
+    shard: str
+
+
+class AccountCreated(msgspec.Struct, frozen=True):
+    """The account was created, or the operator's password was replaced."""
+
+    user: str
+
+
+class AccountExists(msgspec.Struct, frozen=True):
+    """The username is taken. If key and password match, the caller created it.
+
+    :ivar same_key: Whether the account was created with this command's idempotency key.
+    """
+
+    user: str
+    password_hash: str
+    same_key: bool
+
+
+class SessionOpened(msgspec.Struct, frozen=True):
+    """The session was opened."""
+
+    user: str
+
+
+class SessionClosed(msgspec.Struct, frozen=True):
+    """The session was closed."""
+
+
+class AccountDetails(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An account's details, without its orders.
+
+    :ivar sessions: The number of open sessions.
+    """
+
+    user: str
+    created_at: int
+    sessions: int
+    email: str | None = None
+
+
+class AccountDeleted(msgspec.Struct, frozen=True):
+    """One step of an account's deletion was applied.
+
+    :ivar done: False if data remains and the command must be repeated.
+    """
+
+    done: bool
+
+
+class Token(msgspec.Struct, frozen=True):
+    """An API token's name, rights and lifetime, without the secret."""
+
+    name: str
+    rights: tuple[str, ...]
+    created_at: int
+    ends_at: int
+
+
+class Tokens(msgspec.Struct, frozen=True):
+    """All valid API tokens, sorted by name."""
+
+    tokens: tuple[Token, ...]
+
+
+class StaffMember(msgspec.Struct, frozen=True):
+    """An account that has staff rights."""
+
+    user: str
+    rights: tuple[str, ...]
+
+
+class Staff(msgspec.Struct, frozen=True):
+    """All staff members, sorted by name."""
+
+    staff: tuple[StaffMember, ...]
+
+
+class NewToken(msgspec.Struct):
+    """A new API token. The secret cannot be retrieved later."""
+
+    name: str
+    token: str
+    rights: tuple[str, ...]
+
+
+class Account(msgspec.Struct):
+    """The new account and the shard that holds it."""
+
+    user: str
+    shard: str
+
+
+class Session(msgspec.Struct):
+    """A session token for ``Authorization: Bearer``. Browsers use the cookie."""
+
+    session: str
+    user: str
+
+
+class Whoami(msgspec.Struct, omit_defaults=True):
+    """The user of the current session; ``user`` is null without a session. Customers
+    have a ``shard``, and the operator and API tokens have ``rights``.
+    """
+
+    user: str | None
+    shard: str | None = None
+    stale: bool = False
+    rights: tuple[str, ...] = ()
+
+
+class OwnAccount(AccountDetails, omit_defaults=True, frozen=True):
+    """An account's details, without its orders."""
+
+
+class GuestSession(Session):
+    """The session of a customer without an account."""
+
+
+class MyRights(msgspec.Struct):
+    """The caller's staff rights."""
+
+    rights: tuple[str, ...]
+
+
+class ResetLink(msgspec.Struct):
+    """A single-use password reset link.
+
+    :ivar url: Null if the shop's URL is not configured.
+    """
+
+    user: str
+    token: str
+    url: str | None

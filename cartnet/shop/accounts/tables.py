@@ -1,0 +1,113 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from cartnet.replication.objects.layout import Since, stored
+
+
+@stored("homes", "username")
+class ShardAssignmentRow(msgspec.Struct, frozen=True, gc=False):
+    """The shard that a username is assigned to."""
+
+    username: str
+    shard: str
+
+
+@stored("accounts", "username")
+class AccountRow(msgspec.Struct, frozen=True, gc=False):
+    """An account. A guest's account has a name that is not a valid login.
+
+    :ivar creation_key: The idempotency key of the call that created it, or null.
+    :ivar email: The user's email address, or null.
+    """
+
+    username: str
+    password_hash: str
+    creation_key: str | None
+    created_at: int
+    email: Annotated[str | None, Since(5)] = None
+
+
+@stored(
+    "look_alikes",
+    "skeleton",
+    indexes=("look_alike_of_user ON look_alikes (username)",),
+)
+class LookAlikeRow(msgspec.Struct, frozen=True, gc=False):
+    """A reservation that stops others from registering a look-alike of a username.
+
+    :ivar skeleton: The form shared by all usernames that look alike. An ASCII name is
+        its own skeleton.
+    """
+
+    skeleton: str
+    username: str
+
+
+@stored("resets", "token", indexes=("resets_of_user ON resets (username, ends_at)",))
+class ResetTokenRow(msgspec.Struct, frozen=True, gc=False):
+    """A single-use password reset token.
+
+    :ivar token: The token's SHA-256, in hex.
+    """
+
+    token: str
+    username: str
+    ends_at: int
+
+
+@stored(
+    "sessions",
+    "session",
+    indexes=(
+        "sessions_of_user ON sessions (username, opened_index)",
+        "sessions_by_end ON sessions (ends_at)",
+    ),
+    kept=True,
+)
+class SessionRow(msgspec.Struct, frozen=True, gc=False):
+    """A login session.
+
+    :ivar session: The SHA-256 of its token, in hex.
+    :ivar latest: The absolute expiry time, which activity cannot extend; 0 if that is
+        ``ends_at``.
+    """
+
+    session: str
+    username: str
+    opened_index: int
+    ends_at: int
+    latest: Annotated[int, Since(6)] = 0
+
+
+@stored("tokens", "session", unique=("name",), kept=True)
+class ApiTokenRow(msgspec.Struct, frozen=True, gc=False):
+    """An API token.
+
+    :ivar session: The token's SHA-256, in hex.
+    :ivar rights: The names of its rights, separated by spaces.
+    """
+
+    session: str
+    name: str
+    rights: str
+    created_at: int
+    ends_at: int
+
+
+@stored("staff", "username", kept=True)
+class StaffMemberRow(msgspec.Struct, frozen=True, gc=False):
+    """An account that has staff rights.
+
+    :ivar rights: The names of its rights, separated by spaces.
+    :ivar created_at: The account's creation time. It prevents a later account with the
+        same name from inheriting the rights.
+    """
+
+    username: str
+    rights: str
+    created_at: int

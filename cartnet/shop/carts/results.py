@@ -1,0 +1,60 @@
+"""TODO."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class CartLine(msgspec.Struct, frozen=True, gc=False):
+    item: str
+    quantity: int
+
+
+class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A cart as its shard returns it, without names, prices or total.
+
+    :ivar version: The number of changes to the items so far.
+    :ivar items: The lines, in the order in which they were added.
+    :ivar pending: The id of the pending order that has frozen the cart, or null.
+    :ivar checkout_takes: The newer arguments of ``checkout`` that are accepted now; see
+        :mod:`cartnet.shop.api.capabilities`.
+    """
+
+    version: int
+    items: tuple[CartLine, ...]
+    pending: str | None
+    checkout_takes: tuple[str, ...] = ()
+
+
+class CartFrozen(msgspec.Struct, frozen=True):
+    """A pending checkout has frozen the cart, so the command had no effect.
+
+    The idempotency key is not stored. The caller waits until ``order`` is decided, and
+    proposes the command again.
+    """
+
+    order: str
+
+
+class PricedLine(msgspec.Struct):
+    """A cart line. Name and price are null if the item has left the catalogue."""
+
+    item: str
+    name: str | None
+    quantity: int
+    price: int | None
+
+
+class PricedCart(msgspec.Struct, omit_defaults=True):
+    """A cart with current prices. Lines without a price are not part of the total.
+
+    :ivar shipping: The shipping cost included in ``total``, if the shop configures one.
+    """
+
+    version: int
+    items: list[PricedLine]
+    total: int
+    pending: str | None
+    stale: bool = False
+    checkout_takes: tuple[str, ...] = ()
+    shipping: int | None = None

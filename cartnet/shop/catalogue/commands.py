@@ -1,0 +1,158 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.commands import StaffCommand
+
+ITEM_DETAIL_FIELDS: Final = (
+    "description",
+    "category",
+    "picture",
+    "hidden",
+    "tax",
+    "group",
+    "option",
+)
+"""The optional fields of an item, which format version 5 added."""
+
+
+class PutItem(StaffCommand, frozen=True, tag="put_item"):
+    """Create an item, or set the name, price and stock of an existing one.
+
+    An optional field that is null keeps its value, and an empty string clears it.
+    """
+
+    call = "put_item"
+    key_fields = ("item", "name", "price", "stock")
+    optional_key_fields = ITEM_DETAIL_FIELDS
+
+    item: str
+    name: str
+    price: int
+    stock: int
+    description: str | None = None
+    category: str | None = None
+    picture: str | None = None
+    hidden: bool | None = None
+    tax: str | None = None
+    group: str | None = None
+    option: str | None = None
+    by: str | None = None
+
+
+class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
+    """Change the given fields of an existing item. Null fields keep their value."""
+
+    since = 3
+    call = "change_item"
+    key_fields = ("item", "name", "price", "stock")
+    optional_key_fields = ITEM_DETAIL_FIELDS
+
+    item: str
+    name: str | None
+    price: int | None
+    stock: int | None
+    description: str | None = None
+    category: str | None = None
+    picture: str | None = None
+    hidden: bool | None = None
+    tax: str | None = None
+    group: str | None = None
+    option: str | None = None
+    by: str | None = None
+
+
+class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
+    """Remove an item from the catalogue and write off its stock."""
+
+    call = "remove_item"
+    key_fields = ("item",)
+
+    item: str
+    by: str | None = None
+
+
+class StagedItem(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
+):
+    """One item of a catalogue import. Null fields keep their value, or stay empty."""
+
+    item: str
+    name: str | None = None
+    price: int | None = None
+    stock: int | None = None
+    description: str | None = None
+    category: str | None = None
+    picture: str | None = None
+    hidden: bool | None = None
+    tax: str | None = None
+    group: str | None = None
+    option: str | None = None
+
+
+class StageItems(StaffCommand, frozen=True, tag="stage_items"):
+    """Store one part of a catalogue import, replacing an earlier copy of it."""
+
+    since = versions.V5_ITEM_DETAILS
+    call = "stage_items"
+
+    batch: str
+    part: int
+    items: tuple[StagedItem, ...]
+    by: str | None = None
+
+
+class ImportItems(StaffCommand, frozen=True, tag="import_items"):
+    """Apply all staged parts of a catalogue import atomically.
+
+    :ivar parts: The number of parts.
+    :ivar replace: Whether to remove the items that are not in the import.
+    :ivar check: Whether this is a dry run, which only reports the result.
+    """
+
+    since = versions.V5_ITEM_DETAILS
+    call = "import_items"
+    key_fields = ("batch", "parts", "replace", "check")
+
+    batch: str
+    parts: int
+    replace: bool = False
+    check: bool = False
+    by: str | None = None
+
+
+class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
+    """Add ``quantity_change`` to an item's stock (the call ``update_inventory``).
+
+    :ivar quantity_change: May be negative. The command is rejected with ``conflict`` if
+        the stock would fall below zero, and with ``too_large`` if it would exceed
+        ``STOCK_MAX``.
+    """
+
+    call = "update_inventory"
+    key_fields = ("item", "quantity_change")
+
+    item: str
+    quantity_change: int
+    by: str | None = None
+
+
+class SetStock(Command, frozen=True, tag="set_stock"):
+    """Set an item's stock (the admin command ``stock ITEM QUANTITY``)."""
+
+    item: str
+    stock: int
+
+
+class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
+    """Restore the sample items of a new inventory, and remove all others."""
+
+    call = "reset_inventory"
+
+    by: str | None = None

@@ -1,0 +1,177 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import Any
+
+import msgspec
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.commands import KeyedCommand
+
+
+class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
+    """Copy the cart's lines into a pending order, and freeze the cart.
+
+    :ivar expected_total: The total that the customer agreed to. The checkout fails if
+        the actual total differs.
+    :ivar cart_version: The version of the cart that the customer saw. The checkout
+        fails if the cart has changed. It is not stored with the idempotency key,
+        because a client that retries may no longer know it.
+    :ivar contact: The recipient's contact details, as JSON. Only a hash of them is
+        stored with the idempotency key.
+    :ivar found_by: The contact details, normalised for searching. The leader computes
+        this, because Unicode normalisation differs between Python versions.
+    :ivar access_key: The random secret in the order's private link; since version 7,
+        like ``currency`` and ``decimals``.
+    """
+
+    call = "checkout"
+    key_fields = ("expected_total",)
+
+    expected_total: int | None
+    cart_version: int | None = None
+    contact: str | None = None
+    found_by: str | None = None
+    access_key: str | None = None
+    currency: str | None = None
+    decimals: int | None = None
+
+    @override
+    def key_arguments(self) -> list[Any]:
+        if self.contact is None:
+            return super().key_arguments()
+        return [*super().key_arguments(), sha256(self.contact.encode()).hexdigest()]
+
+
+class AllocatedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An order line with the item's name and price at the time of allocation."""
+
+    item: str
+    name: str
+    quantity: int
+    price: int
+
+
+class Shortage(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An order line with too little stock. An unknown item has a ``stock`` of 0."""
+
+    item: str
+    wanted: int
+    stock: int
+
+
+class Allocated(
+    msgspec.Struct,
+    frozen=True,
+    forbid_unknown_fields=True,
+    omit_defaults=True,
+    tag="taken",
+):
+    """The inventory's decision that stock was allocated for all lines of an order.
+
+    :ivar taken_at: The time of the allocation, in Unix seconds.
+    :ivar number: The order number shown to customers and staff.
+    :ivar shipping: The shipping cost, which is included in ``total``.
+    :ivar tax: The amount of tax included in ``total``.
+    """
+
+    lines: tuple[AllocatedLine, ...]
+    total: int
+    taken_at: int
+    number: int | None = None
+    shipping: int | None = None
+    tax: int | None = None
+
+
+class OutOfStock(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="out_of_stock"
+):
+    """The inventory's decision to allocate nothing, because some lines lack stock."""
+
+    shortages: tuple[Shortage, ...]
+
+
+class PriceChanged(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="price_changed"
+):
+    """The inventory's decision to allocate nothing, because the total has changed."""
+
+    total: int
+    lines: tuple[AllocatedLine, ...]
+
+
+class AlreadyFinished(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapsed"
+):
+    """The inventory's reply to a late request for an order that is already finished."""
+
+
+Decision = Allocated | OutOfStock | PriceChanged | AlreadyFinished
+
+
+class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
+    """Apply the inventory's decision to a pending order.
+
+    Either the order is placed and the cart emptied, or the order is dropped and the
+    cart unfrozen. The command does nothing if the order is no longer pending.
+
+    :ivar payment_seconds: The time for which stock is held for an unpaid order; 0 if
+        the order is placed without waiting for payment.
+    """
+
+    order: str
+    decision: Decision
+    payment_seconds: int = 0
+
+
+class FinishRestock(Command, frozen=True, tag="finish_return"):
+    """Record that the inventory has restocked the lines of a cancelled order."""
+
+    since = versions.V4_FULFILMENT
+
+    order: str
+
+
+class RequestedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An item and the quantity that an order needs."""
+
+    item: str
+    quantity: int
+
+
+class AllocateStock(Command, frozen=True, tag="take"):
+    """Decide a checkout: allocate stock for all of its lines, or for none.
+
+    :ivar group_id: The shard's random id. Together with ``index`` it forms the order
+        id.
+    :ivar index: The log index of the shard's ``begin_checkout``.
+    :ivar finished: All orders of this shard up to this log index are finished, so the
+        inventory can forget its rejections of them.
+    :ivar numbered: Whether to assign an order number. Older shards cannot decode one.
+    :ivar shipping: The shipping cost, or null.
+    :ivar shipping_free_from: The subtotal from which shipping is free, or null.
+    :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.
+    """
+
+    group_id: str
+    index: int
+    lines: tuple[RequestedLine, ...]
+    expected_total: int | None
+    finished: int
+    numbered: bool = False
+    shipping: int | None = None
+    shipping_free_from: int | None = None
+    tax: int | None = None
+
+
+class Restock(Command, frozen=True, tag="take_back"):
+    """Put an order's lines back into stock. Repeating the command has no effect."""
+
+    since = versions.V4_FULFILMENT
+
+    group_id: str
+    index: int

@@ -1,0 +1,75 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from cartnet.replication.objects.layout import Since, stored
+
+
+class AllocationLineRow(msgspec.Struct, frozen=True, gc=False):
+    """One line of an allocation, with the item's name and price at that time."""
+
+    position: int
+    item: str
+    name: str
+    quantity: int
+    price: int
+
+
+@stored(
+    "takings", "group_id", "order_index", lines="taking_lines", ordered_by="position"
+)
+class AllocationRow(msgspec.Struct, frozen=True, gc=False):
+    """The stock allocated to one order. These rows are never deleted.
+
+    ``number``, ``shipping`` and ``tax`` have the same values as in the order.
+    """
+
+    group_id: str
+    order_index: int
+    total: int
+    taken_at: int
+    number: Annotated[int | None, Since(4)] = None
+    shipping: Annotated[int | None, Since(4)] = None
+    tax: Annotated[int | None, Since(4)] = None
+    lines: tuple[AllocationLineRow, ...] = ()
+
+
+@stored("returns", "group_id", "order_index")
+class RestockRow(msgspec.Struct, frozen=True, gc=False):
+    """A record that an allocation was restocked, which prevents a second restock."""
+
+    group_id: str
+    order_index: int
+    returned_at: int
+
+
+@stored("refused_takes", "group_id", "order_index")
+class RejectedAllocationRow(msgspec.Struct, frozen=True, gc=False):
+    """A rejected allocation. It is kept until the shard reports the order as finished.
+
+    :ivar decision: The inventory's decision, as JSON.
+    """
+
+    group_id: str
+    order_index: int
+    decision: str
+
+
+@stored("finished_orders", "group_id", kept=True)
+class ShardProgressRow(msgspec.Struct, frozen=True, gc=False):
+    """The progress that one shard has reported to the inventory.
+
+    :ivar finished_index: All of the shard's orders up to this log index are finished.
+    :ivar events: The number of the shard's events that have an offset in the order
+        feed.
+    :ivar shard: The shard's name, once it has reported events at version 7.
+    """
+
+    group_id: str
+    finished_index: int
+    events: Annotated[int, Since(4)] = 0
+    shard: Annotated[str | None, Since(7)] = None

@@ -1,0 +1,124 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
+from cartnet.shop.accounts.commands import (
+    AssignShard,
+    ChangeAccount,
+    CloseSession,
+    CreateAccount,
+    CreateGuest,
+    CreateResetToken,
+    CreateToken,
+    DeleteAccount,
+    EndSessions,
+    ExtendSession,
+    OpenSession,
+    PutStaff,
+    RemoveToken,
+    RevokeResets,
+    SetOperatorPassword,
+    SetPassword,
+)
+from cartnet.shop.carts.commands import (
+    AddToCart,
+    MergeCart,
+    RemoveFromCart,
+    SetQuantity,
+)
+from cartnet.shop.catalogue.commands import (
+    ChangeItem,
+    ChangeStock,
+    ImportItems,
+    PutItem,
+    RemoveItem,
+    ResetInventory,
+    SetStock,
+    StageItems,
+)
+from cartnet.shop.checkout.commands import (
+    AllocateStock,
+    BeginCheckout,
+    FinishCheckout,
+    FinishRestock,
+    Restock,
+)
+from cartnet.shop.notifications.commands import (
+    PruneSubscribers,
+    RecordMailFailure,
+    RemoveMailFailure,
+    RetryMail,
+    UpdateSubscriber,
+)
+from cartnet.shop.orders.commands import (
+    AssignOffsets,
+    CancelOrder,
+    ConfirmPayment,
+    ConfirmRefund,
+    ExpireOrder,
+    MarkOrder,
+)
+from cartnet.shop.pricing.commands import RecordCurrency
+
+DirectoryCommand = InitGroup | RecordClockSkew | AssignShard
+
+ShardCommand = (
+    InitGroup
+    | RecordClockSkew
+    | RecordCurrency
+    | CreateAccount
+    | CreateGuest
+    | SetPassword
+    | CreateResetToken
+    | RevokeResets
+    | ChangeAccount
+    | EndSessions
+    | DeleteAccount
+    | OpenSession
+    | ExtendSession
+    | CloseSession
+    | AddToCart
+    | SetQuantity
+    | RemoveFromCart
+    | MergeCart
+    | BeginCheckout
+    | FinishCheckout
+    | MarkOrder
+    | CancelOrder
+    | ConfirmPayment
+    | ConfirmRefund
+    | ExpireOrder
+    | FinishRestock
+)
+
+InventoryCommand = (
+    InitGroup
+    | RecordClockSkew
+    | RecordCurrency
+    | OpenSession
+    | SetPassword
+    | EndSessions
+    | ExtendSession
+    | CloseSession
+    | SetOperatorPassword
+    | PutItem
+    | ChangeItem
+    | RemoveItem
+    | ChangeStock
+    | SetStock
+    | ResetInventory
+    | AllocateStock
+    | Restock
+    | AssignOffsets
+    | UpdateSubscriber
+    | PruneSubscribers
+    | RecordMailFailure
+    | RemoveMailFailure
+    | RetryMail
+    | CreateToken
+    | RemoveToken
+    | StageItems
+    | ImportItems
+    | PutStaff
+)

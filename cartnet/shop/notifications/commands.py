@@ -1,0 +1,65 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+
+
+class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
+    """Record a subscriber's progress. A new subscriber starts at the end of the feed.
+
+    The fields are those of :class:`SubscriberRow`.
+    """
+
+    since = versions.V4_FULFILMENT
+
+    name: str
+    place: int = 0
+    failing_since: int | None = None
+    why: str | None = None
+    stopped: int = 0
+
+
+class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
+    """Delete all subscribers except ``names``, along with their progress."""
+
+    since = versions.V4_FULFILMENT
+
+    names: tuple[str, ...]
+
+
+class RecordMailFailure(Command, frozen=True, tag="note_mail"):
+    """Record that a mail was deferred or has failed.
+
+    The fields are those of :class:`UndeliveredMailRow`.
+    """
+
+    since = versions.V7
+
+    name: str
+    place: int
+    order_id: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    due_at: int
+    failed: int
+
+
+class RemoveMailFailure(Command, frozen=True, tag="forget_mail"):
+    """Remove the record of a mail that was delivered after all, or failed long ago."""
+
+    since = versions.V7
+
+    name: str
+    place: int
+
+
+class RetryMail(Command, frozen=True, tag="retry_mail"):
+    """Try the undelivered mails of one order again, or those of all orders."""
+
+    since = versions.V7
+
+    order: str | None = None

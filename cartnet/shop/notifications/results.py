@@ -1,0 +1,59 @@
+"""TODO."""
+
+from __future__ import annotations
+
+import msgspec
+
+
+class ReceiverState(msgspec.Struct):
+    """The delivery status of a subscriber to the order feed: a webhook or a mail queue.
+
+    :ivar waiting: The number of events that it has not received yet.
+    :ivar failing_since: The time of the first attempt at the next event, or else at the
+        oldest deferred mail; null if nothing is failing.
+    :ivar why: The error of the last attempt.
+    :ivar stopped: Whether delivery is suspended until ``resume_receiver`` is called.
+    :ivar blocked: Whether it currently accepts nothing, so that all events wait.
+    :ivar deferred: The number of its mails that will be retried.
+    :ivar failed: The number of its mails that have failed in the last 30 days.
+    """
+
+    name: str
+    waiting: int
+    failing_since: int | None
+    why: str | None
+    stopped: bool
+    blocked: bool = False
+    deferred: int = 0
+    failed: int = 0
+
+
+class Receivers(msgspec.Struct):
+    """All subscribers to the order feed."""
+
+    receivers: tuple[ReceiverState, ...]
+
+
+class UndeliveredMail(msgspec.Struct):
+    """A mail about an order that the mail server has not accepted.
+
+    :ivar receiver: ``mail to customers`` or ``mail to the owner``.
+    :ivar number: The order number.
+    :ivar event: The kind of event, such as ``placed`` or ``shipped``.
+    :ivar why: The outcome of the last attempt.
+    :ivar retry_at: The time of the next attempt; null if the mail has failed.
+    """
+
+    receiver: str
+    order: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    retry_at: int | None
+
+
+class UndeliveredMails(msgspec.Struct):
+    """The newest 100 undelivered mails, newest first."""
+
+    mails: tuple[UndeliveredMail, ...]

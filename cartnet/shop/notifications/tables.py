@@ -1,0 +1,60 @@
+"""TODO."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored("receivers", "name", kept=True)
+class SubscriberRow(msgspec.Struct, frozen=True, gc=False):
+    """The progress of a subscriber to the order feed: a webhook or a mail queue.
+
+    :ivar place: The offset of the last event that it has received.
+    :ivar failing_since: The time of the first failed attempt at the next event, or
+        null.
+    :ivar why: The error of the last attempt, or null.
+    :ivar stopped: 1 if delivery was suspended after failing for too long.
+    """
+
+    name: str
+    place: int
+    failing_since: int | None = None
+    why: str | None = None
+    stopped: int = 0
+
+
+@stored(
+    "undelivered_mails",
+    "name",
+    "place",
+    indexes=(
+        "undelivered_mails_due ON undelivered_mails (name, due_at)",
+        "undelivered_mails_of_order ON undelivered_mails (order_id)",
+    ),
+)
+class UndeliveredMailRow(msgspec.Struct, frozen=True, gc=False):
+    """A mail about an order that the mail server has not accepted (since version 7).
+
+    It holds no address and no text, because deleting an account does not reach the
+    inventory. Each attempt builds the mail again from the event in the feed.
+
+    :ivar name: The name of its subscriber.
+    :ivar place: The feed offset of its event.
+    :ivar number: The order number, or null.
+    :ivar event: The kind of event, such as ``placed`` or ``shipped``.
+    :ivar why: The outcome of the last attempt.
+    :ivar due_at: The time of the next attempt or, if it has failed, of its deletion.
+    :ivar failed: 1 if it is only retried when staff request that.
+    """
+
+    name: str
+    place: int
+    order_id: str
+    number: int | None
+    event: str
+    first_tried_at: int
+    why: str
+    due_at: int
+    failed: int

@@ -1,0 +1,103 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from typing_extensions import override
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.commands import KeyedCommand
+
+
+class CommandWithNotes(KeyedCommand, frozen=True):
+    """A change to an order that can carry an ``internal_note`` (since version 7).
+
+    The customer sees ``note``. Only staff see ``internal_note``.
+    """
+
+    @override
+    def key_arguments(self) -> list[Any]:
+        # Keys from before version 7 were stored without this argument.
+        internal_note = getattr(self, "internal_note", None)
+        arguments = super().key_arguments()
+        return arguments if internal_note is None else [*arguments, internal_note]
+
+
+class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
+    """Set an order's delivery status. A null ``tracking`` keeps the current number."""
+
+    since = versions.V4_FULFILMENT
+    call = "mark_order"
+    key_fields = ("order", "delivery", "tracking", "note")
+
+    order: str
+    delivery: str
+    tracking: str | None = None
+    note: str | None = None
+    by: str | None = None
+    internal_note: str | None = None
+
+
+class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
+    """Cancel an order. If it was shipped, it is marked as returned.
+
+    :ivar restock: Whether its lines go back into stock.
+    """
+
+    since = versions.V4_FULFILMENT
+    call = "cancel_order"
+
+    order: str
+    restock: bool = True
+    reason: str | None = None
+    by: str | None = None
+
+
+class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
+    """Record a payment. It places an unpaid order; for a cancelled one, a refund is
+    due.
+    """
+
+    since = versions.V4_FULFILMENT
+    call = "confirm_payment"
+
+    order: str
+    amount: int
+    reference: str
+    by: str | None = None
+
+
+class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
+    """Record that the payment for a cancelled order has been refunded."""
+
+    since = versions.V4_FULFILMENT
+    call = "confirm_refund"
+    key_fields = ("order", "note")
+
+    order: str
+    note: str | None = None
+    by: str | None = None
+    internal_note: str | None = None
+
+
+class ExpireOrder(Command, frozen=True, tag="expire_order"):
+    """Cancel an unpaid order if its payment deadline has passed."""
+
+    since = versions.V4_FULFILMENT
+
+    order: str
+
+
+class AssignOffsets(Command, frozen=True, tag="place_events"):
+    """Assign offsets in the order feed to a shard's events, up to number ``events``.
+
+    :ivar shard: The shard's name; since version 7.
+    """
+
+    since = versions.V4_FULFILMENT
+
+    group_id: str
+    events: int
+    shard: str | None = None

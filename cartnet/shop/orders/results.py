@@ -1,0 +1,164 @@
+"""TODO."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.base.currencies import Currency
+
+
+class ShownLine(msgspec.Struct, frozen=True):
+    """A line of an order. Name and price are null until stock has been allocated."""
+
+    item: str
+    name: str | None
+    quantity: int
+    price: int | None
+
+
+class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The contact details of an order's recipient, as the customer entered them."""
+
+    name: str | None = None
+    email: str | None = None
+    address: str | None = None
+    phone: str | None = None
+    note: str | None = None
+
+
+class Change(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An entry in an order's history.
+
+    :ivar what: The new status or delivery status, ``paid``, ``refunded``, or
+        ``settled`` for the payment of an order that was already placed.
+    :ivar by: The user who made the change; null if the order expired.
+    :ivar note: Text that the customer sees.
+    :ivar internal_note: Text that only staff see.
+    """
+
+    at: int
+    by: str | None
+    what: str
+    note: str | None
+    internal_note: str | None = None
+
+
+class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The payment received for an order.
+
+    :ivar refund: For a cancelled order, ``due`` until the payment is refunded, then
+        ``done``.
+    """
+
+    reference: str
+    amount: int
+    refund: str | None = None
+
+
+class Order(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An order. While it is ``pending``, ``total`` and ``placed_at`` are null.
+
+    :ivar cart_version: The version of the ordered cart, if the checkout specified it.
+    :ivar number: The order number shown to customers and staff. Orders from before
+        release 0.3.0 have none.
+    :ivar delivery: ``open``, ``packed``, ``shipped`` or ``returned``.
+    :ivar pay_by: For an ``unpaid`` order, the time at which its stock is released.
+    :ivar shipping: The shipping cost, which is included in ``total``.
+    :ivar tax: The amount of tax included in ``total``.
+    :ivar currency: The ISO 4217 code of its amounts, if the shop had one.
+    :ivar decimals: The number of decimals of its amounts. It is null while the shop is
+        being upgraded to release 0.6.0; the shop's currency and decimals apply then.
+    :ivar access_key: The secret in its private link, for ``view_order``. Only the
+        customer receives it.
+    """
+
+    id: str
+    status: str
+    lines: tuple[ShownLine, ...]
+    total: int | None
+    placed_at: int | None
+    cart_version: int | None = None
+    number: int | None = None
+    user: str | None = None
+    contact: Contact | None = None
+    delivery: str | None = None
+    changes: tuple[Change, ...] | None = None
+    tracking: str | None = None
+    shipping: int | None = None
+    tax: int | None = None
+    pay_by: int | None = None
+    payment: Paid | None = None
+    currency: str | None = None
+    decimals: int | None = None
+    access_key: str | None = None
+
+    def currency_or(self, default: Currency) -> Currency:
+        """Return the order's currency, or ``default`` if it has none recorded."""
+        if self.decimals is None:
+            return default
+        return Currency(self.currency, self.decimals)
+
+
+class Orders(msgspec.Struct, frozen=True):
+    """A page of orders, newest first.
+
+    :ivar next: The value of ``before`` for the next page, or null on the last page.
+    """
+
+    orders: tuple[Order, ...]
+    next: str | None
+
+
+class OrderEvent(msgspec.Struct, frozen=True):
+    """An event in the order feed, with the order as it was just after the event.
+
+    :ivar cursor: The event's position in the feed. Pass it as ``after`` to resume
+        without missing an event.
+    """
+
+    cursor: str
+    order: Order
+
+
+class OrderEvents(msgspec.Struct, frozen=True):
+    """A page of the order feed, oldest event first."""
+
+    events: tuple[OrderEvent, ...]
+
+
+class OffsetRange(msgspec.Struct, frozen=True):
+    """A run of consecutive feed offsets that belong to one shard.
+
+    The offsets after ``place`` hold the shard's events ``after + 1`` to ``through``.
+
+    :ivar group_id: The shard's random id.
+    """
+
+    group_id: str
+    place: int
+    after: int
+    through: int
+
+
+class OffsetRanges(msgspec.Struct, frozen=True):
+    """The next offsets of the order feed, grouped into ranges by shard.
+
+    :ivar feed: The feed's id, which is the prefix of its cursors.
+    """
+
+    feed: str
+    parts: tuple[OffsetRange, ...]
+
+
+class PlacedOrder(Order, omit_defaults=True, frozen=True):
+    """An order, with the names and prices from the time of its checkout."""
+
+    stale: bool = False
+
+
+class OrdersPage(Orders, omit_defaults=True, frozen=True):
+    """A page of orders, newest first. Pass ``next`` as ``before`` to get the next page;
+    it is null on the last page.
+    """
+
+    stale: bool = False

@@ -1,0 +1,170 @@
+"""TODO."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from cartnet.replication.objects.layout import Since, stored
+
+
+class OrderLineRow(msgspec.Struct, frozen=True, gc=False):
+    """One line of an order. Name and price are null until stock has been allocated."""
+
+    position: int
+    item: str
+    quantity: int
+    name: str | None = None
+    price: int | None = None
+
+
+@stored(
+    "orders",
+    "log_index",
+    lines="order_lines",
+    ordered_by="position",
+    indexes=(
+        "orders_of_user ON orders (username, log_index)",
+        "orders_pending ON orders (log_index) WHERE placed_at IS NULL",
+        "orders_by_time ON orders (placed_at)",
+        "orders_to_pack ON orders (placed_at)"
+        " WHERE delivery IS NULL AND status IS NULL",
+    ),
+    kept=lambda order: order is not None and order.placed_at is None,
+)
+class OrderRow(msgspec.Struct, frozen=True, gc=False):
+    """An order. It is pending while ``placed_at`` is null.
+
+    :ivar log_index: The log index of its ``begin_checkout``.
+    :ivar order_id: The group's id and ``log_index``, joined by a hyphen.
+    :ivar key: The idempotency key of its checkout, or null.
+    :ivar cart_version: The version of the ordered cart, if the checkout specified it.
+    :ivar number: The order number, which the inventory assigns.
+    :ivar shipping: The shipping cost included in ``total``; null if none is configured.
+    :ivar tax: The amount of tax included in ``total``; null if no rate is configured.
+    :ivar contact: The recipient's contact details as JSON, or null.
+    :ivar found_by: The contact details, normalised for searching.
+    :ivar status: ``unpaid`` or ``cancelled``; null for a pending or placed order.
+    :ivar delivery: ``packed``, ``shipped`` or ``returned``; null means ``open``.
+    :ivar changes: The number of events after the one that placed it.
+    :ivar access_key: The secret in its private link. It is not hashed, because later
+        mails contain the link.
+    :ivar decimals: The number of decimals of its amounts; null before version 7.
+    """
+
+    log_index: int
+    order_id: str
+    username: str
+    key: str | None = None
+    expected_total: int | None = None
+    total: int | None = None
+    placed_at: int | None = None
+    cart_version: Annotated[int | None, Since(3)] = None
+    number: Annotated[int | None, Since(4)] = None
+    shipping: Annotated[int | None, Since(4)] = None
+    tax: Annotated[int | None, Since(4)] = None
+    contact: Annotated[str | None, Since(4)] = None
+    found_by: Annotated[str | None, Since(4)] = None
+    status: Annotated[str | None, Since(4)] = None
+    delivery: Annotated[str | None, Since(4)] = None
+    tracking: Annotated[str | None, Since(4)] = None
+    changes: Annotated[int, Since(4)] = 0
+    access_key: Annotated[str | None, Since(7)] = None
+    currency: Annotated[str | None, Since(7)] = None
+    decimals: Annotated[int | None, Since(7)] = None
+    lines: tuple[OrderLineRow, ...] = ()
+
+
+@stored("last_order", "id", always=True, kept=True)
+class ShardCountersRow(msgspec.Struct, frozen=True, gc=False):
+    """A shard's order counters.
+
+    :ivar log_index: The log index of the latest checkout, even if that was rejected.
+    :ivar events: The number of order events so far.
+    """
+
+    id: int = 1
+    log_index: int = 0
+    events: Annotated[int, Since(4)] = 0
+
+
+@stored(
+    "order_events",
+    "number",
+    indexes=("events_of_order ON order_events (order_index, number)",),
+)
+class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
+    """An immutable record of a change to an order, with the order's state after it.
+
+    :ivar number: The event's sequence number in its shard. PostgreSQL leaves gaps.
+    :ivar by: The user who made the change; null for the checkout and for an expiry.
+    """
+
+    number: int
+    order_index: int
+    at: int
+    what: str
+    by: str | None
+    note: str | None
+    status: str | None
+    delivery: str | None
+    tracking: str | None
+    internal_note: Annotated[str | None, Since(7)] = None
+
+
+@stored("holds", "log_index", kept=lambda hold: hold is not None)
+class HoldRow(msgspec.Struct, frozen=True, gc=False):
+    """A hold on the stock of an unpaid or cancelled order, which may be restocked.
+
+    :ivar ends_at: For an unpaid order, the payment deadline in log time. For a
+        cancelled order it is 0, and the row remains until the inventory has restocked
+        the lines.
+    """
+
+    log_index: int
+    ends_at: int
+
+
+@stored(
+    "payments",
+    "log_index",
+    indexes=("payments_due ON payments (log_index) WHERE due = 1",),
+)
+class PaymentRow(msgspec.Struct, frozen=True, gc=False):
+    """The payment received for an order.
+
+    :ivar reference: The payment provider's reference.
+    :ivar event: The number of the order event that recorded the payment.
+    :ivar due: 1 while a refund is due.
+    """
+
+    log_index: int
+    reference: str
+    amount: int
+    event: int
+    due: int = 0
+
+
+@stored("order_counts", "id", kept=True)
+class InventoryCountersRow(msgspec.Struct, frozen=True, gc=False):
+    """The inventory's counters: the last order number and the last feed offset."""
+
+    id: int = 1
+    numbers: int = 0
+    places: int = 0
+
+
+@stored("places", "place")
+class FeedOffsetsRow(msgspec.Struct, frozen=True, gc=False):
+    """A run of consecutive feed offsets, assigned to consecutive events of one shard.
+
+    :ivar place: The last offset of the run.
+    :ivar event: The number of the event at that offset.
+    :ivar count: The length of the run.
+    """
+
+    place: int
+    group_id: str
+    event: int
+    count: int
