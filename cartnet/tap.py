@@ -11,14 +11,13 @@ import re
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, NoReturn
+from typing import TYPE_CHECKING, Final, NoReturn
 
 from twisted.application.service import IService, MultiService
 from twisted.python import usage
 from typing_extensions import override
 
 from cartnet import __version__
-from cartnet.base.limits import GC_THRESHOLD_OBJECTS
 from cartnet.base.logs.terminal import (
     escape_unencodable_output,
     exit_with_error,
@@ -32,6 +31,11 @@ from cartnet.replication.rpc.resolver import find_local_hosts
 
 if TYPE_CHECKING:
     from cartnet.config.placement import ProcessPlan
+
+GC_THRESHOLD_OBJECTS: Final = 20_000
+"""The garbage collector's threshold: the net number of allocations that triggers a
+collection.
+"""
 
 
 class Options(usage.Options):

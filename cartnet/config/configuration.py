@@ -13,12 +13,9 @@ from pathlib import Path
 from typing import Final, Literal, cast
 
 from cartnet.base.limits import (
-    CONFIGURATION_BYTES_MAX,
-    LOG_KEPT_MAX,
     PASSWORD_CHARACTERS_MAX,
     PASSWORD_CHARACTERS_MIN,
     TICK_SECONDS,
-    TIMING_SECONDS_MAX,
 )
 from cartnet.base.resources import resource
 from cartnet.config.bind_addresses import Binding, parse_binding
@@ -47,6 +44,16 @@ from cartnet.replication.cluster.topology import (
     Topology,
     group_of_addresses,
 )
+
+CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
+"""The largest configuration file."""
+
+TIMING_SECONDS_MAX: Final = 3600.0
+"""The longest duration in ``[timing]``."""
+
+LOG_KEPT_MAX: Final = 100_000_000
+"""The largest value of ``[timing] log_kept``."""
+
 
 FILE_NAME: Final = "cartnet.ini"
 _TLS_KEYS: Final = ("tls_certificate", "tls_key", "tls_authority")

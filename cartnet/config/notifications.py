@@ -8,13 +8,16 @@ import re
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, Literal, cast
 
-from cartnet.base.limits import WEBHOOK_SECRET_BYTES_MIN
 from cartnet.replication.cluster.address import is_loopback
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.config.sections import Section
+
+WEBHOOK_SECRET_BYTES_MIN: Final = 24
+"""The shortest webhook signing secret, after Base64 decoding."""
+
 
 PREFIX: Final = "webhook:"
 CUSTOMERS: Final = "mail to customers"

@@ -11,11 +11,14 @@ from typing import Final, NoReturn
 
 from typing_extensions import override
 
-from cartnet.base.limits import CONFIGURATION_ERROR_CHARACTERS_MAX
 from cartnet.config.ini_text import first_unprintable, likely_mistake, with_line_feeds
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import VACANT
+
+CONFIGURATION_ERROR_CHARACTERS_MAX: Final = 1_000
+"""A configuration error that is longer than this has its middle elided."""
+
 
 KEYS: Final[dict[str, tuple[str, ...]]] = {
     "cluster": (

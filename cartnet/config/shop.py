@@ -8,19 +8,24 @@ from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import decimals_before_v7, iso_decimals
-from cartnet.base.limits import (
-    CALLS_PER_MINUTE_MAX,
-    INTEGER_MAX,
-    PAYMENT_MINUTES_DEFAULT,
-    PAYMENT_MINUTES_MAX,
-    QUANTITY_MAX,
-    SESSION_SECONDS_MAX,
-    TAX_MAX,
-)
+from cartnet.base.limits import INTEGER_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
 from cartnet.config.sections import is_url
 
 if TYPE_CHECKING:
     from cartnet.config.sections import Section
+
+PAYMENT_MINUTES_DEFAULT: Final = 30
+"""The default time allowed for paying an order."""
+
+PAYMENT_MINUTES_MAX: Final = 366 * 24 * 60
+"""The longest configurable time for paying an order."""
+
+TAX_MAX: Final = 99
+"""The largest whole part of a tax rate, in per cent."""
+
+CALLS_PER_MINUTE_MAX: Final = 6_000
+"""The highest rate limit that can be configured for a client address or an account."""
+
 
 CHECKOUT_FIELDS: Final = ("name", "email", "address", "phone", "note")
 """The customer details that ``ask`` can request at checkout."""

@@ -9,7 +9,7 @@ from psycopg import Error
 from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.task import deferLater
 
-from cartnet.base.limits import DATABASE_NOTIFY_SECONDS, DATABASE_RETRY_SECONDS
+from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.postgres.connection import DatabaseLost
 
 if TYPE_CHECKING:
@@ -20,6 +20,10 @@ if TYPE_CHECKING:
 
     from cartnet.postgres.connection import DatabaseConnection
     from cartnet.postgres.pool import ConnectionPool
+
+DATABASE_NOTIFY_SECONDS: Final = 0.02
+"""Change notifications to other processes are batched for this long."""
+
 
 _LISTEN: Final = (b"LISTEN cartnet", ())
 _NOTIFY: Final = b"SELECT pg_notify('cartnet', $1)"

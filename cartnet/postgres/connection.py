@@ -18,12 +18,16 @@ from twisted.internet.interfaces import IReadWriteDescriptor
 from twisted.python.failure import Failure
 from zope.interface import implementer
 
-from cartnet.base.limits import DATABASE_STATEMENTS_PREPARED_MAX
-
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
     import psycopg
+
+DATABASE_STATEMENTS_PREPARED_MAX: Final = 200
+"""The most prepared statements per PostgreSQL connection. Each batch size of a write is
+a separate statement.
+"""
+
 
 Statement = tuple[bytes, tuple[Any, ...]]
 """SQL and its parameters, which are integers, strings, None or lists of these."""

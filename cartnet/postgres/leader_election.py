@@ -9,7 +9,7 @@ from twisted.internet.defer import CancelledError, Deferred
 from twisted.internet.defer import TimeoutError as NoAnswer
 from twisted.internet.task import deferLater
 
-from cartnet.base.limits import DATABASE_LEADER_SECONDS, DATABASE_SILENCE_SECONDS_MAX
+from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.transaction import BEGIN_WRITE
 
@@ -21,6 +21,12 @@ if TYPE_CHECKING:
 
     from cartnet.postgres.connection import DatabaseConnection
     from cartnet.postgres.pool import ConnectionPool
+
+DATABASE_LEADER_SECONDS: Final = 1.0
+"""The interval at which a process tries to acquire, or confirms, its leadership in
+PostgreSQL.
+"""
+
 
 _LOCK_ID: Final = int.from_bytes(b"cartnet")
 """The id of the advisory lock, chosen not to clash with other applications."""

@@ -11,9 +11,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.limits import (
     DATABASE_CONNECT_SECONDS_MAX,
-    DATABASE_READERS_MAX,
     DATABASE_SILENCE_SECONDS_MAX,
-    DATABASE_WRITERS_MAX,
 )
 from cartnet.postgres.connection import (
     BACKEND_PID,
@@ -22,6 +20,15 @@ from cartnet.postgres.connection import (
     DatabaseReadOnly,
 )
 from cartnet.postgres.transaction import set_timeouts
+
+DATABASE_WRITERS_MAX: Final = 16
+"""The most concurrent PostgreSQL write transactions per process, each on its own
+connection.
+"""
+
+DATABASE_READERS_MAX: Final = 8
+"""The most concurrent PostgreSQL read transactions per process."""
+
 
 T = TypeVar("T")
 

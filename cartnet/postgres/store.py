@@ -13,7 +13,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import DATABASE_RETRY_SECONDS, DATABASE_TRIES_MAX
+from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.postgres.command_runner import CommandRunner
 from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
 from cartnet.postgres.heartbeat import commit_heartbeat
@@ -59,6 +59,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
+
+DATABASE_TRIES_MAX: Final = 50
+"""The most attempts at a PostgreSQL transaction that conflicts with others."""
+
 
 T = TypeVar("T")
 

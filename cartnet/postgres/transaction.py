@@ -12,13 +12,17 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from greenlet import getcurrent, greenlet
 from psycopg import errors
 
-from cartnet.base.limits import DATABASE_LOCK_SECONDS_MAX, DATABASE_SILENCE_SECONDS_MAX
+from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
     from cartnet.postgres.connection import DatabaseConnection, Rows, Statement
+
+DATABASE_LOCK_SECONDS_MAX: Final = 2
+"""The longest that a PostgreSQL transaction waits for a lock."""
+
 
 T = TypeVar("T")
 

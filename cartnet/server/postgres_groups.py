@@ -4,18 +4,13 @@ from __future__ import annotations
 
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.task import LoopingCall, deferLater
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    DATABASE_CLEANUP_SECONDS,
-    DATABASE_POLL_SECONDS,
-    DATABASE_POLLS_SKIPPED,
-    DATABASE_RETRY_SECONDS,
-)
+from cartnet.base.limits import DATABASE_RETRY_SECONDS
 from cartnet.base.logs.terminal import print_error
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.gateway.local_client import LocalClient
@@ -45,6 +40,19 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
+
+DATABASE_POLL_SECONDS: Final = 0.25
+"""The interval between polls of PostgreSQL for changes that subscribers wait for."""
+
+DATABASE_POLLS_SKIPPED: Final = 20
+"""While change notifications work, only one in this many polls runs, in case a
+notification was missed.
+"""
+
+DATABASE_CLEANUP_SECONDS: Final = 5.0
+"""The interval between clean-ups of expired sessions, idempotency keys and unpaid
+orders in PostgreSQL.
+"""
 
 
 class DatabaseGroups:

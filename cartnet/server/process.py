@@ -6,7 +6,7 @@ import os
 import signal
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, NoReturn
+from typing import TYPE_CHECKING, Any, Final, NoReturn
 
 from twisted.application.service import Service
 from twisted.internet.defer import Deferred, maybeDeferred
@@ -18,7 +18,7 @@ from typing_extensions import override
 
 import cartnet
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX, LEADER_POLL_SECONDS
+from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
 from cartnet.base.logs.terminal import exit_with_error, print_error, print_line
 from cartnet.config.configuration import reload_configuration
 from cartnet.config.sections import ConfigurationError
@@ -45,6 +45,9 @@ if TYPE_CHECKING:
     from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
     from cartnet.supervisor.cluster import Cluster
     from cartnet.web.console import Console
+
+LEADER_POLL_SECONDS: Final = 0.02
+"""The interval at which start-up checks whether every group has a leader."""
 
 
 class _AdminFactoryProxy(ServerFactory):

@@ -14,16 +14,12 @@ import sys
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, assert_never
+from typing import TYPE_CHECKING, Any, Final, assert_never
 
 from twisted.internet.defer import Deferred, DeferredLock, succeed
 from twisted.logger import Logger
 
-from cartnet.base.limits import (
-    STARTUP_SCRUB_BYTES_MAX,
-    SWITCH_INTERVAL_SECONDS,
-    TICK_SECONDS,
-)
+from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX, TICK_SECONDS
 from cartnet.base.logs.files import LoggedService, Logs
 from cartnet.base.logs.terminal import warn
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
@@ -69,6 +65,9 @@ if TYPE_CHECKING:
     from cartnet.shop.api.arguments import Supervise
     from cartnet.supervisor.interfaces import HostedReplica, Supervisor
     from cartnet.web.console import Console
+
+SWITCH_INTERVAL_SECONDS: Final = 0.0005
+"""The interpreter's thread switch interval in a process that runs many replicas."""
 
 
 def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IService:

@@ -31,16 +31,7 @@ from twisted.python import log
 from zope.interface import implementer
 
 from cartnet.base.environment import Environment
-from cartnet.base.limits import (
-    BACKLOG_CONNECTIONS_MAX,
-    CONNECT_SECONDS_MAX,
-    DESCRIPTORS_RESERVED,
-    DESCRIPTORS_RESERVED_SHARE_MAX,
-    KEEP_ALIVE_IDLE_SECONDS,
-    KEEP_ALIVE_INTERVAL_SECONDS,
-    KEEP_ALIVE_PROBES_MAX,
-    UNACKNOWLEDGED_SECONDS_MAX,
-)
+from cartnet.base.limits import CONNECT_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_MAX
 from cartnet.replication.cluster.address import split
 from cartnet.replication.rpc.resolver import HostResolver
 from cartnet.replication.storage.database import ThreadedDisk
@@ -51,6 +42,29 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 
     from cartnet.base.environment import Network, Stopwatch
+
+BACKLOG_CONNECTIONS_MAX: Final = 512
+"""The listen backlog: connections that the kernel queues until they are accepted."""
+
+DESCRIPTORS_RESERVED: Final = 256
+"""The number of file descriptors reserved for cluster connections, files and the admin
+port.
+"""
+
+DESCRIPTORS_RESERVED_SHARE_MAX: Final = 0.25
+"""The largest share of the process's file descriptors that may be reserved."""
+
+KEEP_ALIVE_IDLE_SECONDS: Final = 15
+"""The idle time after which TCP keep-alive probes begin."""
+
+KEEP_ALIVE_INTERVAL_SECONDS: Final = 5
+"""The interval between TCP keep-alive probes."""
+
+KEEP_ALIVE_PROBES_MAX: Final = 3
+"""A connection is closed after this many unanswered TCP keep-alive probes. A dead host
+is then noticed in half a minute instead of two hours.
+"""
+
 
 _LOOPBACK_OF: Final = {"0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only looked up)
 

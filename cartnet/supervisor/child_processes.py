@@ -10,7 +10,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from signal import SIGKILL, SIGTERM
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from twisted.internet.defer import Deferred, DeferredList, succeed
 from twisted.internet.error import ProcessExitedAlready
@@ -19,11 +19,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    CHILD_LINE_CHARACTERS_MAX,
-    CHILD_START_SECONDS_MAX,
-    STOP_SECONDS_MAX,
-)
+from cartnet.base.limits import STOP_SECONDS_MAX
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.interfaces import ReadLog, observe, require_hosted
 from cartnet.supervisor.lifeline import STARTED, STARTED_FD, SUPERVISED
@@ -38,6 +34,12 @@ if TYPE_CHECKING:
 
     from cartnet.replication.cluster.topology import Topology
     from cartnet.replication.replica.fault_gate import Fault
+
+CHILD_START_SECONDS_MAX: Final = 30.0
+"""A child process is killed if it has not started its replica within this time."""
+
+CHILD_LINE_CHARACTERS_MAX: Final = 500
+"""Each line of a child process's output is truncated to this length."""
 
 
 class ChildProtocol(ProcessProtocol):

@@ -8,7 +8,7 @@ same process.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 import msgspec
 from twisted.internet.defer import Deferred, DeferredList, gatherResults
@@ -20,13 +20,7 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    STATUS_SECONDS_MAX,
-    SUPERVISE_REPLY_SECONDS,
-    SUPERVISE_SECONDS_MAX,
-    TRANSFER_POLL_SECONDS,
-    TRANSFER_SECONDS_MAX,
-)
+from cartnet.base.limits import SUPERVISE_REPLY_SECONDS
 from cartnet.replication.replica.fault_gate import Fault, require_chaos
 from cartnet.replication.replica.status import Status, not_alive
 
@@ -42,6 +36,21 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.supervisor.interfaces import Supervisor
     from cartnet.supervisor.membership_admin import MembershipAdmin, MembershipChange
+
+STATUS_SECONDS_MAX: Final = 0.5
+"""A replica in another process counts as unreachable if it does not report its status
+within this time.
+"""
+
+SUPERVISE_SECONDS_MAX: Final = 10.0
+"""The timeout of a supervision request to another process."""
+
+TRANSFER_SECONDS_MAX: Final = 3.0
+"""A leadership transfer is reported as failed if it has not completed within this time.
+"""
+
+TRANSFER_POLL_SECONDS: Final = 0.05
+"""The interval between checks of whether a leadership transfer has completed."""
 
 
 class _Lines(msgspec.Struct):

@@ -17,8 +17,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
     LOG_LINES_DEFAULT,
-    REOPEN_SECONDS_MAX,
-    REOPEN_SECONDS_MIN,
     STOP_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
 )
@@ -36,6 +34,12 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.cluster.topology import Topology
+
+REOPEN_SECONDS_MIN: Final = 1.0
+REOPEN_SECONDS_MAX: Final = 30.0
+"""The bounds of the exponential backoff before a replica reopens its database after a
+disk failure.
+"""
 
 
 _FAULTS: Final[dict[str, Fault]] = {fault: fault for fault in FAULTS}

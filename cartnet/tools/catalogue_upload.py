@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_WINDOW_PARTS
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
 from cartnet.tools.legacy_item_upload import Putting
@@ -17,6 +16,10 @@ from cartnet.tools.operator_client import UPGRADING, Asking, Shop
 if TYPE_CHECKING:
     from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
+
+IMPORT_WINDOW_PARTS: Final = 8
+"""The most parts in flight during a staged catalogue import."""
+
 
 _UNKNOWN_CALL: Final = ("bad_request", "not_found")
 """What a balancer or a console of an older release says of a call that is new."""

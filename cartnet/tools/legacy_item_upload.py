@@ -12,13 +12,18 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_WINDOW_ITEMS
 from cartnet.ops.errors import ToolError
 from cartnet.tools.line_client import Answer
 from cartnet.tools.operator_client import UPGRADING, Asking, Shop, is_done
 
 if TYPE_CHECKING:
     from cartnet.shop.catalogue.commands import StagedItem
+
+IMPORT_WINDOW_ITEMS: Final = 32
+"""The most items in flight during an item-by-item import. It must be below the number
+of idempotency keys remembered per user.
+"""
+
 
 _FIELDS: Final = ("name", "price", "stock")
 """What such an inventory knows of an item."""

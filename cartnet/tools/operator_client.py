@@ -13,12 +13,17 @@ import msgspec
 
 from cartnet.base.errors import CODES, ApiError
 from cartnet.base.escapes import one_line
-from cartnet.base.limits import IMPORT_STALL_SECONDS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.tools.line_client import Answer, Balancer
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
+
+IMPORT_STALL_SECONDS_MAX: Final = 30.0
+"""An import fails after this long without progress, not counting waits that the server
+asks for.
+"""
+
 
 T = TypeVar("T")
 

@@ -2,14 +2,9 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    OPERATOR_CONFIRM_SECONDS_MAX,
-    OPERATOR_SESSIONS_MAX,
-    OPERATOR_TRUSTED_SECONDS,
-)
 from cartnet.shop.accounts.rights import RightsChecker
 from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.api.missing_shards import ShardClients
@@ -22,6 +17,21 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.cluster.topology import Topology
     from cartnet.shop.api.missing_shards import ShardCheck
+
+OPERATOR_CONFIRM_SECONDS_MAX: Final = 1.0
+"""A known operator session is accepted if the inventory does not confirm or reject it
+within this time.
+"""
+
+OPERATOR_TRUSTED_SECONDS: Final = 3600.0
+"""An operator session is accepted without the inventory for this long after its last
+confirmation.
+"""
+
+OPERATOR_SESSIONS_MAX: Final = 1_000
+"""The most operator sessions that are cached. The least recently confirmed are evicted
+first.
+"""
 
 
 class ClusterAuthorizer:

@@ -7,9 +7,9 @@ from pathlib import Path
 
 from playwright.sync_api import Browser, expect
 
-from cartnet.base.limits import TIMELINE_SHOWN_FIRST
 from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.report import Event
+from cartnet.web.monitoring.timeline import TIMELINE_SHOWN_FIRST
 from tests.browser.operating import open_page
 from tests.browser.visits import Shop, visiting
 from tests.system.clusters import temporary_cluster

@@ -12,10 +12,9 @@ from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 
-from cartnet.base.limits import DATABASE_WRITERS_MAX
 from cartnet.postgres.change_notifier import ChangeNotifier
 from cartnet.postgres.connection import DatabaseLost
-from cartnet.postgres.pool import ConnectionPool
+from cartnet.postgres.pool import DATABASE_WRITERS_MAX, ConnectionPool
 from cartnet.postgres.transaction import BEGIN_READ, BEGIN_WRITE, Transaction
 from tests.postgres.server import Server
 

@@ -12,14 +12,14 @@ from twisted.internet.protocol import Factory, Protocol
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.base.limits import (
+from cartnet.base.limits import UNACKNOWLEDGED_SECONDS_MAX
+from cartnet.replication.rpc.resolver import HostResolver
+from cartnet.server.system_environment import (
     KEEP_ALIVE_IDLE_SECONDS,
     KEEP_ALIVE_INTERVAL_SECONDS,
     KEEP_ALIVE_PROBES_MAX,
-    UNACKNOWLEDGED_SECONDS_MAX,
+    SocketNetwork,
 )
-from cartnet.replication.rpc.resolver import HostResolver
-from cartnet.server.system_environment import SocketNetwork
 from tests.system.clusters import free_ports
 
 

@@ -10,8 +10,9 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SESSION_SECONDS_MAX, SHUTDOWN_TRANSFER_SECONDS_MAX
+from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.raft.timing import DISK_STALL_SECONDS
+from cartnet.replication.replica.leadership import SHUTDOWN_TRANSFER_SECONDS_MAX
 from cartnet.replication.storage import digest
 from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.carts import rules as carts

@@ -5,9 +5,12 @@ from __future__ import annotations
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import FIRST_SCRUB_DELAY_SECONDS, FIRST_SCRUB_STAGGER_SECONDS
 from cartnet.replication.replica import scrubber
 from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.scrubber import (
+    FIRST_SCRUB_DELAY_SECONDS,
+    FIRST_SCRUB_STAGGER_SECONDS,
+)
 from cartnet.replication.storage.owner import StartError
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from tests.simulator.assertions import assert_reached

@@ -5,7 +5,8 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import CLOCK_SKEW_CHECK_SECONDS, KEY_SECONDS_MAX
+from cartnet.base.limits import KEY_SECONDS_MAX
+from cartnet.shop.api.leader_tasks import CLOCK_SKEW_CHECK_SECONDS
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.world import EPOCH
 from tests.simulator.shopper import Shopper

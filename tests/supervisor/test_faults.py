@@ -10,8 +10,8 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
 from cartnet.replication.replica.fault_gate import FAULTS, Fault
+from cartnet.supervisor.cluster import STATUS_SECONDS_MAX, TRANSFER_SECONDS_MAX
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 

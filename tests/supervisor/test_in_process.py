@@ -13,11 +13,10 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DRAIN_SECONDS_MAX,
-    REOPEN_SECONDS_MAX,
-    REOPEN_SECONDS_MIN,
     STOP_SECONDS_MAX,
     SUPERVISE_REPLY_SECONDS,
 )
+from cartnet.supervisor.in_process import REOPEN_SECONDS_MAX, REOPEN_SECONDS_MIN
 from tests.supervisor.replicas import Process, World
 
 

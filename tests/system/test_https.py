@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from cartnet.base.limits import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
+from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 from tests.replication.rpc.tls.authorities import openssl, root, trust
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually

@@ -6,18 +6,19 @@ from collections.abc import Callable, Iterable, Sequence
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import (
-    IMPORT_STALL_SECONDS_MAX,
-    IMPORT_WINDOW_ITEMS,
-    STAGED_ITEMS_MAX,
-)
+from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
 from cartnet.tools import line_client as connection
 from cartnet.tools.catalogue_upload import Import
-from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
+from cartnet.tools.legacy_item_upload import IMPORT_WINDOW_ITEMS
+from cartnet.tools.operator_client import (
+    IMPORT_STALL_SECONDS_MAX,
+    PAUSE_SECONDS,
+    Asking,
+)
 from tests.tools.balancers import FakeBalancer, FakeShop, error
 
 ANSWER_SECONDS_MAX = 30.0

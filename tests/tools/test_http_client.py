@@ -17,11 +17,15 @@ from twisted.web.server import Site
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import IMPORT_STALL_SECONDS_MAX, STAGED_ITEMS_MAX
+from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
 from cartnet.tools.catalogue_upload import Import
 from cartnet.tools.http_client import ConsoleSession, WebBalancer
-from cartnet.tools.operator_client import PAUSE_SECONDS, Asking
+from cartnet.tools.operator_client import (
+    IMPORT_STALL_SECONDS_MAX,
+    PAUSE_SECONDS,
+    Asking,
+)
 from tests.tools.test_catalogue_upload import APPLES, planned, table
 
 HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"

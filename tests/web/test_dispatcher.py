@@ -10,15 +10,12 @@ from twisted.logger import LogEvent
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    AUDIT_OTHERS_PER_MINUTE_MAX,
-    LOG_LINES_DEFAULT,
-    OPERATOR_TRUSTED_SECONDS,
-    OPERATOR_WATCH_SECONDS,
-)
+from cartnet.base.limits import LOG_LINES_DEFAULT
 from cartnet.replication.replica.interfaces import Sink, Subscription, WatchResult
+from cartnet.shop.api.audit import AUDIT_OTHERS_PER_MINUTE_MAX
 from cartnet.shop.api.request_context import RequestContext
-from cartnet.web.cluster_rights import ClusterAuthorizer
+from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
+from cartnet.web.cluster_rights import OPERATOR_TRUSTED_SECONDS, ClusterAuthorizer
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.monitoring.report import HistoryReport

@@ -32,13 +32,18 @@ from typing_extensions import override
 from zope.interface import implementer
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    AUDIT_FILE_BYTES_MAX,
-    LOG_MESSAGE_CHARACTERS_MAX,
-    LOG_TRACEBACK_CHARACTERS_MAX,
-)
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.base.logs.log_file import LogFile, tail
+
+LOG_MESSAGE_CHARACTERS_MAX: Final = 8_192
+"""A longer log message is truncated, with a note of how much was cut."""
+
+LOG_TRACEBACK_CHARACTERS_MAX: Final = 32_768
+"""Only this many characters from the end of a traceback are logged."""
+
+AUDIT_FILE_BYTES_MAX: Final = 64 * 1024 * 1024
+"""The size at which the audit log is rotated."""
+
 
 PROCESS: Final = "cartnet"
 AUDIT: Final = "audit"

@@ -6,7 +6,9 @@ from collections import deque
 from math import exp, log
 from typing import Final
 
-from cartnet.base.limits import LATENCY_WINDOW_SECONDS
+LATENCY_WINDOW_SECONDS: Final = 10
+"""The length of the sliding window over which rates and latencies are measured."""
+
 
 _SHORTEST: Final = 1e-5
 _LONGEST: Final = 1e3

@@ -7,8 +7,16 @@ import os
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
-from cartnet.base.limits import LOG_FILE_BYTES_MAX, LOG_FILES_KEPT, LOG_TAIL_BYTES_MAX
+LOG_TAIL_BYTES_MAX: Final = 256 * 1024
+"""The most bytes read from the end of a log file to show its last lines."""
+
+LOG_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
+"""The size at which a log file is rotated."""
+
+LOG_FILES_KEPT: Final = 3
+"""The number of rotated files that are kept for each log."""
 
 
 def tail(path: Path, lines_max: int) -> list[str]:

@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from cartnet.base.limits import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
+
+UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX: Final = 20
+"""The most log lines per minute and port that unauthenticated clients can cause, so
+that they cannot flood the log.
+"""
 
 
 class LogRateLimit:

@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 import socket
 import ssl
+from typing import Final
 
-from cartnet.base.limits import ADMIN_HOLDER_SECONDS_MAX
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+
+ADMIN_HOLDER_SECONDS_MAX: Final = 1.0
+"""The timeout for identifying the process that already occupies the admin port."""
+
 
 _GREETING = re.compile(rb"cartnet \S+, cluster (.+): \d+ replicas? here")
 

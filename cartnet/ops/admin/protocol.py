@@ -14,14 +14,7 @@ from typing_extensions import override
 from zope.interface import implementer
 
 import cartnet
-from cartnet.base.limits import (
-    ADMIN_CONNECTIONS_MAX,
-    ADMIN_LINE_BYTES_MAX,
-    ADMIN_LINES_WAITING_MAX,
-    ADMIN_UNFINISHED_SECONDS_MAX,
-    CLOSE_SECONDS_MAX,
-    IDLE_SECONDS_MAX,
-)
+from cartnet.base.limits import CLOSE_SECONDS_MAX, IDLE_SECONDS_MAX
 from cartnet.base.logs.rate_limit import LogRateLimit
 from cartnet.ops.admin.commands import AdminCommandRunner
 from cartnet.ops.admin.lines import TelnetFilter
@@ -39,6 +32,23 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.supervisor.cluster import Cluster
+
+ADMIN_LINE_BYTES_MAX: Final = 4_096
+"""The longest line on the admin port. A longer one gets an error and closes the
+connection.
+"""
+
+ADMIN_LINES_WAITING_MAX: Final = 64
+"""An admin connection is not read from while this many commands are queued."""
+
+ADMIN_CONNECTIONS_MAX: Final = 64
+"""The most admin connections. Further ones are closed at once."""
+
+ADMIN_UNFINISHED_SECONDS_MAX: Final = 120.0
+"""The time allowed for finishing a line on the admin port, where a person may be
+typing.
+"""
+
 
 PROMPT: Final = "> "
 

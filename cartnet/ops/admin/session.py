@@ -5,19 +5,14 @@ from __future__ import annotations
 import enum
 import hmac
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.base.escapes import one_line
-from cartnet.base.limits import (
-    ADMIN_COMMAND_SECONDS_MAX,
-    ADMIN_FAILURE_HOSTS_MAX,
-    ADMIN_FAILURE_SECONDS,
-    ADMIN_FAILURES_BEFORE_DELAY,
-)
+from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.ops.admin.commands import AdminCommandRunner, is_write_command, usage_error
 from cartnet.ops.admin.lines import printable
@@ -30,6 +25,18 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.logs.rate_limit import LogRateLimit
+
+ADMIN_FAILURES_BEFORE_DELAY: Final = 5
+"""The number of wrong admin passwords from one host before it is delayed."""
+
+ADMIN_FAILURE_SECONDS: Final = 10.0
+"""The time that a host must wait between admin logins once it has sent too many wrong
+passwords.
+"""
+
+ADMIN_FAILURE_HOSTS_MAX: Final = 1_000
+"""The most hosts whose wrong admin passwords are tracked. The oldest are evicted first.
+"""
 
 
 class ConnectionAction(enum.Enum):

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet.defer import Deferred, gatherResults
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import MEMBERS_POLL_SECONDS, MEMBERS_REFRESH_SECONDS_MIN
 from cartnet.replication.cluster.membership_view import MembershipReport
 
 if TYPE_CHECKING:
@@ -19,6 +18,16 @@ if TYPE_CHECKING:
 
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.cluster.membership_view import MembershipView
+
+MEMBERS_POLL_SECONDS: Final = 1.0
+"""The interval at which a process polls one replica of each group for the group's
+members.
+"""
+
+MEMBERS_REFRESH_SECONDS_MIN: Final = 0.1
+"""The shortest interval between polls of all a group's replicas while no leader is
+found.
+"""
 
 
 def log_membership_changes(book: MembershipView, source: str, logger: Logger) -> None:

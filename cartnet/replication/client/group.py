@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail, succeed
@@ -11,7 +11,6 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    CALLS_PER_GROUP_MAX,
     RESPONSE_GRACE_SECONDS,
     RETRY_SECONDS_MAX,
     RETRY_SECONDS_MIN,
@@ -35,6 +34,11 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.rpc.handshake import Purpose
+
+CALLS_PER_GROUP_MAX: Final = 8_192
+"""The most calls in flight from one process to one group. Further ones get
+``overloaded``.
+"""
 
 
 class _PendingCall(msgspec.Struct):

@@ -4,17 +4,14 @@ from __future__ import annotations
 
 from functools import partial
 from itertools import count
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.limits import (
-    ATTEMPT_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MAX,
     LEADER_SEARCH_SECONDS_MIN,
-    PROBE_SECONDS,
-    PROBE_TIMEOUT_SECONDS,
     SWEEP_SECONDS,
 )
 from cartnet.replication.client.leader_hint import LeaderHint
@@ -32,6 +29,17 @@ if TYPE_CHECKING:
     )
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.rpc.replies import Reply
+
+PROBE_SECONDS: Final = 0.25
+"""A member with calls in flight is probed after it has been silent for this long."""
+
+PROBE_TIMEOUT_SECONDS: Final = 0.6
+"""A member that does not answer a probe within this time is disconnected."""
+
+ATTEMPT_SECONDS_MAX: Final = 1.0
+"""A call is retried elsewhere if a member that no longer leads has not answered it
+within this time.
+"""
 
 
 class LeaderStatus(msgspec.Struct):

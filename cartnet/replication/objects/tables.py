@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
 
 import msgspec
 
-from cartnet.base.limits import OBJECTS_CACHED_MAX, STATEMENT_ROWS
+from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table, interned
 from cartnet.replication.objects.rows import ObjectChanges, table_diffs
 from cartnet.shop.carts.tables import CartRow
@@ -21,6 +21,12 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
 
     from cartnet.base.environment import Cursor
+
+STATEMENT_ROWS: Final = (128, 16, 4, 1)
+"""The batch sizes, in rows, of the statements that flush objects. The largest that fits
+is used first.
+"""
+
 
 S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")

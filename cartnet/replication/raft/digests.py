@@ -7,10 +7,13 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Iterable
+from typing import Final
 
-from cartnet.base.limits import DIGESTS_COMPARED_MAX
 from cartnet.replication.raft.messages import Dispute
 from cartnet.replication.raft.quorum import majority
+
+DIGESTS_COMPARED_MAX: Final = 64
+"""The number of log indexes for which a replica remembers digests to compare."""
 
 
 class DigestTracker:

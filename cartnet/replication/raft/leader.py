@@ -4,13 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from operator import attrgetter
-from typing import TYPE_CHECKING, assert_never
+from typing import TYPE_CHECKING, Final, assert_never
 
-from cartnet.base.limits import (
-    APPEND_BYTES_MAX,
-    APPEND_ENTRIES_MAX,
-    COMMITS_UNANNOUNCED_MAX,
-)
+from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX
 from cartnet.replication.raft.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -35,6 +31,12 @@ from cartnet.replication.raft.reads import ReadIndexQueue
 
 if TYPE_CHECKING:
     from cartnet.replication.raft.raft import Raft
+
+COMMITS_UNANNOUNCED_MAX: Final = 64
+"""A leader announces its commit index at once when it has advanced by this many
+entries. Smaller advances wait for the next tick.
+"""
+
 
 _MATCH_INDEX = attrgetter("match_index")
 _ACKED_ROUND = attrgetter("acked_round")

@@ -6,13 +6,13 @@ from collections import deque
 from collections.abc import Sequence
 from typing import Final, Literal
 
-from cartnet.base.limits import (
-    WINDOW_BYTES_MAX,
-    WINDOW_ENTRIES_MAX,
-    WINDOW_MESSAGES_MAX,
-)
+from cartnet.base.limits import WINDOW_BYTES_MAX, WINDOW_ENTRIES_MAX
 from cartnet.replication.raft.log import entries_size
 from cartnet.replication.raft.messages import Entry
+
+WINDOW_MESSAGES_MAX: Final = 64
+"""The most unacknowledged AppendEntries messages to one follower."""
+
 
 SNAPSHOT_ELECTION_TIMEOUTS: Final = 20
 """The time, in election timeouts, allowed for sending or installing a snapshot part."""

@@ -19,11 +19,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from random import Random
-from typing import Protocol
+from typing import Final, Protocol
 
 import msgspec
 
-from cartnet.base.limits import APPLY_AHEAD_CACHE_BYTES_MAX, APPLY_AHEAD_ENTRIES_MAX
+from cartnet.base.limits import CACHE_BYTES_MAX
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
 from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.digests import DigestTracker
@@ -55,6 +55,15 @@ from cartnet.replication.raft.voting import (
     handle_vote,
     should_ignore_vote,
 )
+
+APPLY_AHEAD_ENTRIES_MAX: Final = 8_192
+"""The most committed entries that a replica applies before its own disk has them."""
+
+APPLY_AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
+"""A replica stops applying entries ahead of its own disk when its in-memory log exceeds
+this size.
+"""
+
 
 AddressedMessage = tuple[str, PeerMessage]
 

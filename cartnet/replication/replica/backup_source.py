@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
@@ -16,6 +15,12 @@ if TYPE_CHECKING:
 
     from cartnet.replication.storage.snapshot import Snapshot
     from cartnet.replication.storage.storage import Storage
+
+COPY_IDLE_SECONDS_MAX: Final = 60.0
+"""A snapshot taken for a backup is discarded after this long without a read."""
+
+COPY_DONE_SECONDS: Final = 3.0
+"""A snapshot taken for a backup is discarded this long after its last part was read."""
 
 
 class CopyInfo(msgspec.Struct, frozen=True):

@@ -11,21 +11,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar
 
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    APPEND_BYTES_MAX,
-    APPEND_ENTRIES_MAX,
-    APPLY_AT_ONCE_MAX,
-    APPLY_BYTES_MAX,
-    COMPACT_ENTRIES_MAX,
-    LOG_HELD_ENTRIES_MAX,
-    TICKS_CAUGHT_UP_MAX,
-)
+from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_BYTES_MAX
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.replica.flush_schedule import FlushSchedule
@@ -52,6 +44,24 @@ if TYPE_CHECKING:
         AppliedEntry,
         WriteResult,
     )
+
+TICKS_CAUGHT_UP_MAX: Final = 2
+"""The most missed ticks that are replayed after the event loop has stalled."""
+
+LOG_HELD_ENTRIES_MAX: Final = 500_000
+"""The most applied entries (about 200 MB) that a leader retains, regardless of
+``log_kept``, while a follower installs a snapshot. A follower that falls further behind
+gets another snapshot.
+"""
+
+COMPACT_ENTRIES_MAX: Final = 2_000
+"""The most log entries that one transaction deletes during compaction."""
+
+APPLY_AT_ONCE_MAX: Final = 256
+"""The most committed entries applied directly in the reactor thread. Larger batches go
+to a transaction in the writer thread.
+"""
+
 
 T = TypeVar("T")
 

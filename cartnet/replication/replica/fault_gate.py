@@ -16,13 +16,16 @@ from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import FAULT_SECONDS_MAX
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
     from twisted.logger import Logger
 
     from cartnet.replication.replica.status import State
+
+FAULT_SECONDS_MAX: Final = 600.0
+"""An injected pause or isolation ends by itself after this long."""
+
 
 T = TypeVar("T")
 

@@ -7,20 +7,27 @@ responsive. An operation that needs current tables forces a flush out of turn.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
-
-from cartnet.base.limits import (
-    FLUSH_TURN_ENTRIES_PER_TICK,
-    FLUSH_TURNS,
-    UNFLUSHED_QUIET_TICKS_MAX,
-    UNFLUSHED_TICKS_MAX,
-)
+from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
     from cartnet.replication.raft.raft import Raft
     from cartnet.replication.storage.storage import Storage, WriteResult
+
+UNFLUSHED_TICKS_MAX: Final = 80
+"""The longest that applied entries stay unflushed while new entries keep arriving."""
+
+UNFLUSHED_QUIET_TICKS_MAX: Final = 20
+"""Applied entries are flushed after this many ticks without a new entry."""
+
+FLUSH_TURNS: Final = 3
+"""The number of slots over which members stagger their flushes, so that a majority is
+always free to append to its log.
+"""
+
+FLUSH_TURN_ENTRIES_PER_TICK: Final = 16
+"""A member's flush slot lasts one tick for every this many unflushed entries."""
 
 
 class FlushSchedule:

@@ -30,11 +30,8 @@ from cartnet.base.limits import (
     LINE_BYTES_MAX,
     REQUESTS_PER_CONNECTION_MAX,
     SEND_BUFFER_BYTES_MAX,
-    SEND_BUFFER_TRUSTED_BYTES_MAX,
     UNAUTHENTICATED_LINE_BYTES_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
-    WATCHES_PER_CONNECTION_MAX,
-    WATCHES_PER_TRUSTED_CONNECTION_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.replica.request_dispatcher import (
@@ -64,6 +61,20 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.fault_gate import FaultGate
     from cartnet.replication.replica.interfaces import Responder
     from cartnet.replication.rpc.handshake import Identity
+
+SEND_BUFFER_TRUSTED_BYTES_MAX: Final = 64 * 1024 * 1024
+"""The most unsent bytes on a connection from another cartnet process. This is larger
+than for a client, because the connection carries many users' responses.
+"""
+
+WATCHES_PER_CONNECTION_MAX: Final = 32
+"""The most watches on one client connection. Further ones get ``overloaded``."""
+
+WATCHES_PER_TRUSTED_CONNECTION_MAX: Final = 4_096
+"""The most watches on a connection from another cartnet process, which carries many
+users' watches.
+"""
+
 
 _CLIENT_LIMITS: Final = ConnectionLimits(
     REQUESTS_PER_CONNECTION_MAX, WATCHES_PER_CONNECTION_MAX

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SHUTDOWN_TRANSFER_SECONDS_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -18,6 +17,9 @@ if TYPE_CHECKING:
 
     from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
+
+SHUTDOWN_TRANSFER_SECONDS_MAX: Final = 0.5
+"""The longest that a stopping leader waits for a leadership transfer."""
 
 
 class LeadershipControl:

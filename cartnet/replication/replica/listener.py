@@ -7,7 +7,7 @@ and any other first line is a client's request.
 from __future__ import annotations
 
 from collections import Counter
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred, succeed
 from twisted.internet.protocol import Factory
@@ -19,8 +19,6 @@ from cartnet.base.limits import (
     CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     LISTENER_SWEEP_SECONDS,
-    PARTIAL_LINE_BYTES_PER_ADDRESS_MAX,
-    REQUESTS_PER_REPLICA_MAX,
     RESPONSE_BACKSTOP_SECONDS,
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
@@ -44,6 +42,14 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Caller, Responder
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
+
+PARTIAL_LINE_BYTES_PER_ADDRESS_MAX: Final = 8 * 1024 * 1024
+"""The bytes buffered in incomplete lines from one client address. Beyond this, the
+connection with the longest line is closed. Authenticated peers are exempt.
+"""
+
+REQUESTS_PER_REPLICA_MAX: Final = 8_192
+"""The most requests in flight on one replica. Further ones get ``overloaded``."""
 
 
 def listen_on(

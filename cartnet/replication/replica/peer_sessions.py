@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.python.failure import Failure
 
 from cartnet.base import versions
-from cartnet.base.limits import HELLO_RETRY_SECONDS, TICK_SECONDS
+from cartnet.base.limits import TICK_SECONDS
 from cartnet.replication.objects.group import original_id
 from cartnet.replication.objects.tables import NotInMemory
 from cartnet.replication.replica.driver import OutdatedDatabase
@@ -29,6 +29,11 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.version_upgrade import VersionUpgrader
     from cartnet.replication.storage.storage import Storage
     from cartnet.replication.storage.transaction import AppliedAdmission
+
+HELLO_RETRY_SECONDS: Final = 2.0
+"""The interval between handshakes of a replica that does not yet know which storage ids
+its group has admitted.
+"""
 
 
 class PeerSessions:

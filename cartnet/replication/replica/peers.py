@@ -4,18 +4,13 @@ from __future__ import annotations
 
 import errno
 from functools import partial
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Final, Protocol
 
 from twisted.internet import error
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
-from cartnet.base.limits import (
-    CHALLENGE_BYTES,
-    RECONNECT_SECONDS_MAX,
-    RECONNECT_SECONDS_MIN,
-    SEND_BUFFER_BYTES_MAX,
-)
+from cartnet.base.limits import CHALLENGE_BYTES, SEND_BUFFER_BYTES_MAX
 from cartnet.replication.rpc.dialer import OutboundConnection, dial
 from cartnet.replication.rpc.handshake import Handshake, HandshakeError, PeerNotReady
 from cartnet.replication.rpc.raft_messages import encode_message
@@ -30,6 +25,10 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Member
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.rpc.handshake import Identity
+
+RECONNECT_SECONDS_MIN: Final = 0.02
+RECONNECT_SECONDS_MAX: Final = 0.5
+"""The bounds of the exponential backoff before reconnecting to a peer."""
 
 
 def _suggests_crash(failure: Failure) -> bool:

@@ -6,13 +6,13 @@ from collections import deque
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from twisted.internet.defer import Deferred
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import PROPOSALS_WAITING_MAX, READS_WAITING_MAX
+from cartnet.base.limits import PROPOSALS_WAITING_MAX
 from cartnet.base.logs.latencies import Latencies
 from cartnet.replication.objects.tables import NotInMemory, Tables
 
@@ -21,6 +21,9 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.storage.transaction import AppliedEntry
+
+READS_WAITING_MAX: Final = 8_192
+"""The most pending reads on a leader. Further ones get ``overloaded``."""
 
 
 class PendingProposals:

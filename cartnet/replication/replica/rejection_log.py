@@ -6,15 +6,19 @@ party can vary both its name and the reason.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.escapes import one_line
-from cartnet.base.limits import REFUSALS_REMEMBERED_MAX
 from cartnet.base.logs.rate_limit import LogRateLimit
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
+
+REFUSALS_REMEMBERED_MAX: Final = 1_000
+"""The number of rejected peers whose last rejection reason is remembered, so that each
+reason is logged once. The oldest are evicted first.
+"""
 
 
 class RejectionLog:

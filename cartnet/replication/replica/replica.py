@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any, TypeAlias, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Final, TypeAlias, TypeVar, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -13,12 +13,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    DRAIN_SECONDS_MAX,
-    PROPOSAL_BYTES_MAX,
-    REPORT_TICKS,
-    TICK_SECONDS,
-)
+from cartnet.base.limits import DRAIN_SECONDS_MAX, PROPOSAL_BYTES_MAX, TICK_SECONDS
 from cartnet.replication.objects.commands import Command, TimestampedCommand
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
@@ -61,6 +56,10 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.storage import RecoveredState, Storage
     from cartnet.replication.storage.transaction import AppliedAdmission
     from cartnet.shop.api.arguments import Arguments, Supervise, TakeCopy
+
+REPORT_TICKS: Final = 20
+"""The interval at which a replica checks whether to log changes in its peers' state."""
+
 
 T = TypeVar("T")
 

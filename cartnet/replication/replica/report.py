@@ -6,11 +6,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
 from cartnet.base import versions
-from cartnet.base.limits import (
-    LAG_WARNING_ENTRIES,
-    QUORUM_LOST_WARNING_SECONDS,
-    TICK_SECONDS,
-)
+from cartnet.base.limits import TICK_SECONDS
 from cartnet.base.logs.latencies import milliseconds
 from cartnet.replication.raft.candidate import Candidate, PreCandidate
 from cartnet.replication.raft.follower import Follower
@@ -27,6 +23,15 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.driver import Driver
     from cartnet.replication.replica.version_upgrade import VersionUpgrader
+
+LAG_WARNING_ENTRIES: Final = 100
+"""A leader logs that a follower lags once it is this many entries behind."""
+
+QUORUM_LOST_WARNING_SECONDS: Final = 3.0
+"""A group that has lost too many files to form a quorum logs this once the condition
+has lasted this long.
+"""
+
 
 _ROLES: Final[dict[type[Any], Role]] = {
     Follower: "follower",

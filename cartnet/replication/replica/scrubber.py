@@ -12,21 +12,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 from twisted.internet.defer import CancelledError, maybeDeferred
 from twisted.internet.task import LoopingCall
 from twisted.python.failure import Failure
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    DIGEST_MARKER_SECONDS,
-    FIRST_SCRUB_DELAY_SECONDS,
-    FIRST_SCRUB_STAGGER_SECONDS,
-    SCRUB_INTERVAL_SECONDS,
-    SCRUB_TIME_SHARE_MAX,
-    UNSTAGGERED_SCRUB_SECONDS_MAX,
-)
 from cartnet.replication.raft.raft import NO_OP
 from cartnet.replication.replica.driver import Driver, OutdatedDatabase
 from cartnet.replication.storage.digest import is_damage
@@ -41,6 +33,33 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.storage.digest import ScrubResult
+
+DIGEST_MARKER_SECONDS: Final = 10.0
+"""The interval at which a leader with traffic appends a no-op entry, which makes the
+replicas compare their digests.
+"""
+
+SCRUB_INTERVAL_SECONDS: Final = 60.0
+"""The shortest interval between two scrubs of a replica's tables."""
+
+FIRST_SCRUB_DELAY_SECONDS: Final = 2.0
+"""The delay of the first scrub after an unverified start, which lets the election and
+the log replay finish first.
+"""
+
+FIRST_SCRUB_STAGGER_SECONDS: Final = 10.0
+"""The offset between the members' first scrubs: about the time it takes to scrub a
+million rows.
+"""
+
+UNSTAGGERED_SCRUB_SECONDS_MAX: Final = 1.0
+"""If a scrub takes longer than this, the members stagger their scrubs."""
+
+SCRUB_TIME_SHARE_MAX: Final = 0.05
+"""The largest share of time that a replica spends scrubbing. Large tables are therefore
+scrubbed less often.
+"""
+
 
 T = TypeVar("T")
 

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 from twisted.internet.tcp import Connection
 
-from cartnet.base.limits import WRITE_BATCH_BYTES_MAX
+WRITE_BATCH_BYTES_MAX: Final = 64 * 1024
+"""Writes to a socket are batched until the end of the reactor iteration, or until the
+batch exceeds this size.
+"""
 
 
 class DirectWriter:

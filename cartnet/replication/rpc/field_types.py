@@ -5,7 +5,7 @@ Each ``description`` completes the sentence "NAME must be ...".
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Final
 
 from msgspec import Meta
 
@@ -13,9 +13,12 @@ from cartnet.base.limits import (
     CALL_CHARACTERS_MAX,
     INTEGER_MAX,
     KEY_CHARACTERS_MAX,
-    LOG_LINES_MAX,
     REQUEST_ID_CHARACTERS_MAX,
 )
+
+LOG_LINES_MAX: Final = 1_000
+"""The most lines of a replica's log that can be requested."""
+
 
 RequestId = Annotated[
     Annotated[int, Meta(ge=-INTEGER_MAX, le=INTEGER_MAX)]

@@ -34,8 +34,12 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.escapes import one_line, quote_value
-from cartnet.base.limits import HELLO_MEMBERS_MAX, HELLO_STRING_CHARACTERS_MAX
+from cartnet.base.limits import HELLO_MEMBERS_MAX
 from cartnet.replication.raft.messages import Incarnation
+
+HELLO_STRING_CHARACTERS_MAX: Final = 256
+"""The longest string in a handshake."""
+
 
 HANDSHAKE_VERSION: Final = 1
 """The version of the handshake itself, which is the same in every release. Later lines

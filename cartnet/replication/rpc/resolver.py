@@ -10,20 +10,29 @@ import socket
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from threading import Condition, Event, Thread
-from typing import TYPE_CHECKING, Any, TypeAlias
+from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
 from twisted.internet.abstract import isIPAddress, isIPv6Address
 from twisted.internet.defer import Deferred, fail, succeed
 from twisted.internet.error import DNSLookupError
 
-from cartnet.base.limits import (
-    LOCAL_HOSTS_RETRY_SECONDS,
-    LOCAL_HOSTS_SECONDS_MAX,
-    RESOLVE_SECONDS_MAX,
-)
-
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall
+
+RESOLVE_SECONDS_MAX: Final = 0.5
+"""The timeout for resolving a host name. After it, the last known addresses are used.
+"""
+
+LOCAL_HOSTS_SECONDS_MAX: Final = 3.0
+"""The longest that start-up waits for name resolution to show which configured hosts
+are this machine.
+"""
+
+LOCAL_HOSTS_RETRY_SECONDS: Final = 1.0
+"""The delay before start-up resolves unknown host names again, while none has resolved
+to this machine.
+"""
+
 
 LookUp: TypeAlias = Callable[[str], Sequence[str]]
 """Returns a host's IP addresses, or raises OSError or UnicodeError if it has none."""

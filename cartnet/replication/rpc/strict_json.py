@@ -12,12 +12,16 @@ import re
 from collections import Counter
 from dataclasses import dataclass, field
 from math import isfinite
-from typing import Any, NoReturn
+from typing import Any, Final, NoReturn
 
 import msgspec
 
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX, JSON_DEPTH_MAX
+from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX
+
+JSON_DEPTH_MAX: Final = 32
+"""The deepest JSON nesting in a request. Deeper nesting is a ``bad_request``."""
+
 
 _INTEGER_DIGITS_MAX = len(str(INTEGER_MAX))
 # Possessive, and accepts an unterminated string, so matching is never quadratic.

@@ -24,7 +24,6 @@ from twisted.internet.threads import deferToThreadPool
 from twisted.python.failure import Failure
 from typing_extensions import override
 
-from cartnet.base.limits import SCRUB_PAUSE_SECONDS
 from cartnet.replication.storage import join_marker
 from cartnet.replication.storage.syncs import SyncWatch
 
@@ -32,6 +31,12 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorThreads
 
     from cartnet.base.environment import Disk, Worker
+
+SCRUB_PAUSE_SECONDS: Final = 0.003
+"""The pause after each chunk of a scrub, about three times as long as the chunk takes.
+It leaves the GIL to the threads that serve requests.
+"""
+
 
 FIXED_VERSIONS: Final = ((3, 44, 6), (3, 50, 7), (3, 51, 3))
 """The first release of each SQLite branch with the fix. Later branches all have it."""

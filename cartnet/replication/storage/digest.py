@@ -17,7 +17,6 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
-from cartnet.base.limits import DIGEST_ENTRIES, DIGEST_ENTRIES_BATCHED, DIGESTS_KEPT_MAX
 from cartnet.replication.objects.layout import HASH_BYTES, hash_row
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.schema import machine_tables
@@ -28,6 +27,20 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.layout import Row
     from cartnet.replication.objects.tables import Tables
+
+DIGEST_ENTRIES: Final = 1_024
+"""The interval, in log entries, at which the tables are flushed and their digest is
+recorded, before format version 6.
+"""
+
+DIGEST_ENTRIES_BATCHED: Final = 4_096
+"""The interval, in log entries, at which the tables are flushed and their digest is
+recorded, from format version 6 on. All members must use the same interval.
+"""
+
+DIGESTS_KEPT_MAX: Final = 256
+"""The most recorded digests kept in the database. The oldest are deleted first."""
+
 
 DIGITS_SHOWN_MIN: Final = 16
 """The fewest hex digits (64 bits) shown when a digest is abbreviated."""

@@ -5,13 +5,9 @@ A cache miss costs a transaction, and delays all later entries.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
-from cartnet.base.limits import (
-    OBJECTS_CACHED_MAX,
-    ROWS_READ_AHEAD_MAX,
-    SESSIONS_READ_AHEAD_MAX,
-)
+from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.machines import idempotency
@@ -19,6 +15,14 @@ from cartnet.shop.machines import idempotency
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.replication.storage.transaction import WriterState
+
+SESSIONS_READ_AHEAD_MAX: Final = 20_000
+"""The number of recent sessions that are loaded, with their carts, after a start."""
+
+ROWS_READ_AHEAD_MAX: Final = 512
+"""The approximate number of rows that read-ahead loads per tick while the writer is
+idle.
+"""
 
 
 def newest_sessions(cursor: Cursor) -> list[str]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
-from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX, RECOVERY_TERMS
+from cartnet.base.limits import ENTRIES_LOST_MAX, ENTRIES_PER_SECOND_MAX
 from cartnet.replication.cluster.topology import count_slots
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import Tables
@@ -24,6 +24,11 @@ from cartnet.replication.storage.owner import StartError
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.machine import Machine
+
+RECOVERY_TERMS: Final = 2**20
+"""The number of terms that a recovered group skips: more than its lost majority can
+have used.
+"""
 
 
 def read_configurations(cursor: Cursor) -> tuple[ClusterConfiguration, ...]:

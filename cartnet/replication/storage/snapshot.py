@@ -11,12 +11,11 @@ from dataclasses import dataclass
 from itertools import chain
 from tempfile import SpooledTemporaryFile
 from types import NoneType
-from typing import IO, TYPE_CHECKING
+from typing import IO, TYPE_CHECKING, Final
 from weakref import finalize
 
 import msgspec
 
-from cartnet.base.limits import SNAPSHOT_MEMORY_BYTES_MAX, SNAPSHOT_PART_BYTES_MAX
 from cartnet.replication.objects.group import version
 from cartnet.replication.objects.layout import Row
 from cartnet.replication.objects.tables import Tables
@@ -26,6 +25,13 @@ from cartnet.replication.storage.table_scan import chunks
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.replication.raft.messages import ClusterConfiguration
+
+SNAPSHOT_PART_BYTES_MAX: Final = 256 * 1024
+"""The size of the rows in one snapshot message. A part may exceed it by one row."""
+
+SNAPSHOT_MEMORY_BYTES_MAX: Final = 8 * 1024 * 1024
+"""An outgoing snapshot that is larger than this is spooled to a temporary file."""
+
 
 Rows = list[tuple[str, list[Row]]]
 """Pairs of a table's name and some of its rows."""

@@ -8,17 +8,19 @@ with any other type is fetched row by row.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
-
-from cartnet.base.limits import SCAN_ROWS_AT_ONCE
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
 
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.layout import Row
+
+SCAN_ROWS_AT_ONCE: Final = 512
+"""The number of rows that a scrub or a snapshot reads with one statement."""
+
 
 _decode = msgspec.json.Decoder(list[int | str | None]).decode
 

@@ -11,16 +11,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Generic, TypeVar
 
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.limits import (
-    APPLY_BYTES_MAX,
-    APPLY_ENTRIES_MAX,
-    OBJECTS_DIRTY_MAX,
-)
+from cartnet.base.limits import APPLY_BYTES_MAX, APPLY_ENTRIES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.tables import CacheView, NotInMemory, Tables
 from cartnet.replication.raft.messages import (
@@ -37,6 +33,12 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult, Machine
     from cartnet.replication.objects.rows import ObjectChanges
     from cartnet.replication.raft.messages import Entry, HardState, Incarnation
+
+OBJECTS_DIRTY_MAX: Final = 16_384
+"""A transaction that applies entries also flushes if more than this many objects are
+dirty. Entries applied in the reactor thread are flushed on a schedule instead.
+"""
+
 
 T = TypeVar("T")
 

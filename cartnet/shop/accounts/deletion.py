@@ -10,10 +10,6 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base.limits import (
-    OPEN_ORDER_SECONDS_MAX,
-    ORDERS_ANONYMISED_AT_ONCE_MAX,
-)
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.results import AccountDeleted
 from cartnet.shop.accounts.tables import (
@@ -29,6 +25,14 @@ from cartnet.shop.orders.tables import OrderEventRow, OrderRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
+ORDERS_ANONYMISED_AT_ONCE_MAX: Final = 256
+"""The most orders that one log entry anonymises after an account is deleted."""
+
+OPEN_ORDER_SECONDS_MAX: Final = 90 * 24 * 3600
+"""An open order blocks the deletion of its account for this long after it was placed.
+"""
+
 
 GUEST_PREFIX: Final = "~"
 """The prefix of every guest's username, which no account may use.

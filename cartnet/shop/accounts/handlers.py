@@ -7,7 +7,7 @@ from urllib.parse import quote
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX, RESET_MAILS_PER_HOUR_MAX
+from cartnet.base.limits import LOGIN_FAILURES_REMEMBERED_MAX
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import shard_rules
@@ -39,6 +39,9 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import Handler, RequestContext
+
+RESET_MAILS_PER_HOUR_MAX: Final = 5
+"""The most password reset mails sent to one account per hour."""
 
 
 GUEST_LETTERS: Final = 16

@@ -9,13 +9,13 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import SESSION_IDLE_SLACK_SHARE, SESSIONS_CACHED_MAX
+from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import ExtendSession
@@ -28,6 +28,11 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.store import Store
     from cartnet.shop.api.request_context import Handler, RequestContext
+
+SESSION_IDLE_SLACK_SHARE: Final = 0.1
+"""The share of the idle timeout by which a session may outlive it. This lets a
+session's use be written to the log only once in that period.
+"""
 
 
 class SessionKeepAlive:

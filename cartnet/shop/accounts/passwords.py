@@ -9,11 +9,17 @@ from argon2.exceptions import InvalidHashError, VerificationError
 from twisted.internet.defer import Deferred, maybeDeferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import HASHES_AT_ONCE_MAX, HASHES_WAITING_MAX
 from cartnet.base.timeouts import IterativeSemaphore
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+HASHES_AT_ONCE_MAX: Final = 2
+"""The most password hashes that are computed concurrently."""
+
+HASHES_WAITING_MAX: Final = 256
+"""The most password hashes that may be queued. Further requests get ``overloaded``."""
+
 
 SALT_BYTES: Final = 16
 HASH_BYTES: Final = 32

@@ -8,11 +8,6 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    REGISTRATION_ADDRESSES_MAX,
-    REGISTRATIONS_PER_MINUTE_MAX,
-    RESET_REQUESTS_PER_MINUTE_MAX,
-)
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.accounts.rights import AccountIdentity
@@ -34,6 +29,22 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
+
+RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
+"""The most password reset requests per minute from one client address. Further ones are
+``rate_limited``. Loopback is exempt.
+"""
+
+REGISTRATIONS_PER_MINUTE_MAX: Final = 30
+"""The most registrations per minute from one client address. Further ones are
+``rate_limited``. Loopback is exempt.
+"""
+
+REGISTRATION_ADDRESSES_MAX: Final = 10_000
+"""The most client addresses whose registrations are counted. The oldest are evicted
+first.
+"""
+
 
 _SHOPPER: Final = msgspec.json.Decoder(AccountIdentity)
 

@@ -12,11 +12,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from cartnet.base.limits import (
-    SESSION_SECONDS_MAX,
-    SESSIONS_ENDED_AT_ONCE_MAX,
-    SESSIONS_PER_USER_MAX,
-)
+from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import deletion
@@ -38,6 +34,9 @@ if TYPE_CHECKING:
         OpenSession,
         SetPassword,
     )
+
+SESSIONS_PER_USER_MAX: Final = 100
+"""The most sessions per user. A further login ends the oldest session."""
 
 
 OPERATOR: Final = "operator"

@@ -4,15 +4,19 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import LOCATED_USERS_MAX
 
 if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
+
+LOCATED_USERS_MAX: Final = 100_000
+"""The most usernames in a balancer's shard cache. The least recently used are evicted
+first.
+"""
 
 
 LocalLookup = Callable[[str], Coroutine[Any, Any, str | None]]

@@ -7,11 +7,7 @@ from typing import TYPE_CHECKING, Final, assert_never
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.base.limits import (
-    RESET_SECONDS_MAX,
-    RESETS_PER_USER_MAX,
-    SESSIONS_ENDED_AT_ONCE_MAX,
-)
+from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import adoption, deletion
@@ -37,6 +33,12 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.results import AccountDetails
     from cartnet.shop.machines.results import CommandResult
+
+RESET_SECONDS_MAX: Final = 3600
+"""The lifetime of a password reset link."""
+
+RESETS_PER_USER_MAX: Final = 10
+"""The most valid password reset links per account. A new one revokes the oldest."""
 
 
 AccountCommand = (

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, Literal, NamedTuple, assert_never, get_args
 
-from cartnet.base.limits import STAFF_MAX, TOKENS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
@@ -14,6 +13,12 @@ from cartnet.shop.accounts.tables import ApiTokenRow, StaffMemberRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+
+STAFF_MAX: Final = 100
+"""The most staff accounts. Adding another is ``too_large``."""
+
+TOKENS_MAX: Final = 100
+"""The most API tokens. Creating another is ``too_large``."""
 
 
 Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]

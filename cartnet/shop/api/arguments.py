@@ -14,14 +14,7 @@ import msgspec
 from msgspec import Meta
 
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import (
-    CART_LINES_MAX,
-    HISTORY_SECONDS_MAX,
-    LOG_LINES_DEFAULT,
-    ORDERS_PER_PAGE_DEFAULT,
-    STAGED_ITEMS_MAX,
-    TOKEN_DAYS_DEFAULT,
-)
+from cartnet.base.limits import CART_LINES_MAX, LOG_LINES_DEFAULT, STAGED_ITEMS_MAX
 from cartnet.replication.rpc.field_types import (
     CommandName,
     Hash,
@@ -83,6 +76,16 @@ from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from cartnet.shop.machines import commands
 from cartnet.shop.notifications.mail_addresses import encode_address, is_address
 from cartnet.shop.orders.results import Contact
+
+ORDERS_PER_PAGE_DEFAULT: Final = 100
+"""The default number of orders in one page of results."""
+
+TOKEN_DAYS_DEFAULT: Final = 365
+"""The default lifetime of an API token."""
+
+HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
+"""The longest period that ``get_history`` covers."""
+
 
 __all__ = [
     "OPERATOR",

@@ -10,11 +10,7 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
-from cartnet.base.limits import (
-    AUDIT_CANCELLATIONS_MAX,
-    AUDIT_OTHERS_PER_MINUTE_MAX,
-    SESSIONS_CACHED_MAX,
-)
+from cartnet.base.limits import SESSIONS_CACHED_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.replication.cluster.topology import INVENTORY
 from cartnet.shop.accounts.rules import OPERATOR
@@ -30,6 +26,15 @@ if TYPE_CHECKING:
 
     from cartnet.shop.accounts.session_cache import SessionUserCache
     from cartnet.shop.api.request_context import Handler, RequestContext
+
+AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
+"""The most rejected requests per minute and port in the audit log. The same limit
+applies separately to customers' actions.
+"""
+
+AUDIT_CANCELLATIONS_MAX: Final = 4_096
+"""The number of orders whose cancellation a port remembers having audited."""
+
 
 _CALLS_BY_USERNAME: Final = frozenset(
     {"create_account", "login", "request_reset", "reset_password"}

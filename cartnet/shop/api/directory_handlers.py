@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.commands import AssignShard
@@ -31,6 +30,11 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.router import Router
+
+LOCAL_LOOKUP_SECONDS_MAX: Final = 0.5
+"""The longest that a balancer waits for a local directory lookup before it asks the
+leader.
+"""
 
 
 def local_locator(store: Store, clock: IReactorTime) -> LocalLookup:

@@ -11,28 +11,43 @@ import msgspec
 from msgspec import Meta
 
 from cartnet.base.limits import (
-    ADDRESS_CHARACTERS_MAX,
     CATALOGUE_ITEMS_MAX,
-    CATEGORY_CHARACTERS_MAX,
-    CONTACT_CHARACTERS_MAX,
     DESCRIPTION_CHARACTERS_MAX,
     INTEGER_MAX,
     ITEM_ID_CHARACTERS_MAX,
     ITEM_NAME_CHARACTERS_MAX,
-    NOTE_CHARACTERS_MAX,
-    ORDER_ID_CHARACTERS_MAX,
-    ORDERS_PER_PAGE_MAX,
     PASSWORD_CHARACTERS_MAX,
     PASSWORD_CHARACTERS_MIN,
     PICTURE_CHARACTERS_MAX,
     PRICE_MAX,
     QUANTITY_MAX,
     STOCK_MAX,
-    TOKEN_DAYS_MAX,
     USERNAME_CHARACTERS_MAX,
 )
 from cartnet.shop.accounts.staff_rules import RIGHTS, Right
 from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
+
+ORDER_ID_CHARACTERS_MAX: Final = 128
+"""The longest order id in a request. A longer one is a ``bad_request``."""
+
+CATEGORY_CHARACTERS_MAX: Final = 100
+"""The longest category name."""
+
+ORDERS_PER_PAGE_MAX: Final = 1_000
+"""The most orders in one page of results."""
+
+CONTACT_CHARACTERS_MAX: Final = 200
+"""The longest one-line contact detail, such as a customer's name."""
+
+ADDRESS_CHARACTERS_MAX: Final = 500
+"""The longest postal address."""
+
+NOTE_CHARACTERS_MAX: Final = 500
+"""The longest note on an order."""
+
+TOKEN_DAYS_MAX: Final = 3_650
+"""The longest lifetime of an API token."""
+
 
 OPERATOR: Final = "operator"
 """The operator's username, which is reserved."""

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ENTRIES_LOST_MAX, LEDGER_REBUILD_SECONDS
+from cartnet.base.limits import ENTRIES_LOST_MAX
 from cartnet.base.timeouts import pause
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, first_version, group_id
@@ -55,6 +55,12 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.notifications.tables import SubscriberRow
+
+LEDGER_REBUILD_SECONDS: Final = 60.0
+"""The stock ledger is updated incrementally for this long, then recomputed from
+scratch.
+"""
+
 
 T = TypeVar("T")
 

@@ -8,12 +8,7 @@ from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    CLOCK_SKEW_CHECK_SECONDS,
-    CLOCK_SKEW_SECONDS_MIN,
-    LEADER_TASK_RETRY_SECONDS_MAX,
-    LEADER_TASK_RETRY_SECONDS_MIN,
-)
+from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.group import clock_skew, group_id
@@ -26,6 +21,18 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.objects.store import Store
+
+CLOCK_SKEW_CHECK_SECONDS: Final = 60.0
+"""The interval at which a leader checks whether log time is ahead of its group's
+clocks.
+"""
+
+LEADER_TASK_RETRY_SECONDS_MIN: Final = 0.1
+LEADER_TASK_RETRY_SECONDS_MAX: Final = 2.0
+"""The bounds of the exponential backoff before a new group's leader retries an
+initialisation step.
+"""
+
 
 GROUP_ID_BYTES: Final = 8
 

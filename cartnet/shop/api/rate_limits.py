@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base.limits import CALLERS_COUNTED_MAX
 from cartnet.config.shop import ALL_CALLS
 from cartnet.replication.cluster.address import client_network, is_loopback
 from cartnet.shop.api.definitions import CALLS, INTERNAL
@@ -23,6 +22,11 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.accounts.session_cache import SessionUserCache
     from cartnet.shop.api.request_context import Handler, RequestContext
+
+CALLERS_COUNTED_MAX: Final = 4_096
+"""The most client addresses or accounts that one rate limit tracks. The least recently
+seen are evicted first.
+"""
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:

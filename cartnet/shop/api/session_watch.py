@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import OPERATOR_WATCH_SECONDS
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Coroutine
@@ -18,6 +17,11 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.replication.replica.interfaces import Sink, Subscription
+
+OPERATOR_WATCH_SECONDS: Final = 5.0
+"""The interval at which a cluster watch revalidates its session. The watch ends when
+the session does.
+"""
 
 
 class SessionCheckedSubscription:

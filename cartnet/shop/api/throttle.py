@@ -5,19 +5,27 @@ from __future__ import annotations
 import math
 from collections import OrderedDict, deque
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    LOGIN_DELAY_SECONDS_MAX,
-    LOGIN_FAILURES_BEFORE_DELAY,
-    LOGIN_FAILURES_PER_MINUTE_MAX,
-    LOGIN_FAILURES_REMEMBERED_MAX,
-    LOGIN_FAILURES_SECONDS_MAX,
-)
+from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, LOGIN_FAILURES_REMEMBERED_MAX
 
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
+
+LOGIN_FAILURES_BEFORE_DELAY: Final = 5
+"""The number of failed logins before further attempts are delayed with
+``rate_limited``. Failures are counted per account and client address, or per earlier
+session of the account.
+"""
+
+LOGIN_FAILURES_SECONDS_MAX: Final = 900.0
+"""Failed logins are forgotten this long after the most recent one."""
+
+LOGIN_FAILURES_PER_MINUTE_MAX: Final = 20
+"""The most failed logins per minute from one client address or for one account. Beyond
+this, logins are ``rate_limited`` unless they present an earlier session of the account.
+"""
 
 
 def _rate_limited(message: str, seconds: float) -> ApiError:

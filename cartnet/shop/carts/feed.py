@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN, FEED_SHARE_OF_TIME
+from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
@@ -28,6 +28,12 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.carts.results import Cart
+
+FEED_SHARE_OF_TIME: Final = 0.2
+"""The largest share of time spent polling a feed that serves many users. A slow poll is
+followed by a longer pause.
+"""
+
 
 _encode = msgspec.json.Encoder().encode
 

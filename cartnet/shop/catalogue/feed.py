@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    FEED_RETRY_SECONDS,
-    FEED_REVISIONS_AT_ONCE_MAX,
-    FEED_SECONDS_MIN,
-)
+from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
 from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.poller import FeedSubscription, Subscribers
 from cartnet.shop.catalogue.results import CatalogueChanges
@@ -29,6 +25,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Sink
+
+FEED_REVISIONS_AT_ONCE_MAX: Final = 64
+"""The most distinct subscriber revisions that one poll of a feed looks up."""
+
 
 _encode = msgspec.json.Encoder().encode
 

@@ -6,7 +6,6 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.limits import STAGED_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
@@ -16,6 +15,9 @@ from cartnet.shop.catalogue.tables import StagedItemsRow
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import ImportItems, StageItems
+
+STAGED_SECONDS_MAX: Final = 3600
+"""A staged catalogue import is discarded if it is not committed within this time."""
 
 
 PARTS_MISSING: Final = CommandRejected(

@@ -9,8 +9,8 @@ from msgspec.structs import asdict, replace
 
 from cartnet.base import versions
 from cartnet.base.limits import (
-    CATALOGUE_BYTES_MAX,
     CATALOGUE_ITEMS_MAX,
+    LINE_BYTES_MAX,
     REVISIONS_BEHIND_MAX,
     STOCK_MAX,
 )
@@ -32,6 +32,11 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import ChangeItem, PutItem
+
+CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
+"""The encoded size of the whole catalogue without descriptions, which must fit in one
+line. A larger catalogue is ``too_large``.
+"""
 
 
 INITIAL_ITEMS: Final = (

@@ -15,14 +15,6 @@ from twisted.internet.defer import (
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    DECISION_FRESH_SECONDS,
-    PENDING_SCAN_SECONDS,
-    SETTLEMENT_RETRY_SECONDS_MAX,
-    SETTLEMENT_RETRY_SECONDS_MIN,
-    SETTLEMENTS_AT_ONCE_MAX,
-    SETTLEMENTS_REMEMBERED_MAX,
-)
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import time_at
 from cartnet.replication.objects.machine import group_id
@@ -51,6 +43,31 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
+
+SETTLEMENTS_AT_ONCE_MAX: Final = 256
+"""The most checkouts that a shard's leader has in progress with the inventory. Further
+ones are queued.
+"""
+
+SETTLEMENT_RETRY_SECONDS_MIN: Final = 0.05
+SETTLEMENT_RETRY_SECONDS_MAX: Final = 1.0
+"""The bounds of the exponential backoff before a failed checkout step is retried."""
+
+DECISION_FRESH_SECONDS: Final = 1.0
+"""For this long after the inventory has decided a checkout, a shard's leader begins new
+checkouts without first probing the inventory.
+"""
+
+SETTLEMENTS_REMEMBERED_MAX: Final = 1_024
+"""The number of finished checkouts that a coordinator remembers. A scan that races with
+a checkout still sees it as pending, and finishing it again would make six replicas read
+from disk.
+"""
+
+PENDING_SCAN_SECONDS: Final = 1.0
+"""The interval at which a shard's leader scans for pending orders that no request is
+waiting for.
+"""
 
 
 class LeadershipLostError(Exception):

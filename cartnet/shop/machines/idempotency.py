@@ -16,17 +16,19 @@ from zlib import crc32
 
 import msgspec
 
-from cartnet.base.limits import (
-    KEY_SECONDS_MAX,
-    KEYS_EXPIRED_AT_ONCE_MAX,
-    KEYS_PER_USER_MAX,
-)
+from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.state import IdempotencyKeyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import KeyedCommand
+
+KEYS_EXPIRED_AT_ONCE_MAX: Final = 4_096
+"""The most expired idempotency keys that one log entry deletes, at most once per second
+of log time. The rest already count as expired and are deleted later.
+"""
+
 
 CONFLICT: Final = CommandRejected(
     "conflict",

@@ -14,8 +14,6 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     DELIVERY_RETRY_SECONDS_MAX,
     DELIVERY_RETRY_SECONDS_MIN,
-    DELIVERY_SECONDS_MAX,
-    DELIVERY_SUSPEND_SECONDS,
     FEED_RETRY_SECONDS,
 )
 from cartnet.base.timeouts import Backoff, pause, with_timeout
@@ -41,6 +39,15 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
+
+DELIVERY_SECONDS_MAX: Final = 15.0
+"""The timeout for delivering an event to a subscriber. The delivery is retried later.
+"""
+
+DELIVERY_SUSPEND_SECONDS: Final = 3 * 24 * 3600
+"""A subscriber that has accepted nothing for this long is suspended until it is
+resumed.
+"""
 
 
 T = TypeVar("T")

@@ -9,12 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from twisted.internet.defer import Deferred
 
-from cartnet.base.limits import (
-    DELIVERY_RETRY_SECONDS_MAX,
-    DELIVERY_RETRY_SECONDS_MIN,
-    RESET_MAIL_SECONDS_MAX,
-    RESET_MAILS_WAITING_MAX,
-)
+from cartnet.base.limits import DELIVERY_RETRY_SECONDS_MAX, DELIVERY_RETRY_SECONDS_MIN
 from cartnet.base.timeouts import IterativeSemaphore, pause
 from cartnet.shop.notifications.errors import MailRejected, Undelivered
 from cartnet.shop.notifications.mail import Mailer
@@ -29,6 +24,13 @@ if TYPE_CHECKING:
     from cartnet.config.notifications import Mail
     from cartnet.config.shop import ShopConfig
     from cartnet.shop.notifications.mail_texts import MailMessage
+
+RESET_MAIL_SECONDS_MAX: Final = 1800.0
+"""Delivery of a password reset mail is retried for this long."""
+
+RESET_MAILS_WAITING_MAX: Final = 1_000
+"""The most password reset mails queued for delivery. Further ones are dropped."""
+
 
 CONNECTIONS_MAX: Final = 32
 

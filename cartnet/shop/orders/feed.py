@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from twisted.internet.defer import CancelledError, Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    EVENTS_AT_ONCE_MAX,
-    FEED_RETRY_SECONDS,
-    ORDERS_PAGE_BYTES_MAX,
-)
+from cartnet.base.limits import FEED_RETRY_SECONDS, ORDERS_PAGE_BYTES_MAX
 from cartnet.base.timeouts import pause
 from cartnet.shop.orders.results import OffsetRange, OffsetRanges
 
@@ -26,6 +22,9 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client, WatchHandle
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.orders.shard_ids import ShardIds
+
+EVENTS_AT_ONCE_MAX: Final = 100
+"""The most order events that are read at once for a watch."""
 
 
 class FeedEvent(msgspec.Struct, frozen=True):

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX, RESTOCKS_AT_ONCE_MAX
+from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
 from cartnet.replication.objects import group
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.checkout.commands import RequestedLine
@@ -37,6 +37,9 @@ if TYPE_CHECKING:
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.checkout.commands import Allocated, BeginCheckout
+
+RESTOCKS_AT_ONCE_MAX: Final = 256
+"""The most orders awaiting restocking that a shard's leader reads in one scan."""
 
 
 INDEX_MAX: Final = 2**63 - 1

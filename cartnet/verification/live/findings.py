@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, Final
 
 from typing_extensions import override
 
-from cartnet.base.limits import LIVE_VIOLATIONS_MAX
 from cartnet.verification.workload.findings import Tally
 from cartnet.verification.workload.history import Operation
+
+LIVE_VIOLATIONS_MAX: Final = 1_000
+"""The most violations that a live check stores. Further ones are only counted."""
 
 
 @dataclass

@@ -8,8 +8,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
-from cartnet.base.limits import LIVE_SECONDS_MAX, LIVE_USERS_MAX
 from cartnet.ops.option_types import integer_between
+
+LIVE_SECONDS_MAX: Final = 3_600
+"""The longest live check. Its whole history has to be searched afterwards."""
+
+LIVE_USERS_MAX: Final = 10
+"""The most accounts in a live check. They remain in the shop afterwards."""
+
 
 DESCRIPTION: Final = """\
 

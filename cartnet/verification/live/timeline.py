@@ -8,7 +8,6 @@ from __future__ import annotations
 from html import escape
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.limits import LIVE_BARS_MAX
 from cartnet.verification.live.history_file import arguments
 
 if TYPE_CHECKING:
@@ -16,6 +15,12 @@ if TYPE_CHECKING:
 
     from cartnet.verification.live.observations import Observations
     from cartnet.verification.workload.history import Operation
+
+LIVE_BARS_MAX: Final = 6_000
+"""The most operations drawn in a live check's timeline. Fast, successful ones are
+omitted first.
+"""
+
 
 LANE: Final = 26
 """The height of a lane in pixels. It must match the label height in the style sheet."""

@@ -15,7 +15,6 @@ from zope.interface import implementer
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import ORDERS_PER_EXPORT_PAGE
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.orders.results import Orders
 from cartnet.web.files.order_rows import OrderCsvFormat
@@ -35,6 +34,10 @@ if TYPE_CHECKING:
 
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
+
+ORDERS_PER_EXPORT_PAGE: Final = 250
+"""The number of orders that an export holds in memory at once."""
+
 
 FILTERS: Final = ("status", "delivery", "user", "text", "refund")
 """The query parameters that are passed on to ``find_orders`` as filters."""

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import EXPORT_RETRY_SECONDS, EXPORT_TIMEOUT_SECONDS
 from cartnet.base.timeouts import pause
 from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.rate_limits import FollowUpCaller
@@ -20,6 +19,13 @@ if TYPE_CHECKING:
     from twisted.web.server import Request as HttpRequest
 
     from cartnet.web.http.requests import CallDispatcher
+
+EXPORT_TIMEOUT_SECONDS: Final = 60.0
+"""An export that has started is aborted if a group has no leader for this long."""
+
+EXPORT_RETRY_SECONDS: Final = 0.5
+"""The delay between an export's retries while a group has no leader."""
+
 
 _TRANSIENT_CODES: Final = ("unavailable", "overloaded", "timeout")
 """The error codes to retry. Every call made through this module is idempotent."""

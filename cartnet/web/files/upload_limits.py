@@ -8,8 +8,6 @@ from typing import TYPE_CHECKING, Final
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     HTTP_BODY_BYTES_MAX,
-    HTTP_UPLOADS_MAX,
-    HTTP_UPLOADS_PER_ADDRESS_MAX,
     IMPORT_FILE_BYTES_MAX,
     UPLOADED_PICTURE_BYTES_MAX,
 )
@@ -22,6 +20,15 @@ if TYPE_CHECKING:
     from twisted.web.server import Request
 
     from cartnet.web.http.requests import CallDispatcher
+
+HTTP_UPLOADS_PER_ADDRESS_MAX: Final = 2
+"""The most concurrent uploads from one client address. Loopback is exempt."""
+
+HTTP_UPLOADS_MAX: Final = 4
+"""The most catalogue and picture uploads in memory at once. Further ones get
+``overloaded``.
+"""
+
 
 CATALOGUE: Final = "/api/v1/catalogue"
 PICTURES: Final = "/api/v1/pictures"

@@ -17,7 +17,6 @@ from dataclasses import replace
 from threading import Lock
 from typing import Final
 
-from cartnet.base.limits import WORKBOOK_SECONDS_MAX
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.reader import (
     ImportOptions,
@@ -25,6 +24,10 @@ from cartnet.shop.catalogue.spreadsheets.reader import (
     read_file,
 )
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook
+
+WORKBOOK_SECONDS_MAX: Final = 60.0
+"""A workbook is rejected if reading it takes longer than this."""
+
 
 WORKBOOK_MEMORY_BYTES_MAX: Final = 768 * 1024**2
 """The address space of the child process, including Python itself."""

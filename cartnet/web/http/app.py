@@ -15,12 +15,7 @@ from werkzeug.exceptions import HTTPException, MethodNotAllowed
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import (
-    DEVICE_COOKIE_SECONDS,
-    HTTP_REQUESTS_MAX,
-    OLD_SESSION_SECONDS_MAX,
-    SESSION_SECONDS_MAX,
-)
+from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.rpc.requests import Request
@@ -56,6 +51,20 @@ if TYPE_CHECKING:
     from cartnet.web.http.routes import HttpRoute
     from cartnet.web.monitoring.endpoints import MonitoringEndpoints
     from cartnet.web.pages.static_files import StaticFile, StaticFiles
+
+HTTP_REQUESTS_MAX: Final = 4_096
+"""The most HTTP requests in flight, including those whose clients have disconnected.
+Further ones get ``overloaded``.
+"""
+
+DEVICE_COOKIE_SECONDS: Final = 365 * 24 * 3600
+"""The lifetime of the device cookie, which holds a browser's last session even after it
+has ended.
+"""
+
+OLD_SESSION_SECONDS_MAX: Final = 0.5
+"""The longest that a login waits for the session that it replaces to be ended."""
+
 
 PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
 NOT_FOUND: Final = "404.html"

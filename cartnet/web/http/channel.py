@@ -15,16 +15,7 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import (
-    HTTP_BODY_BYTES_MAX,
-    HTTP_HEAD_BYTES_MAX,
-    HTTP_HEADERS_MAX,
-    HTTP_LINE_BYTES_MAX,
-    HTTP_LINGER_SECONDS_MAX,
-    HTTP_REQUEST_SECONDS_MAX,
-    HTTP_STUCK_SECONDS_MAX,
-    HTTP_UPLOAD_SECONDS_MAX,
-)
+from cartnet.base.limits import HTTP_BODY_BYTES_MAX
 from cartnet.web.http.errors import body_of, status_of
 from cartnet.web.http.responses import SECURITY_HEADERS, headers_for, raw_error_response
 from cartnet.web.monitoring.metrics import OTHER
@@ -34,6 +25,38 @@ if TYPE_CHECKING:
     from twisted.web.resource import IResource
 
     from cartnet.web.http.proxies import TrustedProxies
+
+HTTP_UPLOAD_SECONDS_MAX: Final = 120.0
+"""The connection is closed if an upload takes longer than this to arrive."""
+
+HTTP_LINE_BYTES_MAX: Final = 8 * 1024
+"""The longest HTTP request line or header. A longer one is a ``bad_request`` and closes
+the connection.
+"""
+
+HTTP_HEAD_BYTES_MAX: Final = 16 * 1024
+"""The total size of an HTTP request's headers. A larger one is a ``bad_request`` and
+closes the connection.
+"""
+
+HTTP_HEADERS_MAX: Final = 100
+"""The most headers in an HTTP request. More are a ``bad_request`` and close the
+connection.
+"""
+
+HTTP_REQUEST_SECONDS_MAX: Final = 30.0
+"""The connection is closed if an HTTP request takes longer than this to arrive."""
+
+HTTP_LINGER_SECONDS_MAX: Final = 2.0
+"""After a request is rejected unread, further input is discarded for this long so that
+the client can read the response.
+"""
+
+HTTP_STUCK_SECONDS_MAX: Final = 15
+"""A closing HTTP connection is aborted if the client does not read the remaining data
+within this time.
+"""
+
 
 _METHOD: Final = re.compile(rb"[A-Za-z0-9!#$%&'*+.^_`|~-]{1,32}")
 _FIRST_LINE: Final = re.compile(rb"[^ ]+ [^ ]+ (HTTP/[0-9][0-9.]{0,7})")

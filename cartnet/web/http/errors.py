@@ -9,7 +9,10 @@ from typing import Any, Final
 import msgspec
 
 from cartnet.base.errors import ApiError, Code
-from cartnet.base.limits import HTTP_RETRY_AFTER_SECONDS
+
+HTTP_RETRY_AFTER_SECONDS: Final = 1
+"""The default ``Retry-After``, for errors without a ``retry_after`` detail."""
+
 
 STATUS_OF: Final[Mapping[Code, int]] = {
     "bad_request": 400,

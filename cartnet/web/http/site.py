@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections import Counter
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 from urllib.parse import quote, unquote_to_bytes
 
 from twisted.internet.defer import Deferred
@@ -23,7 +23,6 @@ from cartnet.base.limits import (
     CONNECTIONS_MAX,
     CONNECTIONS_PER_ADDRESS_MAX,
     DRAIN_SECONDS_MAX,
-    HTTP_IDLE_SECONDS_MAX,
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
 from cartnet.base.timeouts import with_timeout
@@ -47,6 +46,9 @@ if TYPE_CHECKING:
     from cartnet.web.http.requests import CallDispatcher
     from cartnet.web.monitoring.endpoints import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
+
+HTTP_IDLE_SECONDS_MAX: Final = 60.0
+"""An HTTP connection is closed after this long without a request."""
 
 
 class _TwistedSite(server.Site):

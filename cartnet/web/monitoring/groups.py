@@ -4,20 +4,22 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
-from cartnet.base.limits import (
-    COMMIT_WINDOW_SECONDS,
-    DIGESTS_SEEN_MAX,
-    REVISIONS_BEHIND_MAX,
-)
+from cartnet.base.limits import REVISIONS_BEHIND_MAX
 from cartnet.web.monitoring.report import GroupReport, ReplicaReport
 
 if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.replica.status import Status
     from cartnet.web.monitoring.report import DigestResult, OutageCause, Quorum
+
+COMMIT_WINDOW_SECONDS: Final = 2.0
+"""The window over which a group's commit rate is measured."""
+
+DIGESTS_SEEN_MAX: Final = 16
+"""The number of recent digests per replica that the console compares."""
 
 
 class GroupSummariser:

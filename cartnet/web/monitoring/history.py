@@ -10,18 +10,10 @@ from collections import defaultdict
 from contextlib import suppress
 from itertools import groupby, takewhile
 from statistics import fmean
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 import msgspec
 
-from cartnet.base.limits import (
-    HISTORY_EVENTS_BYTES_MAX,
-    HISTORY_EVENTS_MAX,
-    HISTORY_ITEMS_MAX,
-    HISTORY_SAMPLE_SECONDS,
-    HISTORY_SAMPLES_BYTES_MAX,
-    HISTORY_SAMPLES_MAX,
-)
 from cartnet.base.logs.log_file import LogFile
 from cartnet.web.monitoring.report import Event, HistoryReport, Sample
 
@@ -30,6 +22,25 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from cartnet.web.monitoring.report import ClusterReport
+
+HISTORY_SAMPLE_SECONDS: Final = 60
+"""The interval between the samples in a console's history."""
+
+HISTORY_ITEMS_MAX: Final = 12
+"""The most items whose stock is recorded in each sample of a console's history."""
+
+HISTORY_SAMPLES_MAX: Final = 240
+"""The most samples that ``get_history`` returns. Neighbouring samples are merged."""
+
+HISTORY_EVENTS_MAX: Final = 2_000
+"""The most events that ``get_history`` returns. Older ones are omitted."""
+
+HISTORY_SAMPLES_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The size at which the file of a console's history samples is rotated."""
+
+HISTORY_EVENTS_BYTES_MAX: Final = 256 * 1024
+"""The size at which the file of a console's timeline events is rotated."""
+
 
 T = TypeVar("T")
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.base.limits import LOOP_DELAY_SECONDS
 from cartnet.base.logs.latencies import Latencies, milliseconds
 from cartnet.web.monitoring.report import LoadReport
 
@@ -12,6 +11,10 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IDelayedCall, IReactorTime
 
     from cartnet.base.errors import Code
+
+LOOP_DELAY_SECONDS: Final = 0.1
+"""The interval at which the event loop's delay is sampled."""
+
 
 SERVER_ERRORS: Final[frozenset[str]] = frozenset(
     {"unavailable", "overloaded", "timeout", "internal"}

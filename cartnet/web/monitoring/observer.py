@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet.defer import Deferred
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    OBSERVE_SECONDS,
-    OBSERVE_TIMEOUT_SECONDS,
-    OBSERVE_UNWATCHED_SECONDS,
-)
+from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
 from cartnet.replication.replica.status import Status, not_alive
 from cartnet.supervisor.cluster import demote_stale_leaders
 from cartnet.web.monitoring.groups import (
@@ -37,6 +33,13 @@ if TYPE_CHECKING:
     from cartnet.supervisor.health import ProcessHealth
     from cartnet.web.monitoring.load import LoadMeter
     from cartnet.web.monitoring.report import EventKind
+
+OBSERVE_SECONDS: Final = 0.25
+"""The interval between polls of all replicas while an operator is watching."""
+
+OBSERVE_UNWATCHED_SECONDS: Final = 1.0
+"""The interval between polls of all replicas while no operator is watching."""
+
 
 _encode = msgspec.json.Encoder().encode
 

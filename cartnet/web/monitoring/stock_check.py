@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from twisted.internet import defer
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS, STOCK_CHECK_SECONDS
+from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
 from cartnet.web.monitoring.report import Conservation
 
 if TYPE_CHECKING:
@@ -16,6 +16,9 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.client.interfaces import GroupCalls
+
+STOCK_CHECK_SECONDS: Final = 2.0
+"""The interval between checks that stock is conserved."""
 
 
 class ConservationPoller:

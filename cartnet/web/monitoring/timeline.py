@@ -7,17 +7,25 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from cartnet.base.limits import (
-    ATTRIBUTION_SECONDS_MAX,
-    TIMELINE_EVENTS_MAX,
-    TIMELINE_SHOWN_FIRST,
-)
 from cartnet.web.monitoring.report import Event
 
 if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import MembershipReport
     from cartnet.replication.replica.status import State, Status
     from cartnet.web.monitoring.report import EventKind, GroupReport
+
+ATTRIBUTION_SECONDS_MAX: Final = 15.0
+"""An observed change to a replica is attributed to an operator's action if the two are
+at most this far apart.
+"""
+
+TIMELINE_EVENTS_MAX: Final = 500
+"""The most cluster events that a console keeps in memory. The oldest are evicted first.
+"""
+
+TIMELINE_SHOWN_FIRST: Final = 200
+"""The number of recent cluster events that a new watch receives."""
+
 
 _OBSERVED_AS: Final[Mapping[EventKind, EventKind]] = {
     "isolated": "unreachable",

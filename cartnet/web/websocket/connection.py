@@ -19,12 +19,8 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
     IDLE_SECONDS_MAX,
-    REQUESTS_PER_WEBSOCKET_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
-    WATCHES_PER_WEBSOCKET_MAX,
     WEBSOCKET_FRAME_BYTES_MAX,
-    WEBSOCKET_PING_SECONDS,
-    WEBSOCKET_PONG_SECONDS_MAX,
 )
 from cartnet.replication.replica.request_dispatcher import (
     ConnectionLimits,
@@ -38,6 +34,19 @@ from cartnet.web.http.responses import raw_error_response
 if TYPE_CHECKING:
     from autobahn.websocket.types import ConnectionRequest
     from twisted.python.failure import Failure
+
+REQUESTS_PER_WEBSOCKET_MAX: Final = 32
+"""The most requests in flight on one WebSocket. Further ones get ``overloaded``."""
+
+WATCHES_PER_WEBSOCKET_MAX: Final = 32
+"""The most watches on one WebSocket. Further ones get ``overloaded``."""
+
+WEBSOCKET_PING_SECONDS: Final = 20.0
+"""A WebSocket is pinged after it has been silent for this long."""
+
+WEBSOCKET_PONG_SECONDS_MAX: Final = 20.0
+"""A WebSocket is closed if it does not answer a ping within this time."""
+
 
 UNSUPPORTED_DATA: Final = 1003
 LOGGED_OUT: Final = 4401

@@ -19,10 +19,6 @@ from cartnet.base.limits import (
     RESPONSE_BACKSTOP_SECONDS,
     SEND_BUFFER_BYTES_MAX,
     WEBSOCKET_FRAME_BYTES_MAX,
-    WEBSOCKET_REQUESTS_TOTAL_MAX,
-    WEBSOCKETS_MAX,
-    WEBSOCKETS_PER_ADDRESS_MAX,
-    WEBSOCKETS_PER_SESSION_MAX,
     WEBSOCKETS_UNREAD_BYTES_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
@@ -44,6 +40,23 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.requests import Request
     from cartnet.web.dispatcher import ConsoleDispatcher
     from cartnet.web.monitoring.load import LoadMeter
+
+WEBSOCKET_REQUESTS_TOTAL_MAX: Final = 4_096
+"""The most requests in flight on all of a console's WebSockets. Further ones get
+``overloaded``.
+"""
+
+WEBSOCKETS_MAX: Final = 1_000
+"""The most WebSockets per console. Further ones get status 503."""
+
+WEBSOCKETS_PER_ADDRESS_MAX: Final = 256
+"""The most WebSockets from one client address. Further ones get status 429. Loopback is
+exempt.
+"""
+
+WEBSOCKETS_PER_SESSION_MAX: Final = 5
+"""The most WebSockets per session. Further ones get status 429."""
+
 
 GOING_AWAY: Final = 1001
 """The close code used at shutdown (RFC 6455, 7.4)."""

@@ -20,8 +20,12 @@ from twisted.logger import (
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import LOG_MESSAGE_CHARACTERS_MAX
-from cartnet.base.logs.files import LoggedService, Logs, format_line
+from cartnet.base.logs.files import (
+    LOG_MESSAGE_CHARACTERS_MAX,
+    LoggedService,
+    Logs,
+    format_line,
+)
 
 
 def event(log_format: str, **fields: object) -> LogEvent:

@@ -2,8 +2,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import LATENCY_WINDOW_SECONDS
-from cartnet.base.logs.latencies import Latencies, milliseconds
+from cartnet.base.logs.latencies import LATENCY_WINDOW_SECONDS, Latencies, milliseconds
 
 
 class LatenciesTests(SynchronousTestCase):

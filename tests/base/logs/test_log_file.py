@@ -7,8 +7,7 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import LOG_FILES_KEPT, LOG_TAIL_BYTES_MAX
-from cartnet.base.logs.log_file import LogFile, tail
+from cartnet.base.logs.log_file import LOG_FILES_KEPT, LOG_TAIL_BYTES_MAX, LogFile, tail
 
 
 class LogFileTests(SynchronousTestCase):

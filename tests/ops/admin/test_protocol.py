@@ -19,17 +19,19 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     ADMIN_COMMAND_SECONDS_MAX,
+    CLOSE_SECONDS_MAX,
+    IDLE_SECONDS_MAX,
+)
+from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
+from cartnet.ops.admin.protocol import (
     ADMIN_CONNECTIONS_MAX,
-    ADMIN_FAILURE_SECONDS,
-    ADMIN_FAILURES_BEFORE_DELAY,
     ADMIN_LINE_BYTES_MAX,
     ADMIN_LINES_WAITING_MAX,
     ADMIN_UNFINISHED_SECONDS_MAX,
-    CLOSE_SECONDS_MAX,
-    IDLE_SECONDS_MAX,
-    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
+    AdminFactory,
+    AdminProtocol,
 )
-from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
+from cartnet.ops.admin.session import ADMIN_FAILURE_SECONDS, ADMIN_FAILURES_BEFORE_DELAY
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 

@@ -7,8 +7,7 @@ from typing import Any
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import MEMBERS_POLL_SECONDS
-from cartnet.replication.client.discovery import Discovery
+from cartnet.replication.client.discovery import MEMBERS_POLL_SECONDS, Discovery
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology

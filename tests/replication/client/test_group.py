@@ -8,12 +8,11 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
-    CALLS_PER_GROUP_MAX,
     CALLS_PER_LINK_MAX,
     RESPONSE_GRACE_SECONDS,
     SWEEP_SECONDS,
 )
-from cartnet.replication.client.group import GroupClient
+from cartnet.replication.client.group import CALLS_PER_GROUP_MAX, GroupClient
 from tests.replication.client.scripted import ScriptedGroup, error, ok
 
 

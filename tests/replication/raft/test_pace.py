@@ -6,11 +6,7 @@ from random import Random
 
 from msgspec import Raw
 
-from cartnet.base.limits import (
-    APPLY_AHEAD_CACHE_BYTES_MAX,
-    APPLY_AHEAD_ENTRIES_MAX,
-    COMMITS_UNANNOUNCED_MAX,
-)
+from cartnet.replication.raft.leader import COMMITS_UNANNOUNCED_MAX
 from cartnet.replication.raft.log import Log
 from cartnet.replication.raft.messages import (
     Admission,
@@ -19,7 +15,11 @@ from cartnet.replication.raft.messages import (
     Entry,
     HardState,
 )
-from cartnet.replication.raft.raft import Raft
+from cartnet.replication.raft.raft import (
+    APPLY_AHEAD_CACHE_BYTES_MAX,
+    APPLY_AHEAD_ENTRIES_MAX,
+    Raft,
+)
 from cartnet.replication.raft.timing import Ticks
 
 COMMAND = Raw(b"1")

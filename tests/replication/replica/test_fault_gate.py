@@ -19,8 +19,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import FAULT_SECONDS_MAX
-from cartnet.replication.replica.fault_gate import Fault, FaultGate
+from cartnet.replication.replica.fault_gate import FAULT_SECONDS_MAX, Fault, FaultGate
 from cartnet.replication.replica.gated_environment import GatedClock, GatedNetwork
 from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.replication.replica.listener import Listener

@@ -17,19 +17,23 @@ from cartnet.base.limits import (
     HELLO_SECONDS_MAX,
     IDLE_SECONDS_MAX,
     LINE_BYTES_MAX,
-    PARTIAL_LINE_BYTES_PER_ADDRESS_MAX,
     PENDING_RESPONSE_BYTES_MAX,
     REQUESTS_PER_CONNECTION_MAX,
-    REQUESTS_PER_REPLICA_MAX,
     SEND_BUFFER_BYTES_MAX,
     UNAUTHENTICATED_LINE_BYTES_MAX,
-    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
+)
+from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
+from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
+from cartnet.replication.replica.inbound_connection import (
     WATCHES_PER_CONNECTION_MAX,
     WATCHES_PER_TRUSTED_CONNECTION_MAX,
 )
-from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
 from cartnet.replication.replica.interfaces import Sink, WatchResult
+from cartnet.replication.replica.listener import (
+    PARTIAL_LINE_BYTES_PER_ADDRESS_MAX,
+    REQUESTS_PER_REPLICA_MAX,
+)
 from cartnet.replication.rpc.raft_messages import encode_message
 from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,

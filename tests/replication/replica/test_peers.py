@@ -13,11 +13,7 @@ from twisted.logger import LogEvent, LogLevel
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-from cartnet.base.limits import (
-    HELLO_SECONDS_MAX,
-    RECONNECT_SECONDS_MAX,
-    SEND_BUFFER_BYTES_MAX,
-)
+from cartnet.base.limits import HELLO_SECONDS_MAX, SEND_BUFFER_BYTES_MAX
 from cartnet.replication.cluster.topology import Group, group_of_addresses
 from cartnet.replication.raft.messages import (
     AppendEntries,
@@ -27,7 +23,7 @@ from cartnet.replication.raft.messages import (
 )
 from cartnet.replication.replica import peers
 from cartnet.replication.replica.listener import Listener
-from cartnet.replication.replica.peers import Peers
+from cartnet.replication.replica.peers import RECONNECT_SECONDS_MAX, Peers
 from cartnet.replication.rpc.handshake import Identity, PeerNotReady, peer_mismatch
 from cartnet.verification.simulator.world import World
 from tests.replication.replica.listener_harness import (

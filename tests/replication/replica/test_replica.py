@@ -6,12 +6,13 @@ from twisted.logger import Logger
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import DRAIN_SECONDS_MAX, HELLO_RETRY_SECONDS, STOP_SECONDS_MAX
+from cartnet.base.limits import DRAIN_SECONDS_MAX, STOP_SECONDS_MAX
 from cartnet.config.configuration import parse
 from cartnet.config.placement import ProcessPlan
 from cartnet.replication.raft.messages import Heartbeat, PeerMessage
 from cartnet.replication.replica.interfaces import Responder
 from cartnet.replication.replica.listener import Listener
+from cartnet.replication.replica.peer_sessions import HELLO_RETRY_SECONDS
 from cartnet.replication.replica.peers import Peers
 from cartnet.replication.rpc.handshake import Identity
 from cartnet.server.roles import ReplicaFactory

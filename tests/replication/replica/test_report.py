@@ -10,17 +10,17 @@ from twisted.logger import LogEvent, formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import (
-    LAG_WARNING_ENTRIES,
-    QUORUM_LOST_WARNING_SECONDS,
-    TICK_SECONDS,
-)
+from cartnet.base.limits import TICK_SECONDS
 from cartnet.replication.cluster.topology import Group, Member
 from cartnet.replication.raft.messages import AppendEntriesReply, Dispute, Incarnation
 from cartnet.replication.replica.bootstrap import Bootstrap
 from cartnet.replication.replica.config import ReplicaConfig
 from cartnet.replication.replica.driver import Driver
-from cartnet.replication.replica.report import StatusReporter
+from cartnet.replication.replica.report import (
+    LAG_WARNING_ENTRIES,
+    QUORUM_LOST_WARNING_SECONDS,
+    StatusReporter,
+)
 from cartnet.replication.replica.status import Heartbeat, Lag
 from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.rpc.handshake import Identity

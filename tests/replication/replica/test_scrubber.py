@@ -17,13 +17,11 @@ from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
+from cartnet.replication.replica.driver import OutdatedDatabase
+from cartnet.replication.replica.scrubber import (
     DIGEST_MARKER_SECONDS,
     SCRUB_INTERVAL_SECONDS,
     SCRUB_TIME_SHARE_MAX,
-)
-from cartnet.replication.replica.driver import OutdatedDatabase
-from cartnet.replication.replica.scrubber import (
     Scrubber,
     ScrubSchedule,
     is_disk_error,

@@ -8,9 +8,9 @@ from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
-from cartnet.base.limits import HELLO_STRING_CHARACTERS_MAX
 from cartnet.replication.raft.messages import Incarnation
 from cartnet.replication.rpc.handshake import (
+    HELLO_STRING_CHARACTERS_MAX,
     Handshake,
     HandshakeError,
     Identity,

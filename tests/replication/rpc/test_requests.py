@@ -9,14 +9,14 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX, JSON_DEPTH_MAX
+from cartnet.base.limits import INTEGER_MAX, JSON_DELIMITERS_MAX
 from cartnet.replication.rpc.requests import (
     InvalidRequest,
     Request,
     decode_request,
     encode_request,
 )
-from cartnet.replication.rpc.strict_json import parse_strictly
+from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, parse_strictly
 from cartnet.shop.api.definitions import decode_arguments
 from tests.replication.rpc.garbage import lines_like
 

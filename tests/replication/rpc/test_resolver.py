@@ -13,8 +13,11 @@ from twisted.internet.error import DNSLookupError
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import RESOLVE_SECONDS_MAX
-from cartnet.replication.rpc.resolver import HostResolver, find_local_hosts
+from cartnet.replication.rpc.resolver import (
+    RESOLVE_SECONDS_MAX,
+    HostResolver,
+    find_local_hosts,
+)
 
 HERE: Final = ("203.0.113.1", "::1", "127.0.0.1")
 """The addresses of a local name, including one that is not local (RFC 5737)."""

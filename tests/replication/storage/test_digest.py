@@ -11,12 +11,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import DIGEST_ENTRIES, DIGESTS_KEPT_MAX
 from cartnet.replication.objects.layout import create, stored
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import digest, journal, owner
-from cartnet.replication.storage.digest import StateDamaged
+from cartnet.replication.storage.digest import (
+    DIGEST_ENTRIES,
+    DIGESTS_KEPT_MAX,
+    StateDamaged,
+)
 from cartnet.replication.storage.journal import JournalState
 from tests.replication.storage.doubles import sqlite
 

@@ -12,8 +12,8 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import SCAN_ROWS_AT_ONCE
 from cartnet.replication.storage import table_scan
+from cartnet.replication.storage.table_scan import SCAN_ROWS_AT_ONCE
 from tests.replication.storage.doubles import sqlite
 
 VALUES = st.one_of(

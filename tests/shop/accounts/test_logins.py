@@ -7,10 +7,10 @@ from typing import Any
 from argon2 import PasswordHasher
 
 from cartnet.base import versions
-from cartnet.base.limits import LOGIN_FAILURES_BEFORE_DELAY
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import CreateAccount
 from cartnet.shop.accounts.passwords import Argon2Hasher, is_weak
+from cartnet.shop.api.throttle import LOGIN_FAILURES_BEFORE_DELAY
 from tests.shop.api.test_shard_handlers import ADA, LEADER, ShardTestCase
 
 NEW = "another password"

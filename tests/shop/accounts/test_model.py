@@ -15,7 +15,7 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import RESET_SECONDS_MAX, SESSION_SECONDS_MAX
+from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
@@ -30,6 +30,7 @@ from cartnet.shop.accounts.commands import (
     SetPassword,
 )
 from cartnet.shop.accounts.results import AccountCreated, AccountDeleted, AccountExists
+from cartnet.shop.accounts.shard_rules import RESET_SECONDS_MAX
 from cartnet.shop.accounts.usernames import skeleton
 from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.checkout.commands import (

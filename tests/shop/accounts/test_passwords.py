@@ -7,12 +7,13 @@ from twisted.internet.defer import Deferred, execute
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
+from cartnet.base.limits import PASSWORD_CHARACTERS_MAX
+from cartnet.shop.accounts.passwords import (
     HASHES_AT_ONCE_MAX,
     HASHES_WAITING_MAX,
-    PASSWORD_CHARACTERS_MAX,
+    Argon2Hasher,
+    Passwords,
 )
-from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from tests.shop.memory import FastHasher, counting_bytes
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import SESSION_SECONDS_MAX, SESSIONS_PER_USER_MAX
+from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     CloseSession,
@@ -19,7 +19,11 @@ from cartnet.shop.accounts.results import (
     SessionClosed,
     SessionOpened,
 )
-from cartnet.shop.accounts.rules import UNAUTHENTICATED, WRONG_CREDENTIALS
+from cartnet.shop.accounts.rules import (
+    SESSIONS_PER_USER_MAX,
+    UNAUTHENTICATED,
+    WRONG_CREDENTIALS,
+)
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.carts.commands import RemoveFromCart
 from tests.shop.feeding import Group, inventory, shard

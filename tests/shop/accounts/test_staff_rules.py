@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import STAFF_MAX, TOKENS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import (
@@ -17,6 +16,7 @@ from cartnet.shop.accounts.commands import (
 )
 from cartnet.shop.accounts.results import Staff, StaffMember, Tokens
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
+from cartnet.shop.accounts.staff_rules import STAFF_MAX, TOKENS_MAX
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.machines import inventory as shop

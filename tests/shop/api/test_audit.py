@@ -6,8 +6,7 @@ from twisted.internet.defer import fail, succeed
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import AUDIT_OTHERS_PER_MINUTE_MAX
-from cartnet.shop.api.audit import NOT_SHOWN
+from cartnet.shop.api.audit import AUDIT_OTHERS_PER_MINUTE_MAX, NOT_SHOWN
 from tests.shop.api.groups_fixture import FakeConnection
 from tests.shop.market import PASSWORD, Market
 

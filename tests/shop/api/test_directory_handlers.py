@@ -6,9 +6,12 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import LOCAL_LOOKUP_SECONDS_MAX
 from cartnet.shop.accounts.commands import AssignShard
-from cartnet.shop.api.directory_handlers import DirectoryHandlers, local_locator
+from cartnet.shop.api.directory_handlers import (
+    LOCAL_LOOKUP_SECONDS_MAX,
+    DirectoryHandlers,
+    local_locator,
+)
 from tests.replication.client.scripted import ok
 from tests.shop.api.balancer_fixture import (
     REQUEST_TIMEOUT,

@@ -8,14 +8,12 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    LEADER_TASK_RETRY_SECONDS_MAX,
-    UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
-)
+from cartnet.base.logs.rate_limit import UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX
 from cartnet.replication.objects.machine import group_id
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
+from cartnet.shop.api.leader_tasks import LEADER_TASK_RETRY_SECONDS_MAX
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, ShopFixture
 
 LEADER, FOLLOWER = "it0", "it1"

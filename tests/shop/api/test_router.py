@@ -10,8 +10,8 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.errors import CODES, ApiError
-from cartnet.base.limits import REGISTRATIONS_PER_MINUTE_MAX
 from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.shop.accounts.routes import REGISTRATIONS_PER_MINUTE_MAX
 from cartnet.shop.api.definitions import CALLS
 from tests import examples
 from tests.replication.client.scripted import error, ok

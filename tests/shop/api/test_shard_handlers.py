@@ -7,14 +7,14 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
+from cartnet.replication.objects.group import group_id
+from cartnet.shop.api.throttle import LOGIN_FAILURES_BEFORE_DELAY
+from cartnet.shop.checkout.commands import FinishCheckout, OutOfStock
+from cartnet.shop.checkout.coordinator import (
     DECISION_FRESH_SECONDS,
-    LOGIN_FAILURES_BEFORE_DELAY,
     PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
 )
-from cartnet.replication.objects.group import group_id
-from cartnet.shop.checkout.commands import FinishCheckout, OutOfStock
 from tests.shop.api.groups_fixture import REQUEST_TIMEOUT, STRANGER, ShopFixture
 
 LEADER, FOLLOWER = "s1r0", "s1r1"

@@ -4,14 +4,15 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    LOGIN_DELAY_SECONDS_MAX,
+from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, LOGIN_FAILURES_REMEMBERED_MAX
+from cartnet.shop.api.throttle import (
     LOGIN_FAILURES_BEFORE_DELAY,
     LOGIN_FAILURES_PER_MINUTE_MAX,
-    LOGIN_FAILURES_REMEMBERED_MAX,
     LOGIN_FAILURES_SECONDS_MAX,
+    LoginAttempt,
+    LoginFailures,
+    RateLimit,
 )
-from cartnet.shop.api.throttle import LoginAttempt, LoginFailures, RateLimit
 
 
 class RateLimitTests(SynchronousTestCase):

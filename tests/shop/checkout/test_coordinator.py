@@ -5,15 +5,15 @@ from twisted.internet.defer import Deferred
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    PENDING_SCAN_SECONDS,
-    SETTLEMENT_RETRY_SECONDS_MAX,
-    SETTLEMENTS_AT_ONCE_MAX,
-)
 from cartnet.config.shop import Terms
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import Allocated, FinishCheckout
-from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.checkout.coordinator import (
+    PENDING_SCAN_SECONDS,
+    SETTLEMENT_RETRY_SECONDS_MAX,
+    SETTLEMENTS_AT_ONCE_MAX,
+    LeadershipLostError,
+)
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.checkout.saga import SagaOutcome
 from cartnet.shop.orders import rules as orders

@@ -15,10 +15,13 @@ from hypothesis.stateful import (
 )
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import PENDING_SCAN_SECONDS, SETTLEMENT_RETRY_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts.results import CartFrozen
-from cartnet.shop.checkout.coordinator import LeadershipLostError
+from cartnet.shop.checkout.coordinator import (
+    PENDING_SCAN_SECONDS,
+    SETTLEMENT_RETRY_SECONDS_MAX,
+    LeadershipLostError,
+)
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.orders.results import Order
 from tests import examples

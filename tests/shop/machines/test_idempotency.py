@@ -4,12 +4,7 @@ from __future__ import annotations
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import (
-    KEY_SECONDS_MAX,
-    KEYS_EXPIRED_AT_ONCE_MAX,
-    KEYS_PER_USER_MAX,
-    QUANTITY_MAX,
-)
+from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
@@ -27,7 +22,7 @@ from cartnet.shop.checkout.commands import (
     Shortage,
 )
 from cartnet.shop.machines import shard
-from cartnet.shop.machines.idempotency import CONFLICT
+from cartnet.shop.machines.idempotency import CONFLICT, KEYS_EXPIRED_AT_ONCE_MAX
 from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM
 from cartnet.shop.orders.results import Order

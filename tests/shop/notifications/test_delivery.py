@@ -10,9 +10,10 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import DELIVERY_SECONDS_MAX, DELIVERY_SUSPEND_SECONDS
 from cartnet.shop.notifications.commands import PruneSubscribers
 from cartnet.shop.notifications.delivery import (
+    DELIVERY_SECONDS_MAX,
+    DELIVERY_SUSPEND_SECONDS,
     RETRY_AFTER_SECONDS_MAX,
     SubscriberDelivery,
 )

@@ -7,9 +7,9 @@ import json
 import msgspec
 
 from cartnet.base import versions
-from cartnet.base.limits import OPERATOR_WATCH_SECONDS
 from cartnet.config.shop import ShopConfig, Terms
 from cartnet.replication.rpc.requests import Request
+from cartnet.shop.api.session_watch import OPERATOR_WATCH_SECONDS
 from tests.shop.api.groups_fixture import STRANGER
 from tests.shop.market import Sink
 from tests.shop.orders.test_routes import MarketCase

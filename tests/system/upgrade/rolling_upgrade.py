@@ -12,7 +12,7 @@ from random import Random
 from typing import Final
 
 from cartnet import __version__
-from cartnet.base.limits import SCRUB_INTERVAL_SECONDS
+from cartnet.replication.replica.scrubber import SCRUB_INTERVAL_SECONDS
 from tests.released import FIRST, FORMATS, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually

@@ -14,11 +14,14 @@ from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import COPY_DONE_SECONDS, COPY_IDLE_SECONDS_MAX
 from cartnet.config.configuration import Configuration
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group, Topology, group_of_addresses
-from cartnet.replication.replica.backup_source import BackupSource
+from cartnet.replication.replica.backup_source import (
+    COPY_DONE_SECONDS,
+    COPY_IDLE_SECONDS_MAX,
+    BackupSource,
+)
 from cartnet.replication.storage import join_marker
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets

@@ -11,11 +11,10 @@ from typing import Any
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import LIVE_BARS_MAX
 from cartnet.verification.live import history_file, page, statistics
 from cartnet.verification.live.evaluation import evaluate
 from cartnet.verification.live.observations import InjectedFault, LeaderPeriod
-from cartnet.verification.live.timeline import SvgTimeline
+from cartnet.verification.live.timeline import LIVE_BARS_MAX, SvgTimeline
 from tests.verification.live.runs import SCOPE, USER, A, ScriptedRun
 
 VOID = {"meta", "br"}

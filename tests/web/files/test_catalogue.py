@@ -8,13 +8,10 @@ from unittest.mock import patch
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import (
-    HTTP_BODY_BYTES_MAX,
-    HTTP_UPLOADS_MAX,
-    UPLOADED_PICTURE_BYTES_MAX,
-)
+from cartnet.base.limits import HTTP_BODY_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
 from cartnet.config.shop import ShopConfig
 from cartnet.web.files import upload_limits
+from cartnet.web.files.upload_limits import HTTP_UPLOADS_MAX
 from tests.shop.catalogue.spreadsheets.files import excel
 from tests.web.http_harness import ConsoleHarness, HttpResponse, asset_folder
 

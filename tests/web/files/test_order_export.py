@@ -10,10 +10,10 @@ from zoneinfo import ZoneInfo
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import EXPORT_RETRY_SECONDS
 from cartnet.shop.orders.results import Contact, Order, Paid, ShownLine
 from cartnet.web.files import order_export
 from cartnet.web.files.order_rows import COLUMNS, OrderCsvFormat, escape_cell
+from cartnet.web.files.retry import EXPORT_RETRY_SECONDS
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
 CONTACT = {

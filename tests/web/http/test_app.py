@@ -7,7 +7,8 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import HTTP_BODY_BYTES_MAX, OLD_SESSION_SECONDS_MAX
+from cartnet.base.limits import HTTP_BODY_BYTES_MAX
+from cartnet.web.http.app import OLD_SESSION_SECONDS_MAX
 from tests.web.http_harness import (
     HOST,
     OPERATOR_PASSWORD,

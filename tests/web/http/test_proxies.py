@@ -11,7 +11,7 @@ from twisted.internet.address import IPv4Address
 from twisted.trial.unittest import SynchronousTestCase
 from twisted.web.http_headers import Headers
 
-from cartnet.base.limits import REGISTRATIONS_PER_MINUTE_MAX
+from cartnet.shop.accounts.routes import REGISTRATIONS_PER_MINUTE_MAX
 from cartnet.web.http.proxies import TrustedProxies
 from tests.web.http_harness import PASSWORD, ConsoleHarness, asset_folder
 

@@ -14,15 +14,17 @@ from cartnet.base.limits import (
     CONNECTIONS_PER_ADDRESS_MAX,
     DRAIN_SECONDS_MAX,
     HTTP_BODY_BYTES_MAX,
+    UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
+)
+from cartnet.web.http.app import HTTP_REQUESTS_MAX
+from cartnet.web.http.channel import (
     HTTP_HEAD_BYTES_MAX,
     HTTP_HEADERS_MAX,
-    HTTP_IDLE_SECONDS_MAX,
     HTTP_LINE_BYTES_MAX,
     HTTP_LINGER_SECONDS_MAX,
     HTTP_REQUEST_SECONDS_MAX,
-    HTTP_REQUESTS_MAX,
-    UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
+from cartnet.web.http.site import HTTP_IDLE_SECONDS_MAX
 from tests.web.http_harness import (
     PASSWORD,
     ConsoleHarness,

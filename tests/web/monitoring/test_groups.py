@@ -5,11 +5,15 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import COMMIT_WINDOW_SECONDS, DIGESTS_SEEN_MAX
 from cartnet.base.versions import FIRST, NEWEST
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.replication.replica.status import Status
-from cartnet.web.monitoring.groups import GroupSummariser, replica_reports
+from cartnet.web.monitoring.groups import (
+    COMMIT_WINDOW_SECONDS,
+    DIGESTS_SEEN_MAX,
+    GroupSummariser,
+    replica_reports,
+)
 from cartnet.web.monitoring.report import GroupReport
 
 GROUP = group_of_addresses("s1", "shard", ("h:1", "h:2", "h:3"))

@@ -6,12 +6,12 @@ from pathlib import Path
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import (
+from cartnet.shop.api.arguments import HISTORY_SECONDS_MAX
+from cartnet.web.monitoring.history import (
     HISTORY_ITEMS_MAX,
     HISTORY_SAMPLES_MAX,
-    HISTORY_SECONDS_MAX,
+    ConsoleHistory,
 )
-from cartnet.web.monitoring.history import ConsoleHistory
 from cartnet.web.monitoring.report import ClusterReport, Conservation, LoadReport
 from cartnet.web.monitoring.timeline import Timeline
 

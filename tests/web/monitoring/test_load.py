@@ -5,8 +5,8 @@ from typing import Any, cast
 from twisted.internet.task import Clock
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import LATENCY_WINDOW_SECONDS, LOOP_DELAY_SECONDS
-from cartnet.web.monitoring.load import LoadMeter
+from cartnet.base.logs.latencies import LATENCY_WINDOW_SECONDS
+from cartnet.web.monitoring.load import LOOP_DELAY_SECONDS, LoadMeter
 from cartnet.web.monitoring.report import LoadReport
 
 

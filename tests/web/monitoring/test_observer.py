@@ -11,17 +11,17 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.environment import Environment
 from cartnet.base.errors import ApiError
-from cartnet.base.limits import (
-    OBSERVE_SECONDS,
-    OBSERVE_TIMEOUT_SECONDS,
-    OBSERVE_UNWATCHED_SECONDS,
-    STATUS_SECONDS_MAX,
-    STOCK_CHECK_SECONDS,
-    TIMELINE_SHOWN_FIRST,
-)
+from cartnet.base.limits import OBSERVE_TIMEOUT_SECONDS
+from cartnet.supervisor.cluster import STATUS_SECONDS_MAX
 from cartnet.web.monitoring.load import LoadMeter
-from cartnet.web.monitoring.observer import ClusterObserver
+from cartnet.web.monitoring.observer import (
+    OBSERVE_SECONDS,
+    OBSERVE_UNWATCHED_SECONDS,
+    ClusterObserver,
+)
 from cartnet.web.monitoring.report import ClusterReport, Conservation
+from cartnet.web.monitoring.stock_check import STOCK_CHECK_SECONDS
+from cartnet.web.monitoring.timeline import TIMELINE_SHOWN_FIRST
 from tests.supervisor.replicas import Ports, Process, World, cluster_of
 
 EPOCH = 1_700_000_000

@@ -13,19 +13,23 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base.limits import (
     CLOSE_SECONDS_MAX,
     IDLE_SECONDS_MAX,
-    REQUESTS_PER_WEBSOCKET_MAX,
     SEND_BUFFER_BYTES_MAX,
     UNFINISHED_LINE_SECONDS_MAX,
-    WATCHES_PER_WEBSOCKET_MAX,
     WEBSOCKET_FRAME_BYTES_MAX,
-    WEBSOCKET_PING_SECONDS,
-    WEBSOCKET_PONG_SECONDS_MAX,
-    WEBSOCKETS_MAX,
-    WEBSOCKETS_PER_ADDRESS_MAX,
-    WEBSOCKETS_PER_SESSION_MAX,
     WEBSOCKETS_UNREAD_BYTES_MAX,
 )
 from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.web.websocket.connection import (
+    REQUESTS_PER_WEBSOCKET_MAX,
+    WATCHES_PER_WEBSOCKET_MAX,
+    WEBSOCKET_PING_SECONDS,
+    WEBSOCKET_PONG_SECONDS_MAX,
+)
+from cartnet.web.websocket.server import (
+    WEBSOCKETS_MAX,
+    WEBSOCKETS_PER_ADDRESS_MAX,
+    WEBSOCKETS_PER_SESSION_MAX,
+)
 from tests.replication.replica.listener_harness import REQUEST_TIMEOUT, FakeFeed, refuse
 from tests.replication.rpc.garbage import lines_like
 from tests.replication.rpc.test_requests import SAMPLES

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from OpenSSL import SSL
@@ -26,7 +26,6 @@ from twisted.python.failure import Failure
 from typing_extensions import override
 from zope.interface import implementer
 
-from cartnet.base.limits import TLS_RETRY_SECONDS
 from cartnet.replication.rpc.handshake import HandshakeError
 from cartnet.replication.rpc.tls.negotiation import (
     CertificateRejected,
@@ -50,6 +49,11 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Network, ServerTls
     from cartnet.config.configuration import Tls
     from cartnet.replication.cluster.membership_view import MembershipView
+
+TLS_RETRY_SECONDS: Final = 30.0
+"""With ``tls = offered``, a peer that does not support TLS is dialled in plain text for
+this long before TLS is tried again.
+"""
 
 
 class Credentials:

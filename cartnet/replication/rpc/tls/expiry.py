@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING, Final, Literal
 
 from twisted.application.internet import TimerService
 
-from cartnet.base.limits import CERTIFICATE_DAYS_MIN
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint, tls_files
 from cartnet.replication.rpc.tls.pem import for_replica, read_certificates
 
@@ -21,6 +20,10 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.placement import ProcessPlan
+
+CERTIFICATE_DAYS_MIN: Final = 30
+"""A daily warning is logged when a certificate expires in fewer days than this."""
+
 
 DAY_SECONDS: Final = 86_400
 

@@ -8,8 +8,11 @@ from typing import Final
 
 from charset_normalizer import from_bytes
 
-from cartnet.base.limits import IMPORT_ENCODING_SAMPLE_BYTES
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+
+IMPORT_ENCODING_SAMPLE_BYTES: Final = 64 * 1024
+"""The number of bytes that are sampled to detect a catalogue file's encoding."""
+
 
 _BYTE_ORDER_MARKS: Final = (
     (codecs.BOM_UTF8, "utf-8"),

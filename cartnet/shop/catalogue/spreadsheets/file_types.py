@@ -9,17 +9,21 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Final
 
-from cartnet.base.limits import (
-    IMPORT_CELL_CHARACTERS_MAX,
-    IMPORT_COLUMNS_MAX,
-    IMPORT_FILE_BYTES_MAX,
-    IMPORT_HEADER_ROWS_MAX,
-    IMPORT_ROWS_MAX,
-)
+from cartnet.base.limits import IMPORT_FILE_BYTES_MAX, IMPORT_HEADER_ROWS_MAX
 from cartnet.shop.catalogue.spreadsheets.column_names import is_known_title
 from cartnet.shop.catalogue.spreadsheets.encodings import decode_text
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.workbooks import is_workbook, read_workbook
+
+IMPORT_ROWS_MAX: Final = 100_000
+"""The most rows in a catalogue file."""
+
+IMPORT_COLUMNS_MAX: Final = 1_000
+"""The most columns in a catalogue file."""
+
+IMPORT_CELL_CHARACTERS_MAX: Final = 100_000
+"""The most characters in one cell of a catalogue file."""
+
 
 Cell = str | Decimal
 """A cell is a Decimal only if the file itself stores it as a number."""

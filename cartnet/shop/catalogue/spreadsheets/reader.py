@@ -11,11 +11,7 @@ from decimal import Decimal
 from typing import Final
 
 from cartnet.base.currencies import format_amount
-from cartnet.base.limits import (
-    CATALOGUE_ITEMS_MAX,
-    IMPORT_ERRORS_SHOWN_MAX,
-    QUOTED_CHARACTERS_MAX,
-)
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, QUOTED_CHARACTERS_MAX
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.column_names import (
     FIELD_OF,
@@ -40,6 +36,10 @@ from cartnet.shop.catalogue.spreadsheets.report import Column, Notice, Remark
 from cartnet.shop.catalogue.spreadsheets.text import printable, quoted
 from cartnet.shop.catalogue.spreadsheets.values import FieldParser, InvalidCell
 from cartnet.shop.catalogue.spreadsheets.visibility import Visibility
+
+IMPORT_ERRORS_SHOWN_MAX: Final = 20
+"""The most invalid rows that an import lists. Further ones are only counted."""
+
 
 _NET: Final = re.compile(r"\b(excl|netto|ht|net|bez dph)\b")
 """Words in a column title that indicate prices without tax."""

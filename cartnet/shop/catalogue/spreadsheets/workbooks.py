@@ -14,8 +14,14 @@ from typing import Any, Final
 
 import python_calamine
 
-from cartnet.base.limits import IMPORT_UNZIPPED_BYTES_MAX, IMPORT_WORKBOOK_CELLS_MAX
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
+
+IMPORT_UNZIPPED_BYTES_MAX: Final = 128 * 1024 * 1024
+"""The largest uncompressed size of a workbook."""
+
+IMPORT_WORKBOOK_CELLS_MAX: Final = 5_000_000
+"""The most cells, including empty ones, that a workbook's sheets may span."""
+
 
 _ZIP: Final = b"PK\x03\x04"
 _OLE: Final = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1"

@@ -10,15 +10,15 @@ from hypothesis import given
 from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.limits import (
-    CATALOGUE_ITEMS_MAX,
-    IMPORT_ERRORS_SHOWN_MAX,
-    IMPORT_FILE_BYTES_MAX,
-)
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX, IMPORT_FILE_BYTES_MAX
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
-from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
+from cartnet.shop.catalogue.spreadsheets.reader import (
+    IMPORT_ERRORS_SHOWN_MAX,
+    ImportOptions,
+    read_file,
+)
 from tests.shop.catalogue.spreadsheets.files import (
     csv_text,
     excel,
