@@ -85,7 +85,7 @@ class Options(usage.Options):
     @override
     def opt_version(self) -> NoReturn:
         """Print cartnet's version and exit."""
-        print(f"cartnet {__version__}")  # noqa: T201 # what the option is for
+        print(f"cartnet {__version__}")  # noqa: T201 (the option's output)
         raise SystemExit(0)
 
     @override
@@ -154,7 +154,7 @@ def _wait_for_names(hosts: Sequence[str]) -> None:
     )
 
 
-def makeService(options: Options) -> IService:  # noqa: N802 # twistd calls it so
+def makeService(options: Options) -> IService:  # noqa: N802 (Twisted's name)
     """Create the service that runs the replicas and servers in ``options.plan``."""
     # Collect garbage less often: a full cycle search stalls a busy replica and rarely
     # finds anything. Setting this first also speeds up the imports below.

@@ -24,7 +24,7 @@ from typing import Any
 
 import msgspec
 from autobahn.twisted.websocket import WebSocketClientFactory, WebSocketClientProtocol
-from measure import HOST, cluster, free_ports, wait_for
+from measure import HOST, free_ports, temporary_cluster, wait_for
 from twisted.internet import reactor as _reactor
 from twisted.internet.defer import Deferred, gatherResults
 from twisted.internet.endpoints import TCP4ClientEndpoint
@@ -234,15 +234,15 @@ async def measure(
 async def main(_: Any, options: argparse.Namespace) -> None:
     print(f"{platform.platform()}, Python {platform.python_version()},")
     print(f"{os.cpu_count()} cores, load {os.getloadavg()[0]:.1f}")
-    with cluster() as made:
+    with temporary_cluster() as cluster:
         [port] = free_ports(1)
         console = f"tcp:{port}:interface={HOST}"
-        made.start("all", "--role", "all", "--admin", "none", "--console", console)
-        out = made.folder / "all.out"
+        cluster.start("all", "--role", "all", "--admin", "none", "--console", console)
+        out = cluster.folder / "all.out"
         wait_for(lambda: "serving" in out.read_text(), "serving line")
-        secret = made.folder / "db" / "operator-password"
+        secret = cluster.folder / "db" / "operator-password"
         password = wait_for(secret.exists, "password") and secret.read_text().strip()
-        if not await measure(port, made.processes["all"].pid, password, options):
+        if not await measure(port, cluster.processes["all"].pid, password, options):
             raise SystemExit("they do not all end as it is")
 
 

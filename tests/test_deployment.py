@@ -15,7 +15,7 @@ TOP = Path(__file__).resolve().parent.parent
 
 class DeploymentTests(SynchronousTestCase):
     def test_pinned(self) -> None:
-        """Every dependency is pinned to a compatible version, with hashes and no URL."""
+        """Each dependency is pinned to a valid version, with hashes and no URL."""
         text = (TOP / ".ci" / "requirements.txt").read_text("utf-8")
         pinned = {}
         for line in text.replace("\\\n", "").splitlines():

@@ -21,25 +21,26 @@ EVIDENCE = {
     # TLS and peer identity
     1: "replication/rpc/tls/test_cluster.py test_old_versions",
     2: "config/test_configuration.py test_off_loopback_needs_a_secret"
-    " config/test_placement.py test_exposed_console test_exposed_admin_port",
+    " config/test_placement.py test_exposed_console_needs_tls_or_a_secret"
+    " test_exposed_admin_option_needs_a_password",
     3: "replication/rpc/tls/test_cluster.py test_another_name test_another_authority"
     " test_expired"
     " replication/rpc/tls/test_chains.py test_intermediate_as_authority",
     4: "replication/rpc/tls/test_cluster.py test_another_name"
     " test_calls_in_another_name"
     " replication/rpc/tls/test_chains.py test_no_alternative_name",
-    5: "replication/rpc/test_handshake.py test_each_difference_is_told"
+    5: "replication/rpc/test_handshake.py test_each_difference_is_reported"
     " simulator/test_members.py test_the_configuration_changes_no_majority"
-    " supervisor/test_seating.py test_other_members",
-    6: "replication/rpc/tls/test_cluster.py test_renewed system/test_tls.py"
-    " test_renewed_at_an_edge"
-    " test_authority_replaced",
+    " supervisor/test_membership_admin.py test_other_members",
+    6: "replication/rpc/tls/test_cluster.py test_renewed"
+    " system/test_tls.py test_ssl_port_reloads_certificate test_authority_replaced",
     7: "config/test_configuration.py test_packaged_demo"
-    " shop/api/test_inventory_handlers.py test_made_once system/test_story.py"
-    " test_terminal",
+    " shop/api/test_inventory_handlers.py"
+    " test_first_leader_generates_one_working_password"
+    " system/test_first_run.py test_terminal",
     8: "replication/replica/test_listener.py"
     " test_trusted_connection_remembers_no_session"
-    " shop/api/test_inventory_handlers.py test_balancers_pass_on_no_one_elses_session",
+    " shop/api/test_inventory_handlers.py test_changes_need_a_valid_inventory_session",
     # The line protocol
     9: "replication/replica/test_listener.py test_line_too_long",
     10: "replication/rpc/test_framing.py test_endless_line_is_not_kept"
@@ -48,16 +49,16 @@ EVIDENCE = {
     " test_bad_lines_are_not_slow",
     12: "replication/rpc/test_requests.py test_what_is_no_json_object",
     13: "replication/rpc/test_requests.py test_what_is_no_request",
-    14: "shop/api/test_arguments.py test_every_integer_is_bounded",
+    14: "shop/api/test_arguments.py test_integers_reject_other_types_and_huge_values",
     15: "replication/rpc/test_requests.py test_what_is_no_json_object"
     " test_what_is_no_request",
     16: "replication/rpc/test_requests.py test_what_is_no_request"
-    " shop/api/test_arguments.py test_names_and_shape"
+    " shop/api/test_arguments.py test_errors_name_the_wrong_call_argument_or_key"
     " replication/replica/test_listener.py test_errors",
     17: "replication/rpc/test_requests.py test_garbage_is_refused_in_order"
     " replication/rpc/test_raft_messages.py test_garbage_is_a_bad_message"
-    " replication/rpc/test_replies.py test_garbage replication/rpc/test_handshake.py"
-    " test_garbage"
+    " replication/rpc/test_replies.py test_garbage"
+    " replication/rpc/test_handshake.py test_garbage"
     " replication/replica/test_listener.py test_bad_lines_do_no_harm",
     18: "replication/replica/test_listener.py test_unfinished_line test_silent_client",
     19: "replication/replica/test_listener.py test_too_many_connections"
@@ -67,9 +68,9 @@ EVIDENCE = {
     " test_slow_watcher_is_woken",
     21: "ops/admin/test_lines.py test_negotiation_is_skipped"
     " ops/admin/test_protocol.py test_audit test_binary",
-    22: "replication/rpc/test_handshake.py test_captured_lines_are_of_no_use",
+    22: "replication/rpc/test_handshake.py test_replay_is_rejected",
     23: "replication/replica/test_listener.py test_messages_need_a_proof"
-    " test_unwelcome_member"
+    " test_rejected_member"
     " replication/replica/test_bootstrap.py test_a_lost_file",
     24: "ruff S102 S301 S302 S307",
     25: "replication/replica/test_listener.py test_http test_tls"
@@ -80,100 +81,118 @@ EVIDENCE = {
     " test_exposed_admin_port_needs_a_password",
     27: "ops/admin/test_protocol.py test_required test_guessing"
     " test_no_password_is_needed",
-    28: "shop/accounts/test_rights.py test_every_call",
-    29: "ops/admin/test_protocol.py test_audit web/test_dispatcher.py test_commands"
-    " shop/api/test_inventory_handlers.py test_logins_are_logged"
-    " shop/api/test_audit.py test_who_did_what system/test_audit.py test_every_port",
-    30: "ops/admin/test_protocol.py test_quit test_exit test_exit_from_elsewhere",
-    31: "system/test_faults.py test_switched_off"
-    " replication/replica/test_fault_gate.py test_end_by_themselves",
-    32: "shop/accounts/test_rights.py test_every_call web/test_dispatcher.py"
-    " test_may_not"
+    28: "shop/accounts/test_rights.py test_each_right_allows_only_its_calls",
+    29: "ops/admin/test_protocol.py test_audit"
+    " web/test_dispatcher.py test_commands"
+    " shop/api/test_inventory_handlers.py test_logins_are_logged_with_a_rate_limit"
+    " shop/api/test_audit.py test_records_name_the_user_and_omit_shopping"
+    " system/test_audit.py test_actions_on_every_port_are_logged_once",
+    30: "ops/admin/test_protocol.py test_quit test_exit"
+    " test_remote_exit_needs_confirmation",
+    31: "system/test_faults.py test_faults_need_chaos_setting"
+    " replication/replica/test_fault_gate.py test_faults_expire",
+    32: "shop/accounts/test_rights.py test_each_right_allows_only_its_calls"
+    " web/test_dispatcher.py test_others_are_rejected"
     " web/http/test_openapi.py test_sessions",
     # Passwords
-    33: "shop/accounts/test_passwords.py test_parameters shop/accounts/test_logins.py"
-    " test_login",
-    34: "shop/accounts/test_passwords.py test_few_at_once test_a_bounded_number_waits"
+    33: "shop/accounts/test_passwords.py test_parameters"
+    " shop/accounts/test_logins.py test_login_rehashes_a_weak_password",
+    34: "shop/accounts/test_passwords.py test_concurrent_hashes_are_limited"
+    " test_full_queue_is_overloaded"
     " system/test_busy.py test_no_election_while_leaders_are_busy",
     35: "shop/accounts/test_passwords.py test_long_passwords"
-    " shop/api/test_arguments.py test_passwords_are_never_shown",
-    37: "shop/api/test_shard_handlers.py test_unknown_user_and_wrong_password_are_alike"
+    " shop/api/test_arguments.py test_errors_never_contain_the_password",
+    37: "shop/api/test_shard_handlers.py"
+    " test_unknown_user_and_wrong_password_are_indistinguishable"
     " web/http/test_app.py test_wrong_password",
-    38: "shop/api/test_router.py test_registrations_are_limited",
-    39: "shop/api/test_throttle.py test_delays_grow_to_a_bound"
-    " test_guessing_at_many_accounts test_guessing_from_many_addresses"
-    " shop/api/test_shard_handlers.py test_guessing_keeps_nobody_out",
-    40: "shop/accounts/test_usernames.py test_same_names test_look_alikes",
-    41: "shop/accounts/test_logins.py test_changed test_guessing_is_slowed_down",
+    38: "shop/api/test_router.py"
+    " test_registrations_are_limited_per_address_except_loopback",
+    39: "shop/api/test_throttle.py test_delay_doubles_up_to_a_limit"
+    " test_one_address_is_limited_across_accounts"
+    " test_one_account_is_limited_across_addresses"
+    " shop/api/test_shard_handlers.py test_throttling_does_not_lock_the_owner_out",
+    40: "shop/accounts/test_usernames.py test_equivalent_names_are_normalised"
+    " test_look_alikes",
+    41: "shop/accounts/test_logins.py test_change_requires_the_old_password"
+    " test_guessing_is_slowed_down",
     # Sessions
-    42: "shop/api/test_shard_handlers.py test_create_log_in_and_out"
-    " test_secrets_stay_out_of_the_log",
+    42: "shop/api/test_shard_handlers.py test_create_account_log_in_and_log_out"
+    " test_passwords_and_tokens_stay_out_of_the_log",
     43: "web/http/test_app.py test_login test_login_over_tls",
     44: "web/http/test_app.py test_login_ends_the_session_it_came_with test_logout"
     " web/test_dispatcher.py test_ends_with_the_session",
-    45: "shop/accounts/test_rules.py test_ends_by_log_time test_no_longer_than_any"
-    " shop/accounts/test_idle_sessions.py test_ends_when_idle"
-    " postgres/test_sessions.py test_kept_and_ended",
+    45: "shop/accounts/test_rules.py test_expires_by_log_time"
+    " test_maximum_lifetime_still_applies"
+    " shop/accounts/test_idle_sessions.py test_idle_session_expires"
+    " postgres/test_sessions.py test_session_expires_unless_extended",
     46: "web/http/test_app.py test_content_types test_origins"
     " web/http/test_site.py test_methods",
     47: "web/websocket/test_connection.py test_origins test_no_websocket"
     " test_bad_cookies",
     48: "web/websocket/test_connection.py test_logout_elsewhere test_logout_here",
     49: "web/websocket/test_connection.py test_frames_that_close"
-    " test_too_much_in_flight"
-    " test_sockets_of_a_session test_silence",
+    " test_too_much_in_flight test_sockets_of_a_session test_silence",
     50: "web/http/test_app.py test_token_in_the_url",
     # Customers' permissions
-    51: "shop/orders/test_routes.py test_shoppers web/http/test_app.py"
-    " test_someone_elses_order",
-    52: "shop/api/test_arguments.py test_quantities"
-    " shop/api/test_shard_handlers.py test_no_quantity_mints_stock",
-    53: "web/http/test_app.py test_bodies shop/api/test_arguments.py"
-    " test_names_and_shape",
-    54: "shop/api/test_dispatcher.py test_internal_calls system/test_bad_lines.py"
-    " test_strangers",
-    55: "shop/orders/test_routes.py test_bound test_not_paid",
-    56: "shop/machines/test_idempotency.py test_other_use test_keys_are_the_users"
-    " shop/api/test_shard_handlers.py test_secrets_stay_out_of_the_log",
+    51: "shop/orders/test_routes.py test_customers_have_no_staff_rights"
+    " web/http/test_app.py test_someone_elses_order",
+    52: "shop/api/test_arguments.py test_invalid_quantity_is_explained"
+    " shop/api/test_shard_handlers.py test_invalid_quantity_never_reaches_the_log",
+    53: "web/http/test_app.py test_bodies"
+    " shop/api/test_arguments.py test_errors_name_the_wrong_call_argument_or_key",
+    54: "shop/api/test_dispatcher.py"
+    " test_internal_call_is_forbidden_to_untrusted_callers"
+    " system/test_bad_lines.py test_untrusted_client_cannot_act_as_member",
+    55: "shop/orders/test_routes.py test_unpaid_units_are_limited test_not_paid",
+    56: "shop/machines/test_idempotency.py"
+    " test_reusing_a_key_for_another_call_is_a_conflict"
+    " test_two_users_may_use_the_same_key"
+    " shop/api/test_shard_handlers.py test_passwords_and_tokens_stay_out_of_the_log",
     # Pages and HTTP
-    57: "web/http/test_site.py test_every_answer",
-    58: "web/http/test_site.py test_every_answer web/http/test_app.py"
-    " test_login_over_tls",
+    57: "web/http/test_site.py test_security_headers",
+    58: "web/http/test_site.py test_security_headers"
+    " web/http/test_app.py test_login_over_tls",
     59: "browser/test_shop.py test_markup_in_names_is_text"
     " browser/test_shop_orders.py test_what_was_typed_is_text",
-    60: "web/http/test_site.py test_every_answer web/pages/test_static_files.py"
-    " test_assets",
-    61: "web/http/test_app.py test_our_own_fault web/http/test_site.py test_methods",
-    62: "web/monitoring/test_metrics.py test_who_may_see test_loopback_for_others"
-    " test_token"
+    60: "web/http/test_site.py test_security_headers"
+    " web/pages/test_static_files.py test_assets",
+    61: "web/http/test_app.py test_internal_error web/http/test_site.py test_methods",
+    62: "web/monitoring/test_metrics.py test_metrics_access"
+    " test_indirect_loopback_is_rejected test_token"
     " system/test_nginx.py test_bare_proxy_pass test_metrics",
     63: "web/pages/test_static_files.py test_own_pages",
-    64: "web/http/test_app.py test_forwarded web/http/test_proxies.py test_several",
+    64: "web/http/test_app.py test_forwarded"
+    " web/http/test_proxies.py test_chain_of_proxies",
     65: "web/files/test_order_export.py test_text_stays_text",
     # Resource limits
     66: "web/http/test_site.py test_announced_body test_chunked_body test_not_http"
     " test_slow_request test_idle",
-    67: "web/http/test_app.py test_too_many_failures web/http/test_proxies.py"
-    " test_limits web/http/test_site.py test_requests_of_all"
-    " shop/api/test_rate_limits.py test_address test_account",
+    67: "web/http/test_app.py test_too_many_failures"
+    " web/http/test_proxies.py test_limits"
+    " web/http/test_site.py test_in_flight_limit"
+    " shop/api/test_rate_limits.py test_address_limits_apply_per_call_and_in_total"
+    " test_account_limit_spans_addresses",
     68: "replication/replica/test_pending.py test_bounded"
-    " replication/replica/test_listener.py"
-    " test_too_much_in_the_replica",
+    " replication/replica/test_listener.py test_too_much_in_the_replica",
     69: "web/http/test_app.py test_bad_queries",
     # Files, logs, releases
-    70: "system/test_storm.py test_process_each shop/api/test_audit.py test_no_secrets"
+    70: "system/test_storm.py test_process_each"
+    " shop/api/test_audit.py test_secrets_are_never_logged"
     " web/http/test_app.py test_passwords_are_not_repeated"
     " tools/test_databases.py test_hashes_are_never_whole",
-    71: "base/logs/test_files.py test_one_event_is_one_line test_escapes",
-    72: "system/test_story.py test_terminal replication/storage/test_storage.py"
-    " test_the_files_are_private replication/rpc/tls/test_cluster.py test_open_key",
+    71: "base/logs/test_files.py test_one_event_is_one_line"
+    " test_control_characters_are_escaped",
+    72: "system/test_first_run.py test_terminal"
+    " replication/storage/test_storage.py test_the_files_are_private"
+    " replication/rpc/tls/test_cluster.py test_open_key",
     73: "tools/backup/test_restore.py test_whole test_without_credentials test_damaged",
     74: "ruff S608",
     75: "ruff TID251",
     76: "test_deployment.py test_pinned",
     77: "test_deployment.py test_few_rights",
-    78: "replication/storage/test_snapshot.py test_unsound"
-    " test_rows_that_no_table_takes"
+    78: "replication/storage/test_snapshot.py"
+    " test_invalid_snapshot_leaves_the_database_usable"
+    " test_rows_that_do_not_fit_the_schema_are_discarded"
     " replication/replica/test_snapshots.py test_damaged",
 }
 """The evidence for each row number: a file followed by test names, or ruff rules."""

@@ -18,7 +18,7 @@ REPLY_SECONDS_MAX: Final = ADMIN_COMMAND_SECONDS_MAX + 5
 
 PROMPT: Final = b"> "
 
-_LOOPBACK_FOR_WILDCARD: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (only compared with)
+_LOOPBACK_FOR_WILDCARD: Final = {None: "127.0.0.1", "0.0.0.0": "127.0.0.1", "::": "::1"}  # noqa: S104 (not bound to)
 
 
 def run(

@@ -8,7 +8,7 @@ from collections.abc import Callable
 
 
 def integer_between(minimum: int, maximum: int) -> Callable[[str], int]:
-    """Return an argparse type for integers from ``minimum`` to ``maximum`` inclusive."""
+    """Return an argparse type for integers within inclusive bounds."""
 
     def parse(text: str) -> int:
         if not re.fullmatch("[0-9]{1,20}", text) or not minimum <= int(text) <= maximum:

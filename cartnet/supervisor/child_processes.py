@@ -194,7 +194,7 @@ class ChildProcessSupervisor:
             kill_timer.cancel()
 
     def signal(self, number: int) -> None:
-        """Send a signal to each child that has started and so has its signal handlers."""
+        """Signal each child that has started, and so has its signal handlers."""
         for slot in self._slots.values():
             if slot.child is not None and not slot.starting:
                 slot.child.signal(number)

@@ -208,7 +208,7 @@ class Cluster:
         return False
 
     async def _status_via(self, via: str, name: str) -> Status:
-        """Request the status of replica ``name`` through the port of replica ``via``."""
+        """Request the status of replica ``name`` through the port of ``via``."""
         response = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
         try:
             return msgspec.json.decode(response, type=Status)
@@ -384,7 +384,7 @@ class Cluster:
     async def _send_to_replica(
         self, command: str, name: str, extra_arguments: dict[str, Any] | None = None
     ) -> None:
-        """Send a ``supervise`` command for replica ``name`` to that replica's own port."""
+        """Send a ``supervise`` command for a replica to that replica's own port."""
         if await self._try_status(name) is None:
             raise await self._no_response_error(name, "dead")
         await self._supervise(

@@ -403,7 +403,7 @@ class InProcessSupervisor:
         await started
 
     def _next_backoff(self, slot: _ReplicaSlot) -> float:
-        """Return the next start delay: double the last one, unless that was long ago."""
+        """Return the next start delay: double the last one, if that was recent."""
         now = self._clock.seconds()
         seconds, until = slot.backoff
         seconds = 0.0 if now > until + REOPEN_SECONDS_MAX else 2 * seconds

@@ -41,7 +41,7 @@ class HostedReplica(Protocol):
 
     @property
     def restart_later(self) -> bool:
-        """Whether to start a new incarnation, with backoff, after this one has failed."""
+        """Whether to start a new incarnation with backoff after this one fails."""
 
     waits: str | None
     """The reason why the replica's start is being delayed, or None."""
@@ -75,10 +75,10 @@ class HostedReplica(Protocol):
         """
 
     def status(self) -> Status:
-        """Return the status. Its ``state`` is ``dead`` only while the start is delayed."""
+        """Return the status. Its state is ``dead`` only during a delayed start."""
 
     def transfer(self, target: str) -> None:
-        """Begin a leadership transfer, or raise ``ApiError`` if that is not possible."""
+        """Begin a leadership transfer, or raise ``ApiError`` if it cannot begin."""
 
 
 class Supervisor(Protocol):
@@ -96,7 +96,7 @@ class Supervisor(Protocol):
         """Return a replica's status, or None if it must be queried on its own port."""
 
     def kill(self, name: str) -> Deferred[None]:
-        """Kill a running replica, as if it had crashed. It is dead when this returns."""
+        """Kill a running replica as a crash would. It is dead when this returns."""
 
     def start(self, name: str) -> Deferred[None]:
         """Start a dead replica."""

@@ -121,7 +121,7 @@ class MembershipAdmin:
                 )
 
     def _name_for(self, group_name: str, address: str) -> str:
-        """Return the name of the member at ``address``, or else the next unused name."""
+        """Return the name of the member at ``address``, or the next unused name."""
         membership, source = self._membership, self._plan.configuration.source
         group = membership.topology.group(group_name)
         free = group.name_at(group.slot_count)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 import pwd
-import time  # noqa: TID251 (nobody is outside of this)
+import time  # noqa: TID251 (commands use the real system)
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
 

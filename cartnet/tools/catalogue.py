@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from os import urandom  # noqa: TID251 (nobody is outside of this)
+from os import urandom  # noqa: TID251 (commands use the real system)
 from typing import TYPE_CHECKING
 
 from cartnet.base.errors import ApiError

@@ -73,7 +73,7 @@ def _describe_table(connection: Any, table: str, rows_max: int) -> Iterator[str]
     yield f"  {table}  {count} {'row' if count == 1 else 'rows'}"
     if not count or not rows_max:
         return
-    cursor = connection.execute(f"SELECT * FROM {quoted} LIMIT ?", (rows_max,))  # noqa: S608 (likewise)
+    cursor = connection.execute(f"SELECT * FROM {quoted} LIMIT ?", (rows_max,))  # noqa: S608 (a name from the schema)
     names = [column[0] for column in cursor.description]
     rows = [[_format_value(value) for value in row] for row in cursor.fetchall()]
     yield from (f"    {line}" for line in columns([names, *rows]))

@@ -6,7 +6,7 @@ import argparse
 import io
 import os
 import sys
-import time  # noqa: TID251 (nobody is outside of this)
+import time  # noqa: TID251 (commands use the real system)
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -401,7 +401,7 @@ def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 configuration,
                 parsed.source,
                 _progress,
-                os.urandom,  # noqa: TID251 (nobody is outside of this)
+                os.urandom,  # noqa: TID251 (commands use the real system)
             )
             where = f"into {configuration.data}"
     finally:
@@ -433,7 +433,7 @@ def _verify_backup(path: Path) -> int:
             path,
             _progress,
             _warn,
-            os.urandom,  # noqa: TID251 (a command-line tool uses the real system)
+            os.urandom,  # noqa: TID251 (commands use the real system)
             int(time.time()),
         )
     finally:
@@ -486,7 +486,7 @@ def _restore(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 configuration,
                 parsed.file,
                 _progress,
-                os.urandom,  # noqa: TID251 (nobody is outside of this)
+                os.urandom,  # noqa: TID251 (commands use the real system)
                 int(time.time()),
             )
     finally:

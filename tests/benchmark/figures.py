@@ -16,7 +16,7 @@ class Figure(NamedTuple):
 
 
 class Table:
-    """The results of all rounds. Ratios divide the first system's median by another's."""
+    """The results of all rounds. Ratios compare the first system with the others."""
 
     def __init__(self, systems: Sequence[str]) -> None:
         self._systems = systems

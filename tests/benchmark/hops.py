@@ -36,6 +36,10 @@ try:
     from cartnet.verification.simulator.network import NetworkLink
 except ModuleNotFoundError:  # The layout of releases before 0.6.0.
     from cartnet.simulator.cluster import SimulatedCluster
+    from cartnet.simulator.disk import Speed as DiskSpeed
+    from cartnet.simulator.network import Link as NetworkLink
+
+    SimulatedCluster.run_until_complete = SimulatedCluster.do
 
 PACKAGE: Final = Path(cartnet.__file__).parent
 INSTANT: Final = 1e-6
@@ -95,7 +99,8 @@ class TracedCluster:
         cluster.start()
         cluster.run_until_serving()
         cluster.run_for(3)
-        assert all(cluster.replicas[name].is_leader for name in ("lb0", "s1r0", "it0"))
+        for name in ("lb0", "s1r0", "it0"):
+            assert cluster.replicas[name].status().role == "leader"
         self._client = cluster.client()
         self._hosts = {host.process: name for name, host in cluster.world.hosts.items()}
         self._session, self._keys = None, 0

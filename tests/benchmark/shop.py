@@ -43,10 +43,10 @@ if {rows}:
 VERSIONS: Final = """
 import importlib, twisted
 try:
-    from cartnet.replication.storage.database import library
+    from cartnet.replication.storage.database import choose_library
 except ModuleNotFoundError:  # The layout of releases before 0.6.0.
-    from cartnet.storage.database import library
-sqlite = importlib.import_module(library()[0])
+    from cartnet.storage.database import library as choose_library
+sqlite = importlib.import_module(choose_library()[0])
 print(f"Twisted {twisted.__version__}, SQLite {sqlite.sqlite_version}")
 """
 

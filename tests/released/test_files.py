@@ -51,7 +51,7 @@ class FilesTests(SynchronousTestCase):
             self.assertEqual(contents(), before)
 
     def test_opened(self) -> None:
-        """The old files give the recorded responses, take new orders, and open again."""
+        """The old files give the recorded responses, take new orders, and reopen."""
         with (
             reserved_ports(),
             temporary_cluster(Path(self.mktemp()), ports=PORTS) as cluster,
@@ -79,7 +79,7 @@ class FilesTests(SynchronousTestCase):
             cluster.stop()
 
     def _continue_shopping(self, cluster: ProcessCluster, recording: Recording) -> None:
-        """Add one item to each cart, check out, and verify that the stock has fallen."""
+        """Add one item to each cart, check out, and verify the remaining stock."""
         left = self._stock(cluster)
         orders = 0
         for question in recording.questions:

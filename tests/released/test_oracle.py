@@ -35,7 +35,8 @@ MEMORY: Final = "/dev/shm" if Path("/dev/shm").is_dir() else None
 RULES: Final = {
     "KEYS_PER_USER_MAX": 6,
     "KEY_SECONDS_MAX": 12,
-    "KEYS_FORGOTTEN_AT_ONCE_MAX": 2,
+    "KEYS_EXPIRED_AT_ONCE_MAX": 2,
+    "KEYS_FORGOTTEN_AT_ONCE_MAX": 2,  # The release's name for the same limit.
     "SESSIONS_PER_USER_MAX": 3,
     "SESSION_SECONDS_MAX": 40,
     "SESSIONS_ENDED_AT_ONCE_MAX": 2,
@@ -44,10 +45,10 @@ RULES: Final = {
 """Limits for both sides, small enough for a short log to reach each of them."""
 
 CACHES: Final = (
-    {"OBJECTS_KEPT_MAX": 1, "OBJECTS_UNWRITTEN_MAX": 1},
-    {"OBJECTS_KEPT_MAX": 1, "OBJECTS_UNWRITTEN_MAX": 10_000},
-    {"OBJECTS_KEPT_MAX": 30, "OBJECTS_UNWRITTEN_MAX": 20},
-    {"OBJECTS_KEPT_MAX": 10_000, "OBJECTS_UNWRITTEN_MAX": 10_000},
+    {"OBJECTS_CACHED_MAX": 1, "OBJECTS_DIRTY_MAX": 1},
+    {"OBJECTS_CACHED_MAX": 1, "OBJECTS_DIRTY_MAX": 10_000},
+    {"OBJECTS_CACHED_MAX": 30, "OBJECTS_DIRTY_MAX": 20},
+    {"OBJECTS_CACHED_MAX": 10_000, "OBJECTS_DIRTY_MAX": 10_000},
 )
 
 Rows = dict[str, list[Any]]
@@ -66,9 +67,8 @@ def rows(cursor: Any, tables: list[str]) -> Rows:
 
 def plain(answer: Any) -> tuple[str, Any]:
     if isinstance(answer, CartRow):
-        answer = carts.to_response(
-            answer
-        )  # A cart is formatted only for a waiting client.
+        # Today's machine leaves formatting a cart to the replica that responds.
+        answer = carts.to_response(answer)
     return type(answer).__name__, msgspec.json.decode(msgspec.json.encode(answer))
 
 
@@ -304,7 +304,7 @@ class OracleTests(SynchronousTestCase):
             expected = self.oracle.answers[self.index]
             command = bytes(self.oracle.entries[self.index - 1].command).decode()
             self.same(
-                cut(plain(each.response), expected), expected, f"answer to {command}"
+                cut(plain(each.answer), expected), expected, f"answer to {command}"
             )
 
     def check_tables(self) -> None:

@@ -49,7 +49,7 @@ class ComparingTests(SynchronousTestCase):
         self.assertEqual(self.found({"session": token}, {"session": ""}), ["session"])
 
     def test_names(self) -> None:
-        """A saved value gets its own placeholder, so it differs from other order ids."""
+        """A saved order id gets its own placeholder, unlike other order ids."""
         names = {"order": "988b87e76cea0151-18"}
         self.assertEqual(plain("988b87e76cea0151-18", names), "{order}")
         self.assertEqual(plain("988b87e76cea0151-19", names), "ORDER")

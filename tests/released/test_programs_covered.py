@@ -48,7 +48,7 @@ Row = list[str]
 
 @cache
 def tables() -> dict[str, list[Row]]:
-    """Return the rows of each table, keyed by page, section and first column heading."""
+    """Return each table's rows, keyed by page, section and first column heading."""
     found: dict[str, list[Row]] = defaultdict(list)
     for page in PAGES:
         section = name = ""
@@ -96,7 +96,7 @@ def failure_outcomes() -> set[str]:
 
 @cache
 def json_requests() -> list[tuple[str, dict[str, Any]]]:
-    """Return the expected outcome and decoded JSON of each line or WebSocket request."""
+    """Return the outcome and decoded JSON of each line or WebSocket request."""
     found = []
     for request in requests():
         text = re.sub(r"{\w+}", "0", request.parts.get("said", ""))

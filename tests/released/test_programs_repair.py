@@ -24,7 +24,7 @@ class RepairTests(SynchronousTestCase):
     """Runs the script from "Repairing a stopped group" on today's files."""
 
     def test_most_are_lost(self) -> None:
-        """A group that lost two of its three files serves the third one's data again."""
+        """A group that lost two of three files serves the third one's data again."""
         with temporary_cluster(Path(self.mktemp()), INVENTORY_OF_THREE) as cluster:
             cluster.start_all()
             cluster.wait_until_leads("it0")

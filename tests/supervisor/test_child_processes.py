@@ -29,7 +29,7 @@ STUBBORN = "import signal; signal.signal(signal.SIGTERM, signal.SIG_IGN)\n" + WA
 ON_LIFELINE = f"""
 import sys; sys.path.insert(0, {str(ROOT)!r})
 from cartnet.supervisor import lifeline
-lifeline.hold()
+lifeline.exit_with_parent()
 lifeline.report_started()
 import threading; threading.Event().wait()
 """

@@ -208,7 +208,7 @@ class InProcessTests(SynchronousTestCase):
         replica.failed.callback(why)
 
     def test_backoff_after_disk_error(self) -> None:
-        """After a disk error a replica restarts with backoff, and reports why it waits."""
+        """After a disk error a replica restarts with backoff, and reports why."""
         self.run_all()
         pause = REOPEN_SECONDS_MIN
         while pause <= REOPEN_SECONDS_MAX:
@@ -264,7 +264,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_emptied(self) -> None:
-        """``on_empty`` is called when the last replica ends, with any failure reason."""
+        """``on_empty`` is called with the reason when the last replica ends."""
         self.run_all()
 
         self.done(self.supervisor.kill("s1r0"))
@@ -295,7 +295,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.process.emptied, [])
 
     def test_stop_with_the_whole_group(self) -> None:
-        """Leadership is handed over only if another process has a member of the group."""
+        """Leadership is handed over only if a group member runs in another process."""
         process = Process(self.world, self.clock, "lb0", "lb1", "s1r2", "it0")
         self.done(process.start())
         self.world.events.clear()
@@ -325,7 +325,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(len(self.flushLoggedErrors()), 1)
 
     def test_stop_with_requests_in_flight(self) -> None:
-        """Time spent waiting for in-flight requests counts towards the stop's deadline."""
+        """Waiting for in-flight requests counts towards the stop's deadline."""
         self.run_all()
         self.world.draining["s1r0"] = Deferred()
         self.world.ending["s1r0"] = Deferred()

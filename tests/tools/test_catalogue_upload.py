@@ -78,7 +78,7 @@ class AtomicImportTests(UploadTests):
     """Atomic imports."""
 
     def test_parts(self) -> None:
-        """All parts are staged before the import, and ``replace`` removes other items."""
+        """All parts are staged first, and ``replace`` removes the other items."""
         shop = FakeShop()
         count = STAGED_ITEMS_MAX + 3
         self.upload(shop, APPLES)
@@ -123,7 +123,7 @@ class AtomicImportTests(UploadTests):
         self.assertEqual(list(shop.items), ["A"])
 
     def test_retry_after_is_obeyed(self) -> None:
-        """``retry_after`` is obeyed, and that wait does not count towards the timeout."""
+        """``retry_after`` is obeyed, and does not count towards the timeout."""
         wait = 2 * int(IMPORT_STALL_SECONDS_MAX)
         self.upload(
             FakeShop(error("unavailable"), error("rate_limited", retry_after=wait))
@@ -144,7 +144,7 @@ class AtomicImportTests(UploadTests):
         self.assertEqual(self.paused, [])
 
     def test_times_out_without_progress(self) -> None:
-        """Without progress the import times out, and says whether it may have applied."""
+        """A stalled import times out, and says whether it may have been applied."""
         staged = {"ok": {"batch": "0f", "part": 0}}
         for before, outcome in (
             ((), "nothing was imported"),
@@ -207,7 +207,7 @@ class OlderInventoryTests(UploadTests):
         self.assertEqual(self.paused, [7.0, PAUSE_SECONDS])
 
     def test_stock_that_is_left_alone(self) -> None:
-        """A missing stock keeps an item's old one or means 0. New fields are dropped."""
+        """An empty stock cell keeps the old stock, or means 0 for a new item."""
         shop = FakeShop(older=True)
         self.upload(shop)
 
@@ -218,7 +218,7 @@ class OlderInventoryTests(UploadTests):
         self.assertEqual(shop.items, {"A": dear, "B": birds})
 
     def test_unknown_call(self) -> None:
-        """A partial update, which release 0.1.0 lacks, fails before anything changes."""
+        """A partial update, which 0.1.0 lacks, fails before anything changes."""
         shop = FakeShop(error("bad_request"), older=True)
         shop.items["A"] = {"name": "Apples", "price": 1, "stock": 5}
         message = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
@@ -233,6 +233,6 @@ class OlderInventoryTests(UploadTests):
         self.assertEqual(shop.items, {})
 
     def test_replace(self) -> None:
-        """``--replace`` is rejected, because an old inventory cannot do it atomically."""
+        """``--replace`` is rejected, because an old inventory does not support it."""
         with self.assertRaisesRegex(ToolError, "--replace .*; nothing was imported"):
             self.upload(FakeShop(older=True), replace=True)

@@ -111,7 +111,7 @@ class DatabasesTests(SynchronousTestCase):
         self.assertEqual([path.name for path in self.data.iterdir()], ["s1r0.db"])
 
     def test_no_database(self) -> None:
-        """An invalid file is reported as unreadable, and having no files is an error."""
+        """An invalid file is reported as unreadable, and an empty folder fails."""
         self.path.write_bytes(b"not a database" * 100)
         self.assertIn("cannot be read", self.table_lines(self.lines())[0])
 

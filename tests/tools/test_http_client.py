@@ -244,7 +244,7 @@ class ImportTests(TestCase):
         self.assertEqual(sum(self.paused), IMPORT_STALL_SECONDS_MAX)
 
     async def test_comes_back(self) -> None:
-        """If the console restarts during an import, the unconfirmed parts are resent."""
+        """If the console restarts during an import, unconfirmed parts are resent."""
         self.inventory.goes_at = 2
         url = f"http://127.0.0.1:{self.inventory.number}"
         run = self.importing(url, table(2 * STAGED_ITEMS_MAX + 1))

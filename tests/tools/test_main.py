@@ -107,7 +107,7 @@ class MainTests(SynchronousTestCase):
         self.assertEqual(kept.read_text(), "as it was")
 
     def test_audit(self) -> None:
-        """Failed commands are audited too, and an unwritable audit log gives a warning."""
+        """Failed commands are audited, and an unwritable log gives a warning."""
         file, log = str(self.folder / "shop.backup"), self.folder / "logs" / "audit.log"
         self.run_tool("backup", "--data", str(self.folder), file)
         self.run_tool("restore", file)
@@ -164,7 +164,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("election_timeout = 0.6", out)
 
     def test_databases(self) -> None:
-        """``databases`` fails if the --data folder has no files, and names that folder."""
+        """``databases`` fails if the --data folder has no files, and names it."""
         status, _, err = self.run_tool("databases", "--data", "/nonexistent")
 
         self.assertEqual(status, 1)
@@ -274,7 +274,7 @@ class MainTests(SynchronousTestCase):
         self.assertIn("absent: No such file", err)
 
     def test_import_of_a_wrong_file(self) -> None:
-        """An invalid file is rejected before connecting, and each bad cell is quoted."""
+        """An invalid file is rejected before connecting, with its bad cells quoted."""
         rows = "A,Apples,cheap,5\nB,\x1b[31m,1,1\n" + "C,C,C,C\n" * 30
         for text, options, expected in (
             (

@@ -325,7 +325,7 @@ class AdminFactory(ServerFactory):
         return AdminProtocol(self._clock, self, session, self._logger)
 
     def request_exit(self) -> None:
-        """Stop the process in the next reactor turn, so that the reply is sent first."""
+        """Stop the process in the next reactor turn, after the reply is sent."""
         self._clock.callLater(0, self._stop_process)
 
     def on_connection_lost(self) -> None:

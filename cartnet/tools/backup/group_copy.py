@@ -51,7 +51,7 @@ class GroupCopy:
         return self._machine.apply(self.objects, self.index, payload)
 
     def count(self, table: str, condition: str = "TRUE") -> int:
-        self.cursor.execute(f"SELECT COUNT(*) FROM {table} WHERE {condition}")  # noqa: S608 # our own words
+        self.cursor.execute(f"SELECT COUNT(*) FROM {table} WHERE {condition}")  # noqa: S608 (no user input)
         return int(self.cursor.fetchone()[0])
 
     def column(self, query: str, *parameters: object) -> set[int]:
@@ -63,13 +63,13 @@ class GroupCopy:
     def read(self, table: Table) -> Generator[Row]:
         """Yield all rows of a table, in no particular order."""
         # Bypass the indexes: a damaged one may disagree with the table.
-        query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 # our own table's name
+        query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 (a name from the schema)
         found = self.cursor.connection.execute(query)
         while rows := found.fetchmany(BATCH_ROWS):
             yield from rows
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:
         """Replace the contents of a table with ``rows``."""
-        self.cursor.execute(f"DELETE FROM {table.name}")  # noqa: S608 # likewise
+        self.cursor.execute(f"DELETE FROM {table.name}")  # noqa: S608 (a name from the schema)
         marks = ", ".join("?" * table.width)
-        self.cursor.executemany(f"INSERT INTO {table.name} VALUES ({marks})", rows)  # noqa: S608 # likewise
+        self.cursor.executemany(f"INSERT INTO {table.name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)

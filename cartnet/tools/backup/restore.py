@@ -239,11 +239,11 @@ def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:
     cursor: Cursor = copy.cursor
     known = {table.name for table in copy.tables}
     for name in known:
-        cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (our own table's name)
+        cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)
     for name, rows in backup.rows(part):
         if rows and name in known:
             marks = ", ".join("?" * len(rows[0]))
-            cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (likewise)
+            cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
     copy.index = part.index
     digest.replace(copy.objects, part.digest)
     apply.migrate(copy.objects, versions.NEWEST)

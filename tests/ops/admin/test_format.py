@@ -53,7 +53,7 @@ class UpgradeTests(SynchronousTestCase):
     """A leader that cannot yet upgrade its group to the newest format version."""
 
     def test_blocking_members_are_named(self) -> None:
-        """``list`` names the members that block the upgrade, and ``status`` says why."""
+        """``list`` names the members that block an upgrade; ``status`` says why."""
         awaited = {"it1": "not connected", "it2": "speaks version 2"}
         leader = Status(
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), awaited=awaited

@@ -116,7 +116,7 @@ class ReplicaCommands(AdminTests):
         )
 
     def test_kill_start_restart(self) -> None:
-        """Each command confirms its action, or fails if the replica's state forbids it."""
+        """Each command confirms its action, or fails in the wrong replica state."""
         self.assertEqual(self.type("kill s1r0"), "killed s1r0\n")
         self.assertEqual(self.type("kill s1r0"), "error: s1r0 is dead already\n")
         self.assertEqual(self.type("start s1r0"), "started s1r0\n")
@@ -336,7 +336,7 @@ class OtherCommands(AdminTests):
         self.assertNotIn("hunter2", "".join(lines))
 
     def test_junk_in_the_log(self) -> None:
-        """Log lines about junk input are rate-limited, but changes are always logged."""
+        """Logging of junk input is rate-limited, but changes are always logged."""
         with capturedLogs() as events:
             for _ in range(20):
                 self.send(b"x\n" * 10 + b"list\nkill s9\npassword x\n")

@@ -92,7 +92,7 @@ class ScheduleTests(SynchronousTestCase):
         self.clock.pump([float(HOUR)] * 24 * days)
 
     def test_each_day(self) -> None:
-        """One backup is made per day despite leader changes, and old ones are deleted."""
+        """One backup is made per day across leaders, and old ones are deleted."""
         self.task.on_elected()
         [first] = self.files()
         self.task.on_step_down()
@@ -116,7 +116,7 @@ class ScheduleTests(SynchronousTestCase):
         self.assertEqual(self.status().last_good_at, old.stat().st_mtime)
 
     def test_handover_within_the_process(self) -> None:
-        """Backups continue if the old leader steps down after the new one is elected."""
+        """Backups continue if the old leader steps down after the new one starts."""
         self.task.on_elected()
         self.schedule.leader_task().on_elected()
         self.task.on_step_down()

@@ -112,7 +112,7 @@ class History:
             self._call(user, "add_to_cart", item=item, quantity=2)
 
     def leave_unpaid(self) -> None:
-        """Place an order that will expire, and whose notifications cannot be delivered."""
+        """Place an order that will expire, and whose notifications will fail."""
         self._order("ann", "expired")
         self._wait_for_receivers("failing_since")
         self._repeatable.clear()  # Idempotency keys expire after a day.
@@ -157,7 +157,7 @@ class History:
         self._call(leaver, "delete_account", password=self.record.passwords.pop(leaver))
 
     def leave_loose_ends(self) -> None:
-        """Leave full carts, a rejected checkout, a password reset and half an import."""
+        """Leave full carts, a failed checkout, a password reset and half an import."""
         self._fill_cart("guest", "shirt-m")
         self._fill_cart("ann", "CH 1042/b", "tea")
         refused = {"expected_total": 1}

@@ -44,7 +44,7 @@ class FilesCase(SynchronousTestCase):
         self.files.append(msgspec.json.encode(Upgrade(versions.NEWEST)))
 
     def stop(self, *names: str) -> None:
-        """Stop replicas in turn, so that each has one more entry than the previous one."""
+        """Stop replicas in turn, so that each has one more entry than the last."""
         for name in names:
             done(self.files.storages.pop(name).close())
             self.files.append(NULL_COMMAND)
@@ -175,7 +175,7 @@ class MembersTests(FilesCase):
             self.recover()
 
     def test_missed_an_addition(self) -> None:
-        """A missed member's name is not reused, and a removed member does not return."""
+        """A missed member's name is not reused, and a removed member stays out."""
         self.upgrade()
         self.set_members(1, 2)
         self.stop("s1r0", "s1r1")

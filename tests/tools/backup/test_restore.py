@@ -59,7 +59,7 @@ class RestoreTests(SynchronousTestCase):
     def back_up(
         self, *, credentials: bool = True, shops: bool = False, epoch: int = 0
     ) -> None:
-        """Write a backup. With ``shops``, Ann orders after her shard has been copied."""
+        """Write a backup. With ``shops``, Ann orders after her shard is copied."""
         with create_archive(self.backup) as archive:
             writer = BackupWriter(archive, credentials=credentials)
             writer.epoch = epoch
@@ -217,7 +217,7 @@ class RestoreTests(SynchronousTestCase):
         self.assertIn(f"order {order[0]}-{order[1]} is cancelled again", self.restore())
 
     def test_without_credentials(self) -> None:
-        """Without credentials the backup has no password hashes, and restore says so."""
+        """A backup without credentials has no hashes, and the restore says so."""
         self.back_up(credentials=False)
 
         with zipfile.ZipFile(self.backup) as archive:
