@@ -107,4 +107,4 @@ class Responder(Protocol):
     def on_peer_message(self, sender: str, message: PeerMessage) -> None: ...
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle a request. Raise or fail with :class:`cartnet.base.errors.ApiError`."""
+        """Handle a request. Errors are :class:`cartnet.base.errors.ApiError`."""

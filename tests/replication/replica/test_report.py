@@ -44,7 +44,7 @@ class ReportTests(SynchronousTestCase):
         self.size_checks = 0
         nothing = cast("Any", None)
         self.clock: Any = Clock()
-        storage = cast("Any", SimpleNamespace(glance=nothing))
+        storage = cast("Any", SimpleNamespace(read_cached=nothing))
         self.driver = Driver(self.raft, storage, self.clock, nothing, 3.0, 100, nothing)
         config = ReplicaConfig(
             cluster="c",

@@ -75,7 +75,7 @@ class OverloadedLeader:
     raft = SimpleNamespace(
         may_serve=True,
         log=SimpleNamespace(last_index=1),
-        preference=SimpleNamespace(checked=True),
+        preference=SimpleNamespace(is_verified=True),
     )
     proposal_count = 0
 

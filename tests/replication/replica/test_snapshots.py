@@ -52,7 +52,7 @@ class SlowDisk:
 
     def __init__(self) -> None:
         self.disk = InlineDisk()
-        self.marked = self.disk.read_join_marker
+        self.read_join_marker = self.disk.read_join_marker
         self.held = False
         self.waiting: deque[Callable[[], object]] = deque()
 

@@ -33,13 +33,13 @@ class FakeLeader:
     :ivar proposed: each proposed payload, with the Deferred of its result.
     """
 
-    leads = may_serve = True
+    is_leader = may_serve = True
     applied_index = 0
 
     def __init__(self) -> None:
         self.raft = self
         self.log = Log()
-        self.rosters = ConfigurationHistory(
+        self.configurations = ConfigurationHistory(
             ClusterConfiguration(dict.fromkeys("abc", ""), (), 3, 0)
         )
         self.proposed: list[tuple[bytes, Deferred[Any]]] = []
@@ -126,7 +126,7 @@ class VersionUpgraderTests(SynchronousTestCase):
 
     def test_others_wait(self) -> None:
         """A follower proposes nothing, and reports no blockers."""
-        self.leader.leads = self.leader.may_serve = False
+        self.leader.is_leader = self.leader.may_serve = False
         self.upgrader.tick()
 
         self.assertEqual((self.leader.proposed, self.upgrader.blockers), ([], {}))

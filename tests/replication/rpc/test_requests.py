@@ -121,9 +121,9 @@ class BadLineTests(SynchronousTestCase):
         with self.assertRaises(InvalidRequest) as raised:
             decode_request(line)
         self.assertEqual(raised.exception.id, request_id, line[:80])
-        self.assertEqual(raised.exception.refused.code, "bad_request")
-        self.assertIn(expected, raised.exception.refused.message)
-        self.assertLess(len(raised.exception.refused.message), 300)
+        self.assertEqual(raised.exception.error.code, "bad_request")
+        self.assertIn(expected, raised.exception.error.message)
+        self.assertLess(len(raised.exception.error.message), 300)
 
     def test_what_is_no_json_object(self) -> None:
         """A line that is not a JSON object gets an error without an id."""
@@ -213,7 +213,7 @@ class BadLineTests(SynchronousTestCase):
             line = json.dumps({"id": 7, "call": "ping", name: 1}).encode()
             with self.assertRaises(InvalidRequest) as raised:
                 decode_request(line)
-            message = raised.exception.refused.message
+            message = raised.exception.error.message
             self.assertTrue(message.isascii())
             self.assertTrue(message.isprintable())
             self.assertLess(len(message), 200)

@@ -20,7 +20,7 @@ from cartnet.replication.replica.pending import PendingReads
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-@mutant("M1", "a leader commits what its own disk has, before a majority's have it")
+@mutant("M1", "a leader commits an entry that only its own disk has")
 def _(replace: Replace) -> None:
     def commit(self: Any) -> None:
         self.raft.commit_through(self.progress[self.raft.name].match_index)
@@ -28,7 +28,7 @@ def _(replace: Replace) -> None:
     replace(Leader, "_maybe_commit", commit)
 
 
-@mutant("M3", "entries of earlier terms are committed by counting replicas (3.6.2)")
+@mutant("M3", "a leader commits an earlier term's entry by counting (3.6.2)")
 def _(replace: Replace) -> None:
     def commit(self: Any) -> None:
         index = self._reached_by_majority(lambda progress: progress.match_index)
@@ -39,20 +39,20 @@ def _(replace: Replace) -> None:
     replace(leader, "APPEND_ENTRIES_MAX", 1)
 
 
-@mutant("M4", "an append cuts off what follows it in the log, without a conflict (3.5)")
+@mutant("M4", "an append truncates later entries without a conflict (3.5)")
 def _(replace: Replace) -> None:
-    def append(self: Any, sender: str, sent: Any) -> None:
+    def append(self: Any, sender: str, message: Any) -> None:
         log = self.raft.log
-        if log.term(sent.previous_index) == sent.previous_term:
-            end = max(sent.previous_index, self.raft.commit_index)
+        if log.term(message.previous_index) == message.previous_term:
+            end = max(message.previous_index, self.raft.commit_index)
             if end < log.last_index:
                 self.raft.truncate_after(end)
-        original(self, sender, sent)
+        original(self, sender, message)
 
     original = replace(Follower, "_handle_append", append)
 
 
-@mutant("M6", "a leader reads its own tables, and asks nobody whether it leads (6.4)")
+@mutant("M6", "a leader reads without confirming its leadership (6.4)")
 def _(replace: Replace) -> None:
     def read(self: Any, ticket: int) -> None:
         self.output.confirmed_reads.append(ConfirmedRead(ticket, self.commit_index))
@@ -60,38 +60,38 @@ def _(replace: Replace) -> None:
     replace(Raft, "read", read)
 
 
-@mutant("M11", "a snapshot is installed though more is committed here already")
+@mutant("M11", "a snapshot older than the commit index is finish_install")
 def _(replace: Replace) -> None:
-    def consider(self: Any, sender: str, sent: Any) -> None:
-        self.raft.output.snapshot_parts.append((sender, sent))
+    def handle(self: Any, sender: str, message: Any) -> None:
+        self.raft.output.snapshot_parts.append((sender, message))
 
-    def begins(self: Any, last_index: int, last_term: int) -> bool:
+    def begin_install(self: Any, last_index: int, last_term: int) -> bool:
         self.installing = True
         return True
 
-    def installed(self: Any, sender: str, last_index: int, *more: Any) -> None:
+    def finish_install(self: Any, sender: str, last_index: int, *more: Any) -> None:
         self.commit_index = min(self.commit_index, last_index - 1)
         original(self, sender, last_index, *more)
 
-    replace(Follower, "_handle_snapshot", consider)
-    replace(Raft, "begin_install", begins)
-    original = replace(Raft, "finish_install", installed)
+    replace(Follower, "_handle_snapshot", handle)
+    replace(Raft, "begin_install", begin_install)
+    original = replace(Raft, "finish_install", finish_install)
 
 
-@mutant("M15", "who is preferred gets every vote, out of date or not")
+@mutant("M15", "the preferred replica gets votes even if its log is behind")
 def _(replace: Replace) -> None:
     def favouring(name: str) -> None:
-        def consider(voter: Any, sender: str, request: Any) -> None:
+        def handle(voter: Any, sender: str, request: Any) -> None:
             if sender == voter.voters[0]:
                 request = msgspec.structs.replace(
                     request, last_index=2**62, last_term=voter.log.last_term
                 )
             original(voter, sender, request)
 
-        original = replace(raft, name, consider)
+        original = replace(raft, name, handle)
 
-    favouring("consider_pre_vote")
-    favouring("consider_vote")
+    favouring("handle_pre_vote")
+    favouring("handle_vote")
 
 
 @mutant("M16", "half of an even group is a majority")
@@ -100,7 +100,7 @@ def _(replace: Replace) -> None:
         replace(module, "majority", lambda voters: (voters + 1) // 2)
 
 
-@mutant("M17", "a vote is said before it is on the disk")
+@mutant("M17", "a vote is message before it is on disk")
 def _(replace: Replace) -> None:
     def send(self: Any, voter: str, message: Any) -> None:
         if isinstance(message, RequestVoteReply) and voter != self.name:
@@ -113,41 +113,41 @@ def _(replace: Replace) -> None:
 
 @mutant("M18", "entries that conflict with the leader's are kept (3.5)")
 def _(replace: Replace) -> None:
-    def append(self: Any, sender: str, sent: Any) -> None:
-        fresh = [e for e in sent.entries if e.index > self.raft.log.last_index]
-        joins = self.raft.log.term(sent.previous_index) == sent.previous_term
-        if joins and fresh and fresh != list(sent.entries):
+    def append(self: Any, sender: str, message: Any) -> None:
+        fresh = [e for e in message.entries if e.index > self.raft.log.last_index]
+        joins = self.raft.log.term(message.previous_index) == message.previous_term
+        if joins and fresh and fresh != list(message.entries):
             log, previous = self.raft.log, fresh[0].index - 1
-            sent = msgspec.structs.replace(
-                sent,
+            message = msgspec.structs.replace(
+                message,
                 previous_index=previous,
                 previous_term=log.term(previous),
                 entries=tuple(fresh),
             )
-        original(self, sender, sent)
+        original(self, sender, message)
 
     original = replace(Follower, "_handle_append", append)
 
 
-@mutant("M19", "a leader that hands over drops what is not committed yet")
+@mutant("M19", "a leadership transfer drops the uncommitted entries")
 def _(replace: Replace) -> None:
-    def hand_over(self: Any, voter: str) -> None:
+    def transfer(self: Any, voter: str) -> None:
         self.truncate_after(self.commit_index)
         original(self, voter)
 
-    original = replace(Raft, "transfer_leadership", hand_over)
+    original = replace(Raft, "transfer_leadership", transfer)
 
 
-@mutant("M20", "whoever leads never hands over to who is preferred")
+@mutant("M20", "a leader never transfers leadership to the preferred replica")
 def _(replace: Replace) -> None:
-    replace(TransferPolicy, "target", lambda self, name, heard, progress: None)
+    replace(TransferPolicy, "target", lambda self, name, responsive, progress: None)
 
 
-@mutant("M21", "a replica that has stood for election once does not do so again")
+@mutant("M21", "a replica campaigns only once")
 def _(replace: Replace) -> None:
     def campaign(self: Any) -> None:
-        if not hasattr(self.raft, "has_stood"):
-            self.raft.has_stood = True
+        if not hasattr(self.raft, "has_campaigned"):
+            self.raft.has_campaigned = True
             original(self)
 
     original = replace(Follower, "_campaign", campaign)
@@ -155,26 +155,26 @@ def _(replace: Replace) -> None:
 
 @mutant("M23", "a replica with an empty file votes and counts at once")
 def _(replace: Replace) -> None:
-    def init(self: Any, *args: Any, **named: Any) -> None:
-        original(self, *args, **named)
+    def init(self: Any, *args: Any, **kwargs: Any) -> None:
+        original(self, *args, **kwargs)
         self.admitted = True
 
     original = replace(Raft, "__init__", init)
     replace(Raft, "set_counted", lambda self, voter, *, counts: None)
 
 
-@mutant("M24", "an old copy of a replica's file is taken for the newest")
+@mutant("M24", "an old copy of a replica's file is not detected")
 def _(replace: Replace) -> None:
     replace(Bootstrap, "has_seen_newer_file", lambda self, identity: False)
     replace(Progress, "has_lost_entry", lambda self, rejected_index: False)
 
 
-@mutant("M25", "a new leader reads before an entry of its own is committed (6.4)")
+@mutant("M25", "a new leader reads before committing an entry of its term (6.4)")
 def _(replace: Replace) -> None:
     replace(Leader, "may_read", property(lambda self: True))
 
 
-@mutant("M26", "a read does not wait until what it must see is applied (6.4)")
+@mutant("M26", "a read does not wait for its read index to be applied (6.4)")
 def _(replace: Replace) -> None:
     def confirmed(self: Any, ticket: int, read_index: int) -> None:
         original(self, ticket, 0)
@@ -182,26 +182,26 @@ def _(replace: Replace) -> None:
     original = replace(PendingReads, "on_confirmed", confirmed)
 
 
-@mutant("M56", "a candidate takes a refused vote for a granted one")
+@mutant("M56", "a candidate counts rejected votes as granted")
 def _(replace: Replace) -> None:
-    def answered(self: Any, sender: str, reply: Any) -> None:
+    def on_vote_reply(self: Any, sender: str, reply: Any) -> None:
         original(self, sender, msgspec.structs.replace(reply, granted=True))
 
-    original = replace(Candidate, "on_vote_reply", answered)
+    original = replace(Candidate, "on_vote_reply", on_vote_reply)
 
 
-@mutant("M80", "a leader that hands over puts another entry in place of its last")
+@mutant("M80", "a leadership transfer replaces the leader's last entry")
 def _(replace: Replace) -> None:
-    def hand_over(self: Any, voter: str) -> None:
+    def transfer(self: Any, voter: str) -> None:
         if self.log.last_index > self.commit_index:
             self.truncate_after(self.log.last_index - 1)
             self.propose([raft.NO_OP])
         original(self, voter)
 
-    original = replace(Raft, "transfer_leadership", hand_over)
+    original = replace(Raft, "transfer_leadership", transfer)
 
 
-@mutant("M81", "a replica takes a smaller commit index than it had")
+@mutant("M81", "a replica's commit index can decrease")
 def _(replace: Replace) -> None:
     def commit_through(self: Any, index: int) -> None:
         self.commit_index = index
@@ -209,11 +209,11 @@ def _(replace: Replace) -> None:
     replace(Raft, "commit_through", commit_through)
 
 
-@mutant("M82", "a replica votes on a new file before that is let in")
+@mutant("M82", "a replica votes before its new file is admitted")
 def _(replace: Replace) -> None:
-    def consider(voter: Any, sender: str, request: Any) -> None:
+    def handle(voter: Any, sender: str, request: Any) -> None:
         admitted, voter.admitted = voter.admitted, True
         original(voter, sender, request)
         voter.admitted = admitted
 
-    original = replace(raft, "handle_vote", consider)
+    original = replace(raft, "handle_vote", handle)

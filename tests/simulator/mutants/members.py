@@ -14,16 +14,16 @@ from cartnet.replication.storage import storage
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-@mutant("M120", "a leader changes the members before it has committed anything")
+@mutant("M120", "a leader changes the members before its first commit")
 def _(replace: Replace) -> None:
     def may_change(self: Any) -> bool:
-        is_new = self.leads and self.log.last_index == self.role.first_index
+        is_new = self.is_leader and self.log.last_index == self.role.first_index
         return bool(is_new or original.fget(self))
 
     original = replace(Raft, "may_change", property(may_change))
 
 
-@mutant("M121", "a change of the members does not wait for the one before (4.1)")
+@mutant("M121", "a membership change does not wait for the previous one (4.1)")
 def _(replace: Replace) -> None:
     def change(self: Any, command: Any) -> None:
         original(self, command)
@@ -32,36 +32,38 @@ def _(replace: Replace) -> None:
     original = replace(Raft, "propose_change", change)
 
 
-@mutant("M122", "a roster is not in force when it is appended (4.1)")
+@mutant("M122", "a configuration takes effect only once it is applied (4.1)")
 def _(replace: Replace) -> None:
-    def regroup(self: Any) -> None:
+    def switch(self: Any) -> None:
         original(self)
         self.voters = self.applied_configuration.voters
 
-    original = replace(Raft, "switch_configuration", regroup)
+    original = replace(Raft, "switch_configuration", switch)
 
 
-@mutant("M123", "a roster stays in force though its entry is dropped (4.1)")
+@mutant("M123", "a configuration stays in effect after it is truncated (4.1)")
 def _(replace: Replace) -> None:
     replace(ConfigurationHistory, "truncate_after", lambda self, index: None)
 
 
-@mutant("M124", "a restart forgets the rosters that are not applied")
+@mutant("M124", "a restart forgets the configurations that are not applied")
 def _(replace: Replace) -> None:
     original: Any = replace(
         storage, "read_configurations", lambda cursor: original(cursor)[:1]
     )
 
 
-@mutant("M125", "a snapshot brings no roster")
+@mutant("M125", "a snapshot's cluster configuration is ignored")
 def _(replace: Replace) -> None:
-    def installed(self: Any, leader: str, index: int, term: int, roster: Any) -> None:
+    def finish_install(
+        self: Any, leader: str, index: int, term: int, configuration: Any
+    ) -> None:
         original(self, leader, index, term, None)
 
-    original = replace(Raft, "finish_install", installed)
+    original = replace(Raft, "finish_install", finish_install)
 
 
-@mutant("M126", "what a replica without a vote has counts towards a commit (4.2.1)")
+@mutant("M126", "a learner counts towards a commit (4.2.1)")
 def _(replace: Replace) -> None:
     def reached(self: Any, value: Any) -> int:
         best = sorted(map(value, self.progress.values()), reverse=True)
@@ -70,7 +72,7 @@ def _(replace: Replace) -> None:
     replace(Leader, "_reached_by_majority", reached)
 
 
-@mutant("M127", "a leader that is removed counts itself (4.2.2)")
+@mutant("M127", "a removed leader counts itself towards a commit (4.2.2)")
 def _(replace: Replace) -> None:
     def reached(self: Any, value: Any) -> int:
         names = {self.raft.name, *self.raft.voters}
@@ -81,12 +83,12 @@ def _(replace: Replace) -> None:
 
 @mutant("M128", "a learner never becomes a voter")
 def _(replace: Replace) -> None:
-    replace(Reconfiguration, "_promote", lambda self, name, roster: None)
+    replace(Reconfiguration, "_promote", lambda self, name, configuration: None)
 
 
-@mutant("M129", "the vote of a replica that is no voter counts")
+@mutant("M129", "a non-voter's vote counts")
 def _(replace: Replace) -> None:
-    def are_majority(self: Any, names: set[str]) -> bool:
+    def is_quorum(self: Any, names: set[str]) -> bool:
         return 2 * len(names) > len(self.raft.voters)
 
-    replace(_Campaign, "_is_quorum", are_majority)
+    replace(_Campaign, "_is_quorum", is_quorum)

@@ -21,18 +21,18 @@ from tests.simulator.mutants.mutant import Replace, mutant
 changed = msgspec.structs.replace
 
 
-@mutant("M92", "stock goes back as often as it is asked for")
+@mutant("M92", "a repeated restock returns the stock again")
 def _(replace: Replace) -> None:
-    def take_back(tables: Any, index: int, now: int, command: Any) -> Any:
+    def restock(tables: Any, index: int, now: int, command: Any) -> Any:
         known = tables.get(RestockRow, (command.group_id, command.index))
         if known is not None:
             tables.remove(known)
         return original(tables, index, now, command)
 
-    original = replace(allocation, "restock", take_back)
+    original = replace(allocation, "restock", restock)
 
 
-@mutant("M93", "an order's time is over when the replica's own clock says so")
+@mutant("M93", "an order expires by each replica's own clock")
 def _(replace: Replace) -> None:
     clock = count()
 
@@ -42,7 +42,7 @@ def _(replace: Replace) -> None:
     original = replace(fulfilment, "expire", expire)
 
 
-@mutant("M94", "an order that is paid after its time is placed all the same")
+@mutant("M94", "a late payment revives a cancelled order")
 def _(replace: Replace) -> None:
     def confirm(tables: Any, now: int, order: Any, *rest: Any) -> Any:
         if order.status == "cancelled":
@@ -53,31 +53,31 @@ def _(replace: Replace) -> None:
     original = replace(fulfilment, "confirm_payment", confirm)
 
 
-@mutant("M95", "an order that is cancelled holds its stock until its time is over")
+@mutant("M95", "a cancelled order holds its stock until it expires")
 def _(replace: Replace) -> None:
-    def cancel(tables: Any, now: int, order: Any, *rest: Any, **named: Any) -> None:
+    def cancel(tables: Any, now: int, order: Any, *rest: Any, **kwargs: Any) -> None:
         hold = tables.get(HoldRow, order.log_index)
-        original(tables, now, order, *rest, **named)
+        original(tables, now, order, *rest, **kwargs)
         if hold is not None:
             tables.put(hold)
 
     original = replace(fulfilment, "_cancel", cancel)
 
 
-@mutant("M96", "an event that is reported twice gets two places in the feed")
+@mutant("M96", "an event that is reported twice gets two feed offsets")
 def _(replace: Replace) -> None:
-    def place(tables: Any, command: Any) -> Any:
+    def assign(tables: Any, command: Any) -> Any:
         known = tables.get(ShardProgressRow, command.group_id)
         if known is not None and known.events == command.events:
             tables.put(changed(known, events=known.events - 1))
         return original(tables, command)
 
-    original = replace(feed_offsets, "assign", place)
+    original = replace(feed_offsets, "assign", assign)
 
 
-@mutant("M97", "who has read a part of some places at once goes on behind all of them")
+@mutant("M97", "a reader that stopped within a range of offsets skips the rest")
 def _(replace: Replace) -> None:
-    def parts(tables: Any, place: int, limit: int) -> Any:
+    def ranges_after(tables: Any, place: int, limit: int) -> Any:
         for each in tables.select(
             FeedOffsetsRow, "place > ? ORDER BY place LIMIT 1", place
         ):
@@ -85,10 +85,10 @@ def _(replace: Replace) -> None:
                 place = each.place
         return original(tables, place, limit)
 
-    original = replace(feed_offsets, "ranges_after", parts)
+    original = replace(feed_offsets, "ranges_after", ranges_after)
 
 
-@mutant("M98", "what was paid too late is nobody's to pay back")
+@mutant("M98", "a late payment is never due for a refund")
 def _(replace: Replace) -> None:
     def confirm(tables: Any, now: int, order: Any, *rest: Any) -> Any:
         answer = original(tables, now, order, *rest)
@@ -100,25 +100,25 @@ def _(replace: Replace) -> None:
     original = replace(fulfilment, "confirm_payment", confirm)
 
 
-@mutant("M99", "nobody looks for orders whose time is over")
+@mutant("M99", "expired orders are never restocked")
 def _(replace: Replace) -> None:
     replace(orders, "due_for_restock", lambda tables, now: ())
 
 
-@mutant("M100", "who cancels an order is told so while its stock is on its way back")
+@mutant("M100", "a cancellation is acknowledged before its stock is returned")
 def _(replace: Replace) -> None:
-    async def give_back(self: Any, saga: Any) -> None:
+    async def restock_step(self: Any, saga: Any) -> None:
         command = saga.next()
         if not isinstance(command, Restock):
             await original(self, saga)
             return
-        self._ask(command).addErrback(lambda failure: failure.trap(ApiError))
+        self._call_inventory(command).addErrback(lambda failure: failure.trap(ApiError))
         saga.on_restocked()
 
-    original = replace(Coordinator, "_restock_step", give_back)
+    original = replace(Coordinator, "_restock_step", restock_step)
 
 
-@mutant("M101", "a number is given to two orders now and then")
+@mutant("M101", "two orders get the same number")
 def _(replace: Replace) -> None:
     def number(tables: Any) -> int:
         return (original(tables) + 1) // 2
@@ -126,12 +126,12 @@ def _(replace: Replace) -> None:
     original = replace(allocation, "_next_order_number", number)
 
 
-@mutant("M102", "an event shows its order as it is, not as it was")
+@mutant("M102", "an event shows its order's current state, not the past one")
 def _(replace: Replace) -> None:
-    def then(tables: Any, event: Any) -> Any:
+    def order_at_event(tables: Any, event: Any) -> Any:
         return orders.to_response(tables, tables.get(OrderRow, event.order_index))
 
-    replace(orders, "order_at_event", then)
+    replace(orders, "order_at_event", order_at_event)
 
 
 @mutant("M103", "any token allows everything")
@@ -142,7 +142,7 @@ def _(replace: Replace) -> None:
     replace(RightsChecker, "require", require)
 
 
-@mutant("M104", "an order that was cancelled can be marked as shipped")
+@mutant("M104", "a cancelled order can be marked as shipped")
 def _(replace: Replace) -> None:
     def mark(tables: Any, now: int, order: Any, command: Any) -> Any:
         return original(tables, now, changed(order, status=None), command)

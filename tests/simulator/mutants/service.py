@@ -31,41 +31,41 @@ from cartnet.shop.checkout.saga import CheckoutSaga
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-@mutant("M40", "who loses the office says that what it has proposed was not done")
+@mutant("M40", "a leader that steps down reports its logged proposals as failed")
 def _(replace: Replace) -> None:
-    def refuse_waiting(self: Any, not_leader: Any) -> None:
+    def fail_queued(self: Any, not_leader: Any) -> None:
         original(self, not_leader)
-        for _, answered, _ in self._in_log.values():
-            if not answered.called:
-                answered.errback(not_leader())
+        for _, deferred, _ in self._in_log.values():
+            if not deferred.called:
+                deferred.errback(not_leader())
 
-    original = replace(PendingProposals, "fail_queued", refuse_waiting)
+    original = replace(PendingProposals, "fail_queued", fail_queued)
 
 
-@mutant("M41", "a new leader does not look for its predecessor's checkouts")
+@mutant("M41", "a new leader does not resume pending checkouts")
 def _(replace: Replace) -> None:
-    def survey(*args: Any) -> Any:
+    def scan(*args: Any) -> Any:
         return changed(original(*args), pending=())
 
-    original = replace(coordinator, "_scan", survey)
+    original = replace(coordinator, "_scan", scan)
 
 
-@mutant("M42", "a checkout whose decision is lost on its way is refused")
+@mutant("M42", "a checkout is rejected if the inventory's reply is lost")
 def _(replace: Replace) -> None:
-    async def take(self: Any, take: Any) -> Any:
-        args = msgspec.to_builtins(take)
+    async def allocate(self: Any, command: Any) -> Any:
+        args = msgspec.to_builtins(command)
         del args["do"]
         try:
             answer = await self._inventory.call("take", args, resend=False)
         except ApiError:
-            short = Shortage(take.lines[0].item, take.lines[0].quantity, 0)
+            short = Shortage(command.lines[0].item, command.lines[0].quantity, 0)
             return OutOfStock((short,))
         return coordinator._DECISIONS.decode(answer)
 
-    replace(Coordinator, "_allocate", take)
+    replace(Coordinator, "_allocate", allocate)
 
 
-@mutant("M43", "a coordinator hands on other prices than were taken")
+@mutant("M43", "a coordinator changes the prices that the inventory decided")
 def _(replace: Replace) -> None:
     def decided(self: Any, decision: Any) -> None:
         if isinstance(decision, Allocated):
@@ -78,25 +78,25 @@ def _(replace: Replace) -> None:
     original = replace(CheckoutSaga, "on_decision", decided)
 
 
-@mutant("M44", "a balancer's feed does not tell of items that are gone")
+@mutant("M44", "a balancer's feed omits removed items")
 def _(replace: Replace) -> None:
-    def changes(self: Any, from_revision: int | None, **which: bool) -> Any:
-        changed = original(self, from_revision, **which)
+    def changes(self: Any, from_revision: int | None, **options: bool) -> Any:
+        changed = original(self, from_revision, **options)
         return msgspec.structs.replace(changed, removed=())
 
     original = replace(CatalogueCache, "changes", changes)
 
 
-@mutant("M45", "a feed begins with what changes, not with all there is")
+@mutant("M45", "a feed starts without the current catalogue")
 def _(replace: Replace) -> None:
-    def changes(self: Any, from_revision: int | None, **which: bool) -> Any:
+    def changes(self: Any, from_revision: int | None, **options: bool) -> Any:
         known = self.revision if from_revision is None else from_revision
-        return original(self, known, **which)
+        return original(self, known, **options)
 
     original = replace(CatalogueCache, "changes", changes)
 
 
-@mutant("M46", "a feed tells the last change twice")
+@mutant("M46", "a feed sends each event twice")
 def _(replace: Replace) -> None:
     def send(self: Any, event: bytes) -> None:
         original(self, event)
@@ -105,22 +105,22 @@ def _(replace: Replace) -> None:
     original = replace(cache_feed._Watcher, "_send", send)
 
 
-@mutant("M47", "a feed that is lost is not resumed elsewhere")
+@mutant("M47", "a lost watch does not fail over")
 def _(replace: Replace) -> None:
     replace(Watch, "_start_later", lambda self: None)
 
 
-@mutant("M48", "balancers answer with their copy of the inventory, as if it were new")
+@mutant("M48", "balancers answer linearizable reads from their cache")
 def _(replace: Replace) -> None:
-    async def get_inventory(self: Any, asked: Any) -> Any:
+    async def get_inventory(self: Any, context: Any) -> Any:
         if not self._catalogue.ready:
-            return await original(self, asked)
+            return await original(self, context)
         return self._catalogue.inventory()
 
     original = replace(CatalogueRoutes, "_get_inventory", get_inventory)
 
 
-@mutant("M50", "any replica reads its own tables, a follower too")
+@mutant("M50", "every read is a stale read")
 def _(replace: Replace) -> None:
     def read(self: Any, query: Any, *, stale: bool = False) -> Any:
         return original(self, query, stale=True)
@@ -128,28 +128,28 @@ def _(replace: Replace) -> None:
     original = replace(Replica, "read", read)
 
 
-@mutant("M51", "a client takes a sending that was lost for one that was not done")
+@mutant("M51", "a client treats a lost reply as proof that the call failed")
 def _(replace: Replace) -> None:
     def lost(self: Any) -> Any:
-        then = original(self)
+        action = original(self)
         self.unknown = False
-        return then
+        return action
 
     original = replace(CallOutcome, "record_no_reply", lost)
 
 
-@mutant("M52", "balancers give each sending a key of its own")
+@mutant("M52", "balancers drop the client's idempotency key")
 def _(replace: Replace) -> None:
     def forward(
-        self: Any, asked: Any, group: Any, args: Any = None, *, write: bool = False
+        self: Any, context: Any, group: Any, args: Any = None, *, write: bool = False
     ) -> Any:
-        asked.request = msgspec.structs.replace(asked.request, key=None)
-        return original(self, asked, group, args, write=write)
+        context.request = msgspec.structs.replace(context.request, key=None)
+        return original(self, context, group, args, write=write)
 
     original = replace(Forwarder, "forward", forward)
 
 
-@mutant("M53", "any password is right")
+@mutant("M53", "any password is accepted")
 def _(replace: Replace) -> None:
     async def verify(self: Any, known: str | None, *rest: Any) -> bool:
         await original(self, known, *rest)
@@ -158,15 +158,15 @@ def _(replace: Replace) -> None:
     original = replace(Passwords, "verify", verify)
 
 
-@mutant("M54", "a username lives where its balancer thinks, not where the group says")
+@mutant("M54", "a balancer caches the wrong shard for a username")
 def _(replace: Replace) -> None:
     def remember(self: Any, username: str, shard: str) -> None:
-        original(self, username, min(self._known.values(), default=shard))
+        original(self, username, min(self._cache.values(), default=shard))
 
     original = replace(ShardLocator, "_remember", remember)
 
 
-@mutant("M55", "an account with failed logins is locked for good")
+@mutant("M55", "one failed login locks an account permanently")
 def _(replace: Replace) -> None:
     def check(self: Any, attempt: Any) -> None:
         if attempt.origin in self._failures:
@@ -175,50 +175,52 @@ def _(replace: Replace) -> None:
     replace(LoginFailures, "check", check)
 
 
-@mutant("M61", "a checkout that is not decided in time is said not to be done")
+@mutant("M61", "an undecided checkout is reported as failed")
 def _(replace: Replace) -> None:
     replace(shard, "_undecided", lambda: ApiError("conflict", "not decided"))
 
 
-@mutant("M62", "an operator who comes before the account is told of a wrong password")
+@mutant("M62", "an early operator login is reported as a wrong password")
 def _(replace: Replace) -> None:
     replace(
         logins, "NOT_BOOTSTRAPPED", CommandRejected("unauthenticated", "wrong password")
     )
 
 
-@mutant("M75", "a client does not close the connections that it gives up")
+@mutant("M75", "a client leaks the connections that it drops")
 def _(replace: Replace) -> None:
     def drop(self: Any) -> None:
         if self._connection is not None:
             self._connection = None
-            self._lost()
+            self._fail_pending()
 
     replace(Link, "drop", drop)
 
 
-@mutant("M76", "a coordinator that is deposed leaves its end to nobody")
+@mutant("M76", "a coordinator leaves its cancellation unhandled on step-down")
 def _(replace: Replace) -> None:
     replace(Coordinator, "_on_failure", lambda self, failure: failure)
 
 
-@mutant("M68", "a coordinator does not hand on the total that is expected")
+@mutant("M68", "a coordinator drops the expected total")
 def _(replace: Replace) -> None:
-    async def take(self: Any, take: Any) -> Any:
-        return await original(self, msgspec.structs.replace(take, expected_total=None))
+    async def allocate(self: Any, command: Any) -> Any:
+        return await original(
+            self, msgspec.structs.replace(command, expected_total=None)
+        )
 
-    original = replace(Coordinator, "_allocate", take)
+    original = replace(Coordinator, "_allocate", allocate)
 
 
-@mutant("M69", "balancers refuse the operator's changes")
+@mutant("M69", "balancers reject the operator's changes")
 def _(replace: Replace) -> None:
-    async def operate(self: Any, asked: Any) -> Any:
+    async def operate(self: Any, context: Any) -> Any:
         raise ApiError("forbidden", "only the operator may change the inventory")
 
     replace(CatalogueRoutes, "forward", operate)
 
 
-@mutant("M70", "accounts are made under no key")
+@mutant("M70", "accounts are created without an idempotency key")
 def _(replace: Replace) -> None:
     def create(**command: Any) -> Any:
         return original(**{**command, "key": None})
@@ -226,6 +228,6 @@ def _(replace: Replace) -> None:
     original = replace(handlers, "CreateAccount", create)
 
 
-@mutant("M74", "a replica that has lost its file is never counted again")
+@mutant("M74", "a replica that has lost its file is never admitted again")
 def _(replace: Replace) -> None:
     replace(Reconfiguration, "_admit", lambda self, name, file_id: None)

@@ -28,7 +28,7 @@ from tests.simulator.mutants.mutant import Replace, mutant
 changed = msgspec.structs.replace
 
 
-@mutant("M8", "a checkout whose decision is asked for again is taken again")
+@mutant("M8", "a repeated allocation takes the stock again")
 def _(replace: Replace) -> None:
     def decided(tables: Any, group_id: str, order_index: int) -> Any:
         decision = original(tables, group_id, order_index)
@@ -40,7 +40,7 @@ def _(replace: Replace) -> None:
     original = replace(allocation, "_stored_decision", decided)
 
 
-@mutant("M9", "log time is what the replica's own clock has when it applies an entry")
+@mutant("M9", "log time comes from each replica's own clock")
 def _(replace: Replace) -> None:
     clock = count()
 
@@ -50,7 +50,7 @@ def _(replace: Replace) -> None:
     original = replace(group, "advance", advance)
 
 
-@mutant("M10", "the operator may take out more than there is: stock falls below zero")
+@mutant("M10", "the operator can reduce stock below zero")
 def _(replace: Replace) -> None:
     def set_stock(tables: Any, index: int, item: Any, stock: int) -> None:
         old = tables.get(ItemRow, item.id)
@@ -61,7 +61,7 @@ def _(replace: Replace) -> None:
     replace(catalogue, "set_stock", set_stock)
 
 
-@mutant("M12", "a second claim of a username moves its home")
+@mutant("M12", "a second request for a username reassigns its shard")
 def _(replace: Replace) -> None:
     def assign(tables: Any, command: Any) -> Any:
         tables.remove(ShardAssignmentRow(command.username, ""))
@@ -70,7 +70,7 @@ def _(replace: Replace) -> None:
     original = replace(directory, "_assign", assign)
 
 
-@mutant("M30", "an account is made anew where there is one: the last password counts")
+@mutant("M30", "creating an existing account overwrites it")
 def _(replace: Replace) -> None:
     def create(tables: Any, now: int, command: Any) -> Any:
         tables.remove(AccountRow(command.username, "", None, 0))
@@ -80,12 +80,12 @@ def _(replace: Replace) -> None:
     original = replace(accounts, "create_account", create)
 
 
-@mutant("M31", "keys are forgotten at once")
+@mutant("M31", "idempotency keys are forgotten at once")
 def _(replace: Replace) -> None:
     replace(idempotency, "find_outcome", lambda tables, keyed, now: None)
 
 
-@mutant("M32", "what a removal takes out of stock is not in the books")
+@mutant("M32", "the stock of a removed item is not accounted for")
 def _(replace: Replace) -> None:
     def remove(tables: Any, index: int, item: str) -> None:
         old = tables.get(ItemRow, item)
@@ -94,15 +94,15 @@ def _(replace: Replace) -> None:
     replace(catalogue, "remove", remove)
 
 
-@mutant("M33", "a checkout is taken at any price, whatever its user has confirmed")
+@mutant("M33", "a checkout ignores the expected total")
 def _(replace: Replace) -> None:
-    def judge(tables: Any, now: int, take: Any) -> Any:
-        return original(tables, now, changed(take, expected_total=None))
+    def evaluate(tables: Any, now: int, command: Any) -> Any:
+        return original(tables, now, changed(command, expected_total=None))
 
-    original = replace(allocation, "_evaluate", judge)
+    original = replace(allocation, "_evaluate", evaluate)
 
 
-@mutant("M34", "a cart is written to while its checkout is not decided")
+@mutant("M34", "a cart can be changed during its checkout")
 def _(replace: Replace) -> None:
     def with_quantity(cart: Any, index: int, item: str, quantity: int) -> Any:
         return original(changed(cart, pending=None), index, item, quantity)
@@ -115,26 +115,26 @@ def _(replace: Replace) -> None:
     replace(carts, "empty", carts.unfreeze)
 
 
-@mutant("M36", "a refused checkout leaves its cart frozen")
+@mutant("M36", "a rejected checkout leaves its cart frozen")
 def _(replace: Replace) -> None:
     replace(carts, "unfreeze", lambda tables, username: None)
 
 
-@mutant("M37", "a user has one session: the next login ends it")
+@mutant("M37", "each login ends the user's previous session")
 def _(replace: Replace) -> None:
     replace(accounts, "SESSIONS_PER_USER_MAX", 1)
 
 
 @mutant("M38", "orders are shown without their last line")
 def _(replace: Replace) -> None:
-    def shown(*args: Any) -> Any:
+    def to_response(*args: Any) -> Any:
         found = original(*args)
         return changed(found, lines=found.lines[:-1])
 
-    original = replace(orders, "to_response", shown)
+    original = replace(orders, "to_response", to_response)
 
 
-@mutant("M39", "log time goes back where a leader's clock is behind")
+@mutant("M39", "log time goes backwards if a leader's clock is behind")
 def _(replace: Replace) -> None:
     def advance(tables: Any, stamped: int) -> Any:
         tables.put(changed(tables.get(GroupRow, 1), log_time=stamped))
@@ -143,18 +143,18 @@ def _(replace: Replace) -> None:
     replace(group, "advance", advance)
 
 
-@mutant("M58", "a total is not that of its lines")
+@mutant("M58", "an order's total is not the sum of its lines")
 def _(replace: Replace) -> None:
-    def judge(tables: Any, now: int, take: Any) -> Any:
-        decision = original(tables, now, take)
+    def evaluate(tables: Any, now: int, command: Any) -> Any:
+        decision = original(tables, now, command)
         if isinstance(decision, Allocated):
             return changed(decision, total=decision.total + 1)
         return decision
 
-    original = replace(allocation, "_evaluate", judge)
+    original = replace(allocation, "_evaluate", evaluate)
 
 
-@mutant("M59", "a line of nothing stays in its cart")
+@mutant("M59", "an empty cart has a line with quantity zero")
 def _(replace: Replace) -> None:
     def find(tables: Any, username: str) -> Any:
         cart = original(tables, username)
@@ -163,7 +163,7 @@ def _(replace: Replace) -> None:
     original = replace(carts, "find", find)
 
 
-@mutant("M60", "a placed order begins the versions of its cart anew")
+@mutant("M60", "a placed order resets its cart's version")
 def _(replace: Replace) -> None:
     def empty(tables: Any, username: str) -> None:
         tables.put(CartRow(username, 1))
@@ -171,7 +171,7 @@ def _(replace: Replace) -> None:
     replace(carts, "empty", empty)
 
 
-@mutant("M71", "lists of orders begin with the oldest")
+@mutant("M71", "orders are listed oldest first")
 def _(replace: Replace) -> None:
     def listing(*args: Any) -> Any:
         found = original(*args)
@@ -180,34 +180,34 @@ def _(replace: Replace) -> None:
     original = replace(orders, "list_page", listing)
 
 
-@mutant("M72", "a key is answered for, whatever its arguments are now")
+@mutant("M72", "an idempotency key matches even with other arguments")
 def _(replace: Replace) -> None:
-    def recall(tables: Any, keyed: Any, now: int) -> Any:
+    def find_outcome(tables: Any, keyed: Any, now: int) -> Any:
         key = tables.get(state.IdempotencyKeyRow, (keyed.username, keyed.key))
         if key is not None:
             keyed = changed(keyed, call=key.call, arguments=key.arguments)
         return original(tables, keyed, now)
 
-    original = replace(idempotency, "find_outcome", recall)
+    original = replace(idempotency, "find_outcome", find_outcome)
 
 
-@mutant("M73", "a session that was ended goes on")
+@mutant("M73", "a logout does not end the session")
 def _(replace: Replace) -> None:
     replace(accounts, "close_session", lambda *_: SessionClosed())
 
 
-@mutant("M67", "a call that was refused is answered with success when it is repeated")
+@mutant("M67", "a retry of a rejected call succeeds")
 def _(replace: Replace) -> None:
-    def recall(tables: Any, keyed: Any, now: int) -> Any:
-        recalled = original(tables, keyed, now)
-        if isinstance(recalled, idempotency.StoredOutcome):
-            return changed(recalled, refusal=None)
-        return recalled
+    def find_outcome(tables: Any, keyed: Any, now: int) -> Any:
+        outcome = original(tables, keyed, now)
+        if isinstance(outcome, idempotency.StoredOutcome):
+            return changed(outcome, refusal=None)
+        return outcome
 
-    original = replace(idempotency, "find_outcome", recall)
+    original = replace(idempotency, "find_outcome", find_outcome)
 
 
-@mutant("M77", "what is sold leaves stock with the log's next entry")
+@mutant("M77", "a sale reduces stock one log entry late")
 def _(replace: Replace) -> None:
     def sell(tables: Any, index: int, lines: Any) -> None:
         original(tables, index, [(item, 0) for item, _ in lines])
@@ -223,7 +223,7 @@ def _(replace: Replace) -> None:
     applied = replace(inventory.InventoryMachine, "apply", apply)
 
 
-@mutant("M78", "an item whose quantity changes goes to the end of its cart")
+@mutant("M78", "changing a quantity moves the line to the end of its cart")
 def _(replace: Replace) -> None:
     def with_quantity(cart: Any, index: int, item: str, quantity: int) -> Any:
         found = original(cart, index, item, quantity)
@@ -240,7 +240,7 @@ def _(replace: Replace) -> None:
     original = replace(carts, "with_quantity", with_quantity)
 
 
-@mutant("M79", "an order that is placed puts up the prices of those before it")
+@mutant("M79", "placing an order raises the prices of earlier orders")
 def _(replace: Replace) -> None:
     def place(tables: Any, *args: Any) -> Any:
         for old in tables.select(OrderRow, "placed_at IS NOT NULL"):
@@ -251,6 +251,6 @@ def _(replace: Replace) -> None:
     original = replace(orders, "place", place)
 
 
-@mutant("M105", "a catalogue that comes in as a whole counts without its last part")
+@mutant("M105", "a catalogue import loses its last part")
 def _(replace: Replace) -> None:
     original = replace(imports, "_items_of", lambda staged: original(staged[:-1]))

@@ -43,7 +43,7 @@ class CommitErrorSwallower:
             return self
 
 
-@mutant("M2", "a vote is not kept")
+@mutant("M2", "a vote is not stored")
 def _(replace: Replace) -> None:
     def save(cursor: Any, new: Any) -> None:
         blank = msgspec.structs.replace(new.hard_state, vote=None)
@@ -52,7 +52,7 @@ def _(replace: Replace) -> None:
     original = replace(journal, "save", save)
 
 
-@mutant("M5", "a restart applies the last entry once more")
+@mutant("M5", "a restart applies the last entry again")
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
         recovered, cursor = original(self, writer), writer.cursor
@@ -64,12 +64,12 @@ def _(replace: Replace) -> None:
     original = replace(Storage, "_recover", recover)
 
 
-@mutant("M7", "the keys that were used are in no snapshot and in no digest")
+@mutant("M7", "idempotency keys are left out of snapshots and digests")
 def _(replace: Replace) -> None:
     replace(schema, "OWN_TABLES", schema.OWN_TABLES | {"remembered_keys"})
 
 
-@mutant("M13", "an error while the tables are written is swallowed")
+@mutant("M13", "an error during a flush is swallowed")
 def _(replace: Replace) -> None:
     def write(self: Any, cursor: Any, changes: Any) -> None:
         with contextlib.suppress(sqlite3.Error):
@@ -86,7 +86,7 @@ def _(replace: Replace) -> None:
     original = replace(WriterState, "set_synchronous", synchronize)
 
 
-@mutant("M27", "the checksums of log entries are not looked at")
+@mutant("M27", "the checksums of log entries are not verified")
 def _(replace: Replace) -> None:
     def entry(row: Any) -> Any:
         index, term, command, _ = row
@@ -95,12 +95,12 @@ def _(replace: Replace) -> None:
     original = replace(journal, "_verify_row", entry)
 
 
-@mutant("M28", "tables that differ from their digest are believed")
+@mutant("M28", "a scrub ignores tables that differ from their digest")
 def _(replace: Replace) -> None:
     replace(ScrubResult, "difference", property(lambda self: None))
 
 
-@mutant("M57", "a commit that fails is taken for done")
+@mutant("M57", "a failed commit is treated as successful")
 def _(replace: Replace) -> None:
     def call(self: Any, connection: Any) -> Any:
         return original(self, CommitErrorSwallower(connection))
@@ -108,7 +108,7 @@ def _(replace: Replace) -> None:
     original = replace(WriterJob, "__call__", call)
 
 
-@mutant("M63", "what is appended to the log is not synced")
+@mutant("M63", "log appends are not synced")
 def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
         # Write's constructor would reject this combination.
@@ -118,7 +118,7 @@ def _(replace: Replace) -> None:
     original = replace(Storage, "write", write)
 
 
-@mutant("M64", "a replica that has lost a file keeps no votes in the next")
+@mutant("M64", "a replica stores no votes after it has lost a file")
 def _(replace: Replace) -> None:
     first: dict[str, str] = {}
 
@@ -135,7 +135,7 @@ def _(replace: Replace) -> None:
     original = replace(journal, "save", save)
 
 
-@mutant("M65", "compacting the log asks for a table that is not there")
+@mutant("M65", "log compaction uses a table that does not exist")
 def _(replace: Replace) -> None:
     def compact(cursor: Any, index: int) -> None:
         cursor.execute("DELETE FROM entries WHERE idx <= ?", (index,))
@@ -143,7 +143,7 @@ def _(replace: Replace) -> None:
     replace(journal, "compact", compact)
 
 
-@mutant("M66", "a file that was started on before is taken for a damaged one")
+@mutant("M66", "every restart treats the file as damaged")
 def _(replace: Replace) -> None:
     def count_start(cursor: Any) -> int:
         starts: int = original(cursor)
@@ -154,7 +154,7 @@ def _(replace: Replace) -> None:
     original = replace(owner, "count_start", count_start)
 
 
-@mutant("M89", "what is not in memory is taken for what never was")
+@mutant("M89", "a cache miss is treated as a missing row")
 def _(replace: Replace) -> None:
     def read(self: Any, kind: type, key: Any) -> Any:
         always = LAYOUTS[kind].always  # No replica could start without these rows.
@@ -163,7 +163,7 @@ def _(replace: Replace) -> None:
     original = replace(Tables, "_read", read)
 
 
-@mutant("M90", "the index in the file runs ahead of the tables there")
+@mutant("M90", "the stored applied index runs ahead of the tables")
 def _(replace: Replace) -> None:
     def save(cursor: Any, new: Any) -> None:
         original(cursor, changed(new, applied_index=new.commit_index))
@@ -171,22 +171,22 @@ def _(replace: Replace) -> None:
     original = replace(journal, "save", save)
 
 
-@mutant("M91", "a query sees tables that are behind what was applied")
+@mutant("M91", "a query runs without flushing the tables first")
 def _(replace: Replace) -> None:
     replace(Storage, "flushed", property(lambda self: True))
 
 
-@mutant("M110", "keys that have left memory are forgotten")
+@mutant("M110", "idempotency keys are forgotten when evicted from the cache")
 def _(replace: Replace) -> None:
-    def recall(tables: Any, keyed: Any, now: int) -> Any:
+    def find_outcome(tables: Any, keyed: Any, now: int) -> Any:
         if tables.generation and keyed.username not in tables.keys_used:
             return None
         return original(tables, keyed, now)
 
-    original = replace(idempotency, "find_outcome", recall)
+    original = replace(idempotency, "find_outcome", find_outcome)
 
 
-@mutant("M111", "the tables of a recorded digest have one entry more than it says")
+@mutant("M111", "a digest is recorded under the wrong index")
 def _(replace: Replace) -> None:
     def due(index: int, command: bytes, version: int) -> bool:
         return index % 8 == 1
@@ -199,7 +199,7 @@ def _(replace: Replace) -> None:
     original = replace(WriterState, "take_flush", take)
 
 
-@mutant("M112", "the log is compacted past what the tables hold")
+@mutant("M112", "the log is compacted beyond the flushed index")
 def _(replace: Replace) -> None:
     def perform(writer: Any, write: Any, **rest: Any) -> Any:
         kept = msgspec.structs.replace(write, compact_through=0)
@@ -215,7 +215,7 @@ def _(replace: Replace) -> None:
     original = replace(storage, "perform", perform)
 
 
-@mutant("M113", "what is in memory is read without a round of heartbeats")
+@mutant("M113", "a cached read skips the round of heartbeats")
 def _(replace: Replace) -> None:
     def read(self: Any, query: Any) -> Any:
         if self.raft.is_leader:
@@ -226,7 +226,7 @@ def _(replace: Replace) -> None:
     original = replace(Driver, "read", read)
 
 
-@mutant("M114", "the tables are written ahead of the entries that they follow")
+@mutant("M114", "the tables are flushed ahead of the log")
 def _(replace: Replace) -> None:
     def apply(self: Any, entries: Any, written_index: int) -> Any:
         return original(self, entries, entries[-1].index)
@@ -234,12 +234,12 @@ def _(replace: Replace) -> None:
     original = replace(Storage, "apply", apply)
 
 
-@mutant("M115", "later changes overtake those that wait for their member's turn")
+@mutant("M115", "later writes overtake a flush that is waiting for its turn")
 def _(replace: Replace) -> None:
     def write(self: Any, write: Any) -> Any:
-        cut, self._cut = self._cut, None
+        captured, self._captured_flush = self._captured_flush, None
         written = original(self, write)
-        self._cut = cut
+        self._captured_flush = captured
         return written
 
     original = replace(Storage, "write", write)

@@ -15,7 +15,7 @@ from cartnet.shop.checkout.commands import BeginCheckout
 from tests.simulator.mutants.mutant import Replace, mutant
 
 
-@mutant("M83", "a release changes the tables when it opens its file")
+@mutant("M83", "a new release migrates the tables when it opens its file")
 def _(replace: Replace) -> None:
     def recover(self: Any, writer: Any) -> Any:
         recovered = original(self, writer)
@@ -28,7 +28,7 @@ def _(replace: Replace) -> None:
     original = replace(Storage, "_recover", recover)
 
 
-@mutant("M84", "what is in the columns of an upgrade is not written")
+@mutant("M84", "the columns that an upgrade adds are not written")
 def _(replace: Replace) -> None:
     replace(Tables, "_width", lambda self, _, table: len(table.first_columns))
 
@@ -39,24 +39,24 @@ class VerboseBeginCheckout(
     """A command that also encodes the fields which have their default value."""
 
 
-@mutant("M85", "a command names new fields before its group knows them")
+@mutant("M85", "a command includes new fields before the group is upgraded")
 def _(replace: Replace) -> None:
     replace(shard_handlers, "BeginCheckout", VerboseBeginCheckout)
 
 
-@mutant("M86", "a member of the former release is let in after the upgrade")
+@mutant("M86", "the older release is accepted after the upgrade")
 def _(replace: Replace) -> None:
     replace(VersionUpgrader, "too_old_reason", lambda self, identity: None)
 
 
-@mutant("M87", "a leader upgrades its group while members cannot follow")
+@mutant("M87", "a leader upgrades its group before all members support it")
 def _(replace: Replace) -> None:
     replace(VersionUpgrader, "blockers", property(lambda self: {}))
 
 
-@mutant("M88", "a snapshot does not say which version its tables have")
+@mutant("M88", "a snapshot omits its format version")
 def _(replace: Replace) -> None:
-    def part(*args: Any, **named: Any) -> Any:
-        return original(*args, **{**named, "version": versions.FIRST})
+    def part(*args: Any, **kwargs: Any) -> Any:
+        return original(*args, **{**kwargs, "version": versions.FIRST})
 
     original = replace(snapshots, "InstallSnapshot", part)
