@@ -207,7 +207,8 @@ class DatabaseStore:
             else:
                 self._pool.reachable = True
                 if outcome_unknown and result == accounts.UNAUTHENTICATED:
-                    raise _outcome_unknown_error()  # The session may have ended after the commit.
+                    # The session may have ended after the first attempt committed.
+                    raise _outcome_unknown_error()
                 return result
 
     async def clean_up(self) -> None:

@@ -4,7 +4,10 @@ This is the only package that connects all the others.
 
 Read in this order::
 
-    roles.py               creates the services of each role
+    roles.py               creates the services of a process from its plan
+    replicas.py            assembles a replica, or a gateway on PostgreSQL
+    handlers.py            creates a group's call handlers, for both engines
+    clients.py             creates the clients of the groups, and sets up TLS
     postgres_groups.py     creates the groups of a shop on PostgreSQL
     background_jobs.py     webhooks, mail and scheduled backups
     process.py             starts and stops one process

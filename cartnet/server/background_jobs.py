@@ -48,7 +48,7 @@ def make_leader_jobs(
     clients: Mapping[str, Client],
     store: Store,
     logger: Logger,
-    broken: Callable[[Failure], None],
+    on_fatal_error: Callable[[Failure], None],
     *,
     schedule: BackupSchedule | None,
     shard_check: ShardCheck | None = None,
@@ -56,7 +56,14 @@ def make_leader_jobs(
     """Return the jobs that the inventory's leader runs, or None if there are none."""
     jobs: list[LeaderTask] = []
     notifications = _make_notification_job(
-        configuration, reactor, environment, clients, store, logger, broken, shard_check
+        configuration,
+        reactor,
+        environment,
+        clients,
+        store,
+        logger,
+        on_fatal_error,
+        shard_check,
     )
     if notifications is not None:
         jobs.append(notifications)
@@ -72,7 +79,7 @@ def _make_notification_job(
     clients: Mapping[str, Client],
     store: Store,
     logger: Logger,
-    broken: Callable[[Failure], None],
+    on_fatal_error: Callable[[Failure], None],
     shard_check: ShardCheck | None,
 ) -> LeaderTask | None:
     """Return the job that delivers order events, or None if nobody subscribes.
@@ -105,7 +112,7 @@ def _make_notification_job(
         environment=environment,
         request_timeout=timeout,
         logger=logger,
-        broken=broken,
+        broken=on_fatal_error,
         on_suspended=make_suspension_alert(configuration, reactor, environment, logger),
     )
     return NotificationJob(subscribers, feed, mail_feed, make_delivery)

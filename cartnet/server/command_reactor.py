@@ -75,7 +75,7 @@ def client_environment(
     """
     # Imported here because most commands do not need it.
     from cartnet.replication.storage.owner import StartError
-    from cartnet.server.roles import with_tls
+    from cartnet.server.clients import with_tls
     from cartnet.server.system_environment import system_environment
 
     try:

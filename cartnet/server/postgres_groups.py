@@ -20,11 +20,9 @@ from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.schema import ShardMismatch, create
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.storage.folders import make_folder
-from cartnet.shop.accounts.password_file import PasswordFile
-from cartnet.shop.api.directory_handlers import DirectoryHandlers, local_locator
-from cartnet.shop.api.inventory_handlers import InventoryHandlers
-from cartnet.shop.api.router import Router
-from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
+from cartnet.server.handlers import make_handlers
+from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from cartnet.shop.catalogue.cache import CatalogueCache
 
 if TYPE_CHECKING:
@@ -35,24 +33,18 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
+    from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.accounts.handlers import MailLink
-    from cartnet.shop.accounts.passwords import Passwords
-    from cartnet.shop.api.leader_tasks import LeaderTask
 
 DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""
 
 DATABASE_POLLS_SKIPPED: Final = 20
-"""While change notifications work, only one in this many polls runs, in case a
-notification was missed.
-"""
+"""While notifications work, only one in this many polls runs, as a safety net."""
 
 DATABASE_CLEANUP_SECONDS: Final = 5.0
-"""The interval between clean-ups of expired sessions, idempotency keys and unpaid
-orders in PostgreSQL.
-"""
+"""The interval between clean-ups of expired sessions, keys and unpaid orders."""
 
 
 class DatabaseGroups:
@@ -69,135 +61,91 @@ class DatabaseGroups:
         configuration: Configuration,
         reactor: Any,
         environment: Environment,
-        passwords: Passwords,
+        schedule: BackupSchedule | None,
         logger: Logger,
-        broken: Callable[[Failure], None],
-        make_leader_jobs: Callable[..., LeaderTask | None],
-        mail_link: MailLink | None,
+        on_fatal_error: Callable[[Failure], None],
     ) -> None:
-        """:param name: this process's name, unique among those that share a data
-            directory.
-        :param make_leader_jobs: creates the jobs that run in only one process at a
-            time.
+        """
+        :param name: this process's name, unique among those with its data directory.
+        :param schedule: the scheduled backups, which only the elected process runs.
         """
         assert configuration.engine is not None
-        self._name = name
-        self._terms = configuration.shop.terms
         self._topology = topology = configuration.topology
-        self._timeout = configuration.timing.request_timeout
-        self._clock = environment.clock
+        self._clock = clock = environment.clock
         self._in_thread = environment.in_thread
         self._data = configuration.data
-        self._pool = ConnectionPool(
-            reactor, environment.in_thread, configuration.engine
-        )
-        self._notifier = ChangeNotifier(
-            self._pool, environment.clock, self._on_remote_change, logger
-        )
-        self._heartbeat = DatabaseHeartbeat(
-            topology, self._pool, environment.clock, logger
-        )
-        self._poll_count = 0
         self._logger = logger
-        self._broken = broken
+        self._on_fatal_error = on_fatal_error
         self._opening: Deferred[None] | None = None
         self._was_reachable = False
-        self._calls: dict[str, RequestHandler] = {}
-        self._stores: list[DatabaseStore] = []
-        self.clients: dict[str, LocalClient] = {}
-        inventory = self._store(topology.inventory, environment)
-        stock = InventoryHandlers(
-            inventory,
-            environment,
-            passwords,
-            self._timeout,
-            logger,
-            broken,
-            operator_password=configuration.operator_password,
-            first_password=PasswordFile(
-                configuration.operator_password_file, inventory.name
-            ),
-            receivers=configuration.subscriber_names,
-            shop=configuration.shop,
+        self._pool = pool = ConnectionPool(
+            reactor, self._in_thread, configuration.engine
         )
-        self._add(topology.inventory, stock)
-        for group in topology.shards:
-            shard = ShardHandlers(
-                self._store(group, environment),
-                environment,
-                self.clients[topology.inventory.name],
-                passwords,
-                self._timeout,
-                logger,
-                broken,
-                configuration.shop,
-                mail_link,
-            )
-            self._add(group, shard)
-        beside = make_leader_jobs(
-            configuration, reactor, environment, self.clients, inventory, logger, broken
-        )
-        self._election: LeaderElection | None = None
-        if beside is not None:
-            self._election = LeaderElection(
-                self._pool,
-                environment.clock,
-                beside.on_elected,
-                beside.on_step_down,
-                logger,
-            )
-        self.directory = self._store(topology.balancers, environment)
-        # The router and the balancers' handlers need each other, so the handlers are
-        # filled in below.
-        homes = self.clients[topology.balancers.name] = LocalClient(
-            topology.balancers, stock, environment.clock
-        )
-        self._catalogue = CatalogueCache(self.clients[topology.inventory.name])
-        located = local_locator(self.directory, environment.clock)
-        router = Router(
-            topology,
-            self.clients,
-            self._catalogue,
-            environment,
-            self._timeout,
-            logger,
-            located,
-            shop=configuration.shop,
-            mail=configuration.can_mail_links,
-        )
-        names = [shard.name for shard in topology.shards]
-        self.balancers = homes.calls = DirectoryHandlers(
-            self.directory, router, names, environment, self._timeout, logger, broken
-        )
-        self._calls[topology.balancers.name] = self.balancers
+        self._notifier = ChangeNotifier(pool, clock, self._on_remote_change, logger)
+        self._heartbeat = DatabaseHeartbeat(topology, pool, clock, logger)
+        self._poll_count = 0
         self._poll_loop = LoopingCall(self._poll)
         self._cleanup_loop = LoopingCall(self._clean_up)
-        self._poll_loop.clock = self._cleanup_loop.clock = environment.clock
+        self._poll_loop.clock = self._cleanup_loop.clock = clock
 
-    def _store(self, group: Group, environment: Environment) -> DatabaseStore:
-        store = DatabaseStore(
-            self._name,
-            group,
-            self._topology,
-            self._pool,
+        groups = (topology.inventory, *topology.shards, topology.balancers)
+        self._stores = {
+            group.name: DatabaseStore(
+                name,
+                group,
+                topology,
+                pool,
+                environment,
+                configuration.timing.request_timeout,
+                self._on_local_change,
+                logger,
+                configuration.shop.terms,
+            )
+            for group in groups
+        }
+        # Handlers call each other through the clients, so create all clients first.
+        self.clients = {group.name: LocalClient(group, None, clock) for group in groups}
+        self._catalogue = CatalogueCache(self.clients[topology.inventory.name])
+        passwords = Passwords(Argon2Hasher(), self._in_thread, environment.token_bytes)
+        reset_mailer = make_reset_mailer(configuration, reactor, environment, logger)
+        self._calls: dict[str, RequestHandler] = {}
+        for group in groups:
+            self._calls[group.name] = self.clients[group.name].calls = make_handlers(
+                self._stores[group.name],
+                configuration,
+                environment,
+                self.clients,
+                self._catalogue,
+                passwords,
+                logger,
+                on_fatal_error,
+                reset_mailer=reset_mailer,
+            )
+        self.directory = self._stores[topology.balancers.name]
+        self.balancers = self._calls[topology.balancers.name]
+
+        # Every process's inventory acts as a leader, so these need their own election.
+        jobs = make_leader_jobs(
+            configuration,
+            reactor,
             environment,
-            self._timeout,
-            self._on_local_change,
-            self._logger,
-            self._terms,
+            self.clients,
+            self._stores[topology.inventory.name],
+            logger,
+            on_fatal_error,
+            schedule=schedule,
         )
-        self._stores.append(store)
-        return store
+        self._election: LeaderElection | None = None
+        if jobs is not None:
+            self._election = LeaderElection(
+                pool, clock, jobs.on_elected, jobs.on_step_down, logger
+            )
 
     async def _clean_up(self) -> None:
-        for store in self._stores:
+        for store in self._stores.values():
             if store.group.kind != "balancer":
                 with suppress(ApiError):
                     await store.clean_up()
-
-    def _add(self, group: Group, calls: RequestHandler) -> None:
-        self._calls[group.name] = calls
-        self.clients[group.name] = LocalClient(group, calls, self._clock)
 
     def _on_local_change(self, group: Group) -> None:
         """Wake the subscribers of a group, in this process and in the others."""
@@ -230,7 +178,7 @@ class DatabaseGroups:
         """Start the groups on the first call, and fire once the tables exist."""
         if self._opening is None:
             self._opening = Deferred.fromCoroutine(self._open())
-            self._opening.addErrback(self._broken)
+            self._opening.addErrback(self._on_fatal_error)
         opened: Deferred[None] = Deferred()
 
         def on_opened(result: None) -> None:
@@ -265,13 +213,15 @@ class DatabaseGroups:
         for calls in self._calls.values():
             calls.on_elected()
         self._was_reachable = True
-        self._heartbeat.start().addErrback(self._broken)
+        self._heartbeat.start().addErrback(self._on_fatal_error)
         self._catalogue.start()
         self._notifier.start()
         if self._election is not None:
             self._election.start()
-        self._poll_loop.start(DATABASE_POLL_SECONDS).addErrback(self._broken)
-        self._cleanup_loop.start(DATABASE_CLEANUP_SECONDS).addErrback(self._broken)
+        self._poll_loop.start(DATABASE_POLL_SECONDS).addErrback(self._on_fatal_error)
+        self._cleanup_loop.start(DATABASE_CLEANUP_SECONDS).addErrback(
+            self._on_fatal_error
+        )
 
     def stop(self) -> None:
         """Stop all tasks and close the connections, after the last request."""

@@ -130,7 +130,7 @@ class TransactionTests(TestCase):
         holding: Deferred[None] = Deferred()
 
         async def hold(connection: Any) -> None:
-            await connection.ask([(b"BEGIN", ()), (b"LOCK TABLE things", ())])
+            await connection.execute([(b"BEGIN", ()), (b"LOCK TABLE things", ())])
             holding.callback(None)
             await connection.closed
 
@@ -143,7 +143,7 @@ class TransactionTests(TestCase):
         )
         with self.assertRaises(DatabaseLost) as lost:
             await waiter
-        self.assertFalse(lost.exception.unknown)
+        self.assertFalse(lost.exception.outcome_unknown)
         await holder
         self.assertEqual(await self.rows(pool), [])
 

@@ -14,7 +14,7 @@ from cartnet.server import command_reactor
 async def tool(reactor):
     return "done"
 
-print(command_reactor.run(tool), flush=True)
+print(command_reactor.run_reactor(tool), flush=True)
 os.kill(os.getpid(), signal.SIGINT)
 print("goes on")
 """
@@ -33,7 +33,7 @@ async def tool(reactor):
         print("tidies up")
 
 try:
-    command_reactor.run(tool)
+    command_reactor.run_reactor(tool)
 except KeyboardInterrupt:
     print("interrupted")
 """

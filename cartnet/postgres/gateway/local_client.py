@@ -46,11 +46,12 @@ class LocalClient:
     """Implements the group client's interface by calling the handlers directly.
 
     :ivar group: the group that is called.
-    :ivar calls: the group's call handlers.
+    :ivar calls: the group's call handlers. If they need this client themselves, pass
+        None and set them before the first call.
     """
 
     def __init__(
-        self, group: Group, calls: RequestHandler, clock: IReactorTime
+        self, group: Group, calls: RequestHandler | None, clock: IReactorTime
     ) -> None:
         self.group = group
         self.calls = calls
@@ -87,6 +88,7 @@ class LocalClient:
     ) -> Deferred[object]:
         """Run a call and return its response without encoding it."""
         args = NO_ARGUMENTS if args is None else _to_json(args)
+        assert self.calls is not None
         return self.calls.call(
             Request(0, call, args, session, key, stale), _LOCAL_CALLER
         )

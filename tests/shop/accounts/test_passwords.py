@@ -152,7 +152,7 @@ class PasswordsTests(SynchronousTestCase):
             raise ApiError("rate_limited", "later")
 
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
-        waiting = self._verify(allowed=refuse)
+        waiting = self._verify(check_allowed=refuse)
         self.assertEqual(checks, [])
 
         self.threads.finish_one()
@@ -168,7 +168,9 @@ class PasswordsTests(SynchronousTestCase):
             raise ApiError("rate_limited", "later")
 
         running = [self._verify() for _ in range(HASHES_AT_ONCE_MAX)]
-        waiting = [self._verify(allowed=refuse) for _ in range(HASHES_WAITING_MAX)]
+        waiting = [
+            self._verify(check_allowed=refuse) for _ in range(HASHES_WAITING_MAX)
+        ]
 
         for each in running:
             self.threads.finish_one()

@@ -127,7 +127,7 @@ class DeliveryTests(SynchronousTestCase):
 
     def test_failing_subscriber_catches_up(self) -> None:
         """A failing subscriber gets every event later, and delays no order."""
-        for trouble in ("refuses", "hangs"):
+        for trouble in ("rejection", "hangs"):
             setattr(self.subscriber, trouble, "it answers with status 500")
             began = self.market.clock.seconds()
             self.order(3)

@@ -1,0 +1,69 @@
+"""Creates the clients that call the cluster's groups, and their TLS settings."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from cartnet.replication.client.group import GroupClient
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.storage.owner import StartError
+
+if TYPE_CHECKING:
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.rpc.handshake import Purpose
+
+
+def group_clients(
+    configuration: Configuration,
+    environment: Environment,
+    name: str,
+    purpose: Purpose = "client",
+    book: MembershipView | None = None,
+) -> dict[str, GroupClient]:
+    """Return a client for every group, by group name, that calls as ``name``."""
+    return {
+        group.name: GroupClient(
+            group,
+            environment,
+            configuration.topology.cluster,
+            configuration.secrets,
+            name,
+            configuration.timing.request_timeout,
+            purpose,
+            book,
+        )
+        for group in configuration.topology.groups
+    }
+
+
+def with_tls(
+    configuration: Configuration,
+    environment: Environment,
+    name: str,
+    book: MembershipView | None = None,
+) -> Environment:
+    """Return the environment with TLS between replicas, if that is configured.
+
+    :param name: the replica, or ``console``, whose certificate is used.
+    :raises StartError: if the certificate cannot be loaded.
+    """
+    if configuration.tls is None:
+        return environment
+    from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
+
+    try:
+        credentials = Credentials(configuration.tls, name)
+    except (OSError, TypeError, ValueError) as error:
+        raise StartError(
+            f"{configuration.source}: [cluster] tls_certificate, tls_key and"
+            f" tls_authority are of no use to {name}: {error}"
+        ) from None
+    network = SecureNetwork(
+        environment.network,
+        credentials,
+        book or MembershipView(configuration.topology),
+        environment.clock,
+    )
+    return replace(environment, network=network, server_tls=credentials)

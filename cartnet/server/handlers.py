@@ -1,0 +1,110 @@
+"""Creates a group's call handlers, for both replicas and PostgreSQL."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, assert_never
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from twisted.logger import Logger
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.replica.interfaces import RequestHandler
+    from cartnet.shop.accounts.handlers import MailLink
+    from cartnet.shop.accounts.passwords import Passwords
+    from cartnet.shop.api.leader_tasks import LeaderTask
+    from cartnet.shop.api.missing_shards import ShardCheck
+    from cartnet.shop.catalogue.cache import CatalogueCache
+
+
+def make_handlers(
+    store: Store,
+    configuration: Configuration,
+    environment: Environment,
+    clients: Mapping[str, Client],
+    catalogue: CatalogueCache,
+    passwords: Passwords,
+    logger: Logger,
+    on_fatal_error: Callable[[Failure], None],
+    *,
+    reset_mailer: MailLink | None = None,
+    leader_jobs: LeaderTask | None = None,
+    shard_check: ShardCheck | None = None,
+) -> RequestHandler:
+    """Create the call handlers of the group that ``store`` belongs to.
+
+    Each kind of group is imported only when it is needed, to keep the start of a
+    single-replica process short.
+
+    :param clients: a client for every group, by name.
+    :param catalogue: the cache from which a balancer serves the catalogue.
+    :param reset_mailer: sends a shard's password reset mails.
+    :param leader_jobs: the jobs that the inventory runs while it is the leader.
+    :param shard_check: reports to a balancer the shards that the configuration lacks.
+    """
+    topology, timeout = configuration.topology, configuration.timing.request_timeout
+    match store.group.kind:
+        case "balancer":
+            from cartnet.shop.api.directory_handlers import (
+                DirectoryHandlers,
+                local_locator,
+            )
+            from cartnet.shop.api.router import Router
+
+            router = Router(
+                topology,
+                clients,
+                catalogue,
+                environment,
+                timeout,
+                logger,
+                local_locator(store, environment.clock),
+                lambda: store.version,
+                configuration.shop,
+                configuration.can_mail_links,
+                shard_check,
+            )
+            shards = [shard.name for shard in topology.shards]
+            return DirectoryHandlers(
+                store, router, shards, environment, timeout, logger, on_fatal_error
+            )
+        case "shard":
+            from cartnet.shop.api.shard_handlers import ShardHandlers
+
+            return ShardHandlers(
+                store,
+                environment,
+                clients[topology.inventory.name],
+                passwords,
+                timeout,
+                logger,
+                on_fatal_error,
+                configuration.shop,
+                reset_mailer,
+            )
+        case "inventory":
+            from cartnet.shop.accounts.password_file import PasswordFile
+            from cartnet.shop.api.inventory_handlers import InventoryHandlers
+
+            return InventoryHandlers(
+                store,
+                environment,
+                passwords,
+                timeout,
+                logger,
+                on_fatal_error,
+                operator_password=configuration.operator_password,
+                first_password=PasswordFile(
+                    configuration.operator_password_file, store.name
+                ),
+                leader_task=leader_jobs,
+                receivers=configuration.subscriber_names,
+                shop=configuration.shop,
+            )
+        case other:
+            assert_never(other)

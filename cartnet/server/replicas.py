@@ -1,0 +1,224 @@
+"""Assembles the replicas of a process.
+
+A replica consists of a storage file, a Raft node, a port and the call handlers of its
+group. On PostgreSQL, a stateless gateway takes its place.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from twisted.internet.defer import Deferred, DeferredLock
+from twisted.logger import Logger
+
+from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX, TICK_SECONDS
+from cartnet.base.logs.files import Logs
+from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.raft.timing import Ticks
+from cartnet.replication.replica.config import ReplicaConfig
+from cartnet.replication.replica.fault_gate import FaultGate
+from cartnet.replication.replica.gated_environment import apply_gate
+from cartnet.replication.storage.owner import Owner, StartError
+from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
+from cartnet.server.clients import group_clients, with_tls
+from cartnet.server.handlers import make_handlers
+from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.machines.factory import machine_for
+from cartnet.supervisor.health import ProcessHealth
+from cartnet.supervisor.in_process import InProcessSupervisor
+
+if TYPE_CHECKING:
+    from twisted.python.failure import Failure
+
+    from cartnet.base.environment import Environment
+    from cartnet.config.placement import ProcessPlan
+    from cartnet.replication.objects.store import Store
+    from cartnet.replication.replica.interfaces import RequestHandler
+    from cartnet.replication.replica.replica import Replica
+    from cartnet.server.postgres_groups import DatabaseGroups
+    from cartnet.shop.api.arguments import Supervise
+    from cartnet.supervisor.interfaces import HostedReplica
+
+
+class ReplicaFactory:
+    """Creates the replicas of this process, once for each start or restart.
+
+    :ivar supervisor: runs the supervisor commands that other processes send to them.
+    """
+
+    supervisor: InProcessSupervisor
+
+    def __init__(
+        self,
+        plan: ProcessPlan,
+        environment: Environment,
+        logs: Logs,
+        hasher: Hasher | None = None,
+        groups: DatabaseGroups | None = None,
+        reactor: Any = None,
+        checked_first_bytes: int = STARTUP_SCRUB_BYTES_MAX,
+        book: MembershipView | None = None,
+        health: ProcessHealth | None = None,
+    ) -> None:
+        """:param reactor: used to connect to webhooks and mail servers, if there are
+            any.
+        :param hasher: the password hasher, Argon2id by default.
+        :param groups: the groups that the gateways serve, if the shop is on PostgreSQL.
+        :param checked_first_bytes: a replica with a larger file starts before verifying
+            it.
+        :param book: the process's view of the cluster's members. By default, a new one.
+        :param health: the process's checks. Without it, backups and the shard check are
+            off.
+        """
+        self._shard_check = health.shard_check if health else None
+        self._schedule = health.schedule if health else None
+        self._book = book or MembershipView(plan.configuration.topology)
+        self._checked_first_bytes = checked_first_bytes
+        self._reactor = reactor
+        self._groups = groups
+        self._plan = plan
+        self._environment = environment
+        self._logs = logs
+        self._passwords = Passwords(
+            hasher or Argon2Hasher(), environment.in_thread, environment.token_bytes
+        )
+        self._scrub_lock = DeferredLock()
+
+    def assemble(self, name: str) -> HostedReplica:
+        """Create the replica called ``name``, or its gateway on PostgreSQL.
+
+        :raises StartError: if its log file cannot be opened.
+        """
+        if self._groups is None:
+            return self.make(name)
+        from cartnet.postgres.gateway.gateway import Gateway
+
+        configuration = self._plan.configuration
+        environment = with_tls(configuration, self._environment, name)
+        return Gateway(
+            name,
+            self._groups.directory,
+            self._groups.balancers,
+            self._groups.open,
+            environment,
+            configuration.topology.cluster,
+            configuration.secrets,
+            configuration.timing.request_timeout,
+            partial(self._supervise, name),
+            self._logger(name, lambda: 0),
+        )
+
+    def _logger(self, name: str, term: Callable[[], int]) -> Logger:
+        try:
+            return self._logs.replica_logger(name, term)
+        except OSError as error:
+            raise log_file_error(error) from None
+
+    def make(self, name: str) -> Replica:
+        """Create a replica. Until it is claimed, it opens nothing but its log file.
+
+        :raises StartError: if its log file cannot be opened.
+        """
+        from cartnet.replication.replica.replica import Replica
+        from cartnet.replication.storage.storage import Storage
+
+        configuration = self._plan.configuration
+        timing = configuration.timing
+        group = configuration.topology.group_of(name)
+        logger = self._logger(name, lambda: replica.term)
+        gate = FaultGate(name, self._environment.clock, logger)
+        environment = apply_gate(
+            with_tls(configuration, self._environment, name, self._book), gate
+        )
+        config = ReplicaConfig(
+            cluster=configuration.topology.cluster,
+            group=group,
+            name=name,
+            secrets=configuration.secrets,
+            ticks=Ticks.of(timing.heartbeat, timing.election_timeout, TICK_SECONDS),
+            lexical=configuration.prefer == "lexical",
+            request_timeout=timing.request_timeout,
+            log_kept=timing.log_kept,
+            book=self._book,
+        )
+        storage = Storage(
+            self._plan.database(name),
+            environment.disk,
+            machine_for(group.kind),
+            Owner.of(configuration.topology.cluster, group, name),
+            environment.token_bytes,
+            self._checked_first_bytes,
+        )
+        clients = group_clients(configuration, environment, name, book=self._book)
+        catalogue = CatalogueCache(clients[configuration.topology.inventory.name])
+
+        def make_calls(
+            store: Store, on_fatal_error: Callable[[Failure], None]
+        ) -> RequestHandler:
+            reset_mailer = leader_jobs = None
+            if group.kind == "shard":
+                reset_mailer = make_reset_mailer(
+                    configuration, self._reactor, environment, logger
+                )
+            elif group.kind == "inventory":
+                leader_jobs = make_leader_jobs(
+                    configuration,
+                    self._reactor,
+                    environment,
+                    clients,
+                    store,
+                    logger,
+                    on_fatal_error,
+                    schedule=self._schedule,
+                    shard_check=self._shard_check,
+                )
+            return make_handlers(
+                store,
+                configuration,
+                environment,
+                clients,
+                catalogue,
+                self._passwords,
+                logger,
+                on_fatal_error,
+                reset_mailer=reset_mailer,
+                leader_jobs=leader_jobs,
+                shard_check=self._shard_check,
+            )
+
+        replica = Replica(
+            config,
+            environment,
+            storage,
+            make_calls,
+            partial(self._supervise, name),
+            self._scrub_lock,
+            logger,
+            clients=tuple(clients.values()),
+            started=catalogue.start if group.kind == "balancer" else None,
+            gate=gate,
+        )
+        return replica
+
+    def _supervise(self, via: str, request: Supervise) -> Deferred[object]:
+        """Run a supervisor command that arrived on the port of the replica ``via``."""
+        return Deferred.fromCoroutine(
+            self.supervisor.call(
+                request.command,
+                request.replica or via,
+                via=via,
+                target=request.target,
+                lines=request.lines,
+            )
+        )
+
+
+def log_file_error(error: OSError) -> StartError:
+    """Return the start-up error for a log file that cannot be opened."""
+    return StartError(
+        f"cannot write logs into {error.filename}: {error.strerror}; change `logs` in"
+        " the configuration, or its permissions"
+    )
