@@ -2,8 +2,11 @@
 
 Read in this order::
 
-    workload/   simulated customers, and checks on the responses they get
-    simulator/  whole clusters on simulated time, network and disks
-    offline/    ``cartnet check``, which examines a stopped cluster's files
-    live/       ``cartnet check --live``, which tests a running cluster
+    workload/        simulated customers, and checks on the responses they get
+    shop_checks.py   checks that the groups' tables agree (S6 to S9)
+    order_checks.py  checks orders, payments and the order feed in the tables (S8)
+    report.py        collects and prints findings by guarantee
+    simulator/       whole clusters on simulated time, network and disks
+    offline/         ``cartnet check``, which examines a stopped cluster's files
+    live/            ``cartnet check --live``, which tests a running cluster
 """

@@ -39,9 +39,12 @@ def record(observations: Observations, operation: Operation) -> dict[str, Any]:
         "ending": operation.outcome,
         "sendings": operation.attempts,
     }
-    for flag in ("again", "stale", "direct"):
-        if getattr(operation, flag):
-            fields[flag] = True
+    flags = {
+        "again": operation.is_repeat,
+        "stale": operation.stale,
+        "direct": operation.direct,
+    }
+    fields.update({name: True for name, is_set in flags.items() if is_set})
     if operation.outcome == "ok":
         fields["answer"] = _redact_session(operation.response)
     elif error is not None:

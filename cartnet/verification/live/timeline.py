@@ -219,8 +219,9 @@ class SvgTimeline:
         mark = ""
         if suspect:
             mark = halo(x - 3, width + 6, top)
+        css = f"{operation.outcome} bad" if suspect else operation.outcome
         return (
-            f'<g id="op{number}" class="{operation.outcome}{" bad" if suspect else ""}">'
+            f'<g id="op{number}" class="{css}">'
             f"<title>{title}</title>{mark}{shape(operation.outcome, position, top)}</g>"
         )
 

@@ -221,7 +221,7 @@ class SimulatedCluster:
                 book=self._membership_view(name, self._plans[name]),
             ).make(name)
         assert self.old_release is not None
-        return self.old_release.replica(
+        return self.old_release.adapter.replica(
             name, self._configuration_text, environment, logs, QuickHasher()
         )
 
@@ -398,7 +398,7 @@ class SimulatedCluster:
         if self.old_release is not None:
             chance = self.random(f"{host} release").random()
             if chance < OLD_CLIENT_FRACTION:
-                return self.old_release.clients(
+                return self.old_release.adapter.clients(
                     self._configuration_text, environment, host
                 )
         book = self._membership_view(host, self._plan)

@@ -103,7 +103,7 @@ class ClusterChecks:
         """Check that an old release never commits an unsupported upgrade."""
         committed_log = self._committed_logs[self._cluster.topology.group_of(name).name]
         assert self._cluster.old_release is not None
-        newest = self._cluster.old_release.newest_version
+        newest = self._cluster.old_release.adapter.newest_version
         upgraded = min(
             (
                 index

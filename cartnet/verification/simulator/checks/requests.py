@@ -11,6 +11,7 @@ from twisted.python.failure import Failure
 
 from cartnet.base.errors import OUTCOME_UNKNOWN, ApiError
 from cartnet.replication.objects.tables import CacheView
+from cartnet.verification.simulator.release_adapter import CACHE_VIEW_CLASS
 from cartnet.verification.workload.findings import GuaranteeViolation
 
 if TYPE_CHECKING:
@@ -19,7 +20,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.simulator.release_adapter import CACHE_VIEW_CLASS
+from cartnet.verification.workload.findings import Tally
 
 
 class RequestChecker:
@@ -89,8 +91,7 @@ class RequestChecker:
         return read
 
     def _check_read(self, replica: Replica, tables: Any, min_index: int) -> None:
-        # Compare by name, because an old release has its own class.
-        if type(tables).__name__ == CacheView.__name__:
+        if isinstance(tables, CacheView) or type(tables).__name__ == CACHE_VIEW_CLASS:
             assert replica.raft is not None
             applied = replica.raft.applied_index
             self._tally.reached["a read looked at memory"] += 1

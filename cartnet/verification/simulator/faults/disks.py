@@ -106,7 +106,7 @@ class DiskFaults:
             if name in self._cluster.old_hosts:
                 assert self._cluster.old_release is not None
                 self._tally.reached["a former release's sync failed"] += 1
-                raise self._cluster.old_release.sync_error()
+                raise self._cluster.old_release.adapter.sync_error()
             raise SyncFailed("a sync has failed: disk I/O error")
 
         disk.after[after] = None
