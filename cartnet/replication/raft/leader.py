@@ -256,7 +256,7 @@ class Leader:
         if progress.has_lost_entry(reply.rejected_index):
             term = self.raft.log.term(reply.rejected_index)
             if term is None:
-                progress.become_probe()  # The entry has been compacted, so a snapshot follows.
+                progress.become_probe()  # Compacted, so a snapshot follows.
             else:
                 notice = LostEntryNotice(self.raft.term, reply.rejected_index, term)
                 self.raft.send(voter, notice)

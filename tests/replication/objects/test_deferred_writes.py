@@ -37,13 +37,13 @@ from tests.shop.feeding import START, Replica
 
 SMALL = {
     (idempotency, "KEYS_PER_USER_MAX"): 8,
-    (idempotency, "KEYS_FORGOTTEN_AT_ONCE_MAX"): 2,
+    (idempotency, "KEYS_EXPIRED_AT_ONCE_MAX"): 2,
     (idempotency, "KEY_SECONDS_MAX"): 12,
     (accounts, "SESSION_SECONDS_MAX"): 60,
     (accounts, "SESSIONS_PER_USER_MAX"): 3,
     (accounts, "SESSIONS_ENDED_AT_ONCE_MAX"): 2,
     (carts, "CART_LINES_MAX"): 4,
-    (tables, "OBJECTS_KEPT_MAX"): 30,
+    (tables, "OBJECTS_CACHED_MAX"): 30,
 }
 
 

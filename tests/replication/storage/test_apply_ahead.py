@@ -46,7 +46,7 @@ class ApplyAheadTests(StorageCase):
                     entries = numbered(applied + 1, applied + 3, term=2)
                     applied = store.apply(entries, written)[-1].index
                     if store.is_digest_due:
-                        store.cut()
+                        store.capture_flush()
                 case "ready" | "both" as what:
                     last = max(applied, written + 1) + random.randrange(3)
                     entries, written = numbered(written + 1, last, term=2), last

@@ -13,7 +13,6 @@ from twisted.trial.unittest import SynchronousTestCase, TestCase
 from cartnet.replication.raft.messages import HardState
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.database import ThreadedDisk
-from cartnet.replication.storage.digest import DIGEST_ENTRIES
 from cartnet.replication.storage.journal import NULL_COMMAND
 from cartnet.replication.storage.storage import (
     StateDamaged,
@@ -61,15 +60,15 @@ class DigestCase(SynchronousTestCase):
 class RecordedTests(DigestCase):
     def test_digest_is_recorded_at_its_index_within_a_batch(self) -> None:
         self.patch(digest, "DIGEST_ENTRIES", 64)
-        entries = numbered(1, DIGEST_ENTRIES + 5)
+        entries = numbered(1, digest.DIGEST_ENTRIES + 5)
         together = self.opened("together.db")
         alone = self.opened("alone.db")
         at_once = self.written(together, Write(HardState(1), entries, len(entries)))
-        self.written(alone, Write(HardState(1), entries, DIGEST_ENTRIES - 1))
-        exactly = self.written(alone, Write(commit_index=DIGEST_ENTRIES))
+        self.written(alone, Write(HardState(1), entries, digest.DIGEST_ENTRIES - 1))
+        exactly = self.written(alone, Write(commit_index=digest.DIGEST_ENTRIES))
         index, value = self.successResultOf(read_flushed(alone, digest.digest_at))
 
-        self.assertEqual(index, DIGEST_ENTRIES)
+        self.assertEqual(index, digest.DIGEST_ENTRIES)
         self.assertEqual(exactly.digests, ((index, value),))
         self.assertEqual(at_once.digests, exactly.digests)
         self.assertEqual(

@@ -460,7 +460,7 @@ class CachedReadTests(SynchronousTestCase):
         for query in (
             lambda t: t.get(CartRow, "bob"),
             lambda t: t.select(CartRow, "TRUE"),
-            lambda t: t.search(CartRow, "TRUE"),
+            lambda t: t.select_flushed(CartRow, "TRUE"),
             orders.finished_index,
         ):
             self.assertRaises(NotInMemory, self.read_cached, query)
