@@ -42,7 +42,7 @@ _REPLICA_ONLY_CALLS: Final = frozenset({"status", "heartbeat"})
 
 
 class ClusterStateSource(Protocol):
-    """The interface of :class:`cartnet.web.monitoring.observer.ClusterObserver` used here."""
+    """The interface of ``ClusterObserver`` that the dispatcher uses."""
 
     def report(self) -> Awaitable[object]:
         """Return the current :class:`cartnet.web.monitoring.report.ClusterReport`."""

@@ -41,7 +41,7 @@ class Machine:
         words = ["ip", *command.split()]
         self.call(subprocess.run, words, check=True, capture_output=True)
 
-    def close_session(self) -> None:
+    def shut_down(self) -> None:
         self._thread.shutdown()
 
 
@@ -106,7 +106,7 @@ class SharedNetwork:
         if self._reading is not None:
             self._reading.join()
         for each in (self._own, *self.machines):
-            each.close_session()
+            each.shut_down()
 
 
 @contextlib.contextmanager

@@ -64,7 +64,7 @@ class FakeSink:
     def send(self, event: bytes) -> None:
         self.events.append(event)
 
-    def fail_over(self) -> None:
+    def leave(self) -> None:
         if self.ended is None:
             self.end(ApiError("not_found", "cancelled"))
 
@@ -321,7 +321,7 @@ class WatchTests(ConsoleTestCase):
     def setUp(self) -> None:
         super().setUp()
         self.watch = FakeSink(self.call("watch_cluster", session=OPERATOR))
-        self.addCleanup(self.watch.fail_over)
+        self.addCleanup(self.watch.leave)
 
     def test_watch_continues(self) -> None:
         """A watch continues while its session is valid or cannot be checked."""
@@ -354,7 +354,7 @@ class WatchTests(ConsoleTestCase):
 
     def test_cancelled(self) -> None:
         """A cancelled watch no longer checks its session."""
-        self.watch.fail_over()
+        self.watch.leave()
         call_count = len(self.inventory.calls)
         self.pass_time(2 * OPERATOR_WATCH_SECONDS)
 

@@ -35,7 +35,7 @@ _INTEGER: Final = re.compile(r"-?[0-9]{1,16}")
 
 
 class CallDispatcher(Protocol):
-    """The interface of :class:`cartnet.web.dispatcher.ConsoleDispatcher` used for HTTP."""
+    """The interface of ``ConsoleDispatcher`` that HTTP handlers use."""
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Fire with the call's result, or fail with ``ApiError``."""

@@ -231,8 +231,8 @@ class ConsoleSite(WrappingFactory):
         ):
             return True
         for connection in self._http_connections():
-            if connection.wrappedProtocol.is_idle and not connection.closed:
-                connection.closed = True
+            if connection.wrappedProtocol.is_idle and not connection.aborted:
+                connection.aborted = True
                 connection.abortConnection()
                 return True
         return False

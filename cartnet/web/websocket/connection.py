@@ -148,12 +148,12 @@ class WebSocketConnection(WebSocketServerProtocol):
     def write(self, line: bytes) -> None:
         """Send a message. A client that falls too far behind is disconnected."""
         if self.is_connected:
-            self._say(line)
+            self._write_frames(line)
         if self._queued:
             # This response may have made room for a queued request.
             self._dispatch_queued()
 
-    def _say(self, line: bytes) -> None:
+    def _write_frames(self, line: bytes) -> None:
         if len(line) <= WEBSOCKET_FRAME_BYTES_MAX:
             # Avoid sendMessage, which formats a debug log line even if logging is off.
             # With many subscribers that takes half of the process's time.

@@ -160,7 +160,7 @@ class WebSocketServer:
         if self._sweep_timer is None:
             self._sweep()
 
-    def unwelcome(self, address: str, session: str | None) -> ApiError | None:
+    def handshake_error(self, address: str, session: str | None) -> ApiError | None:
         """Return the error to reject a new WebSocket with, or None to accept it."""
         if self._stopping:
             return ApiError("unavailable", "this console is stopping")
@@ -254,7 +254,7 @@ class _UpgradeResource(WebSocketResource):
             message = "a WebSocket is asked for by an Upgrade header"
             return HttpStatusError(426, message, {"Upgrade": "websocket"})
         session = session_from_cookies(header(request, "Cookie"), secure=secure)
-        return self._sockets.unwelcome(address, session)
+        return self._sockets.handshake_error(address, session)
 
 
 class _WebSocketFactory(WebSocketServerFactory):

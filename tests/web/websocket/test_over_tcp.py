@@ -224,7 +224,7 @@ class TcpTests(TcpTestCase):
         raw: Any = await self.endpoint().connect(Factory.forProtocol(FirstLine))
         sent = b"".join(b"%s: %s\r\n" % each for each in headers.items())
         raw.transport.write(b"GET /ws HTTP/1.1\r\n" + sent + b"\r\n")
-        line: bytes = await raw.heard.addTimeout(SECONDS_MAX, reactor)
+        line: bytes = await raw.line.addTimeout(SECONDS_MAX, reactor)
         raw.transport.abortConnection()
         await self.until(lambda: self.sockets.count == 0)
         return line
