@@ -166,7 +166,7 @@ class ChildProcessSupervisor:
     async def start_all(self) -> None:
         """Start all replicas concurrently.
 
-        :raises cartnet.base.errors.Refused: for the first replica that fails to start.
+        :raises cartnet.base.errors.ApiError: for the first replica that fails to start.
             A replica that is deliberately killed or stopped meanwhile is not a failure.
         """
         started = DeferredList([self.start(n) for n in self.names], consumeErrors=True)

@@ -158,14 +158,14 @@ class Cluster:
     async def group_statuses(self, group: str) -> list[Status]:
         """Return the status of each replica of a group.
 
-        :raises Refused: ``not_found`` if there is no such group.
+        :raises ApiError: ``not_found`` if there is no such group.
         """
         return await self.statuses(self.everyone.group(self._group(group).name).names)
 
     async def leader(self, group: str) -> str | None:
         """Return the name of a group's leader, or None if it has no leader.
 
-        :raises Refused: ``not_found`` if there is no such group.
+        :raises ApiError: ``not_found`` if there is no such group.
         """
         return _leader_of(await self.group_statuses(group))
 
@@ -218,8 +218,8 @@ class Cluster:
     async def log_lines(self, name: str, lines: int) -> list[str]:
         """Read the last lines of a replica's log, through the process that runs it.
 
-        :raises Refused: ``not_found`` for an unknown replica, or ``unavailable`` if its
-            process does not respond.
+        :raises ApiError: ``not_found`` for an unknown replica, or ``unavailable`` if
+            its process does not respond.
         """
         self._require_replica(name)
         if name in self.local_names:
@@ -250,7 +250,7 @@ class Cluster:
     async def kill(self, name: str) -> None:
         """Kill a replica, as if it had crashed.
 
-        :raises Refused: ``not_found`` for an unknown replica, ``conflict`` if it is
+        :raises ApiError: ``not_found`` for an unknown replica, ``conflict`` if it is
             already dead, or ``unavailable`` if its process does not respond.
         """
         self._require_replica(name)
@@ -265,7 +265,7 @@ class Cluster:
     async def start(self, name: str) -> None:
         """Start a dead replica.
 
-        :raises Refused: ``not_found`` for an unknown replica, ``conflict`` if it is
+        :raises ApiError: ``not_found`` for an unknown replica, ``conflict`` if it is
             alive, or ``unavailable`` if it fails to start or no running process hosts
             it.
         """
@@ -303,7 +303,7 @@ class Cluster:
     async def add_replica(self, group: str, address: str) -> MembershipChange:
         """Add a replica to a group. See :meth:`MembershipAdmin.add`.
 
-        :raises Refused: ``not_found`` if there is no such group.
+        :raises ApiError: ``not_found`` if there is no such group.
         """
         return await self._membership_admin.add(self._group(group).name, address)
 
@@ -316,7 +316,7 @@ class Cluster:
     async def inject(self, fault: Fault, name: str) -> None:
         """Pause, resume, isolate or heal a replica, wherever it runs.
 
-        :raises Refused: ``not_found`` for an unknown replica, ``forbidden`` if fault
+        :raises ApiError: ``not_found`` for an unknown replica, ``forbidden`` if fault
             injection is disabled, ``conflict`` if the replica is dead or already in
             that state, or ``unavailable`` if its process does not respond.
         """
@@ -328,7 +328,7 @@ class Cluster:
     async def heal_all(self) -> list[str]:
         """Heal all isolated replicas and return their names.
 
-        :raises Refused: ``forbidden`` if fault injection is disabled.
+        :raises ApiError: ``forbidden`` if fault injection is disabled.
         """
         require_chaos(self.chaos, "heal")
         names = self.everyone.names
@@ -346,7 +346,7 @@ class Cluster:
     async def transfer(self, group_name: str, target: str) -> None:
         """Transfer a group's leadership to ``target`` gracefully.
 
-        :raises Refused: ``not_found`` for an unknown name, ``bad_request`` if
+        :raises ApiError: ``not_found`` for an unknown name, ``bad_request`` if
             ``target`` is not a member, ``conflict`` if it already leads or is not
             alive, ``unavailable`` if the group has no leader, or ``timeout`` if it does
             not take over in time.

@@ -302,7 +302,7 @@ class InProcessSupervisor:
         ``via`` is the replica whose port received the call. A command that would close
         that port is delayed briefly, so that the reply is sent first.
 
-        :raises Refused: ``bad_request`` for an invalid call, or the command's own
+        :raises ApiError: ``bad_request`` for an invalid call, or the command's own
             error.
         """
         if replica is None:
@@ -384,7 +384,7 @@ class InProcessSupervisor:
         The slot has its own Deferred, because a killed replica's ``start()`` never
         fires.
 
-        :raises Refused: ``unavailable`` if the replica is killed while starting.
+        :raises ApiError: ``unavailable`` if the replica is killed while starting.
         """
         slot.started = started = Deferred[None]()
 

@@ -61,7 +61,7 @@ class MembershipAdmin:
     async def add(self, group: str, address: str) -> MembershipChange:
         """Add the replica at ``address`` as a learner. It votes once it has caught up.
 
-        :raises Refused: ``bad_request`` for a malformed address, ``conflict`` if the
+        :raises ApiError: ``bad_request`` for a malformed address, ``conflict`` if the
             address cannot be used, or the leader's error.
         """
         self._require_changeable()
@@ -86,7 +86,7 @@ class MembershipAdmin:
     async def remove(self, name: str) -> MembershipChange:
         """Permanently remove a replica from its group.
 
-        :raises Refused: ``not_found`` for an unknown replica, or the leader's error.
+        :raises ApiError: ``not_found`` for an unknown replica, or the leader's error.
         """
         self._require_changeable()
         for group in self._membership.topology.groups:

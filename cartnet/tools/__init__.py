@@ -13,11 +13,10 @@ Read in this order::
     simulate_options.py    its options, which load quickly
     catalogue.py           cartnet import-catalog and export-catalog
     catalogue_options.py   their options, which load quickly
-    catalogue_upload.py    uploads a catalogue in one import
-    legacy_item_upload.py  uploads items one by one to an old inventory
+    catalogue_upload.py    uploads a catalogue to the inventory
     operator_client.py     calls the shop as its operator, with retries
-    line_client.py         a blocking connection to a balancer
-    http_client.py         a client of the console's HTTP API
+    line_client.py         its connection to a balancer, over the line protocol
+    http_client.py         its connection to a console, over HTTP
     audit.py               writes a command to the audit log
     backup/                cartnet backup, restore, recover and copy
 """

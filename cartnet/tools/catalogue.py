@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from functools import partial
 from os import urandom  # noqa: TID251 (commands use the real system)
 from typing import TYPE_CHECKING
 
+from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import IMPORT_FILE_BYTES_MAX
 from cartnet.ops.errors import ToolError
@@ -16,8 +16,14 @@ from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, ParsedFile
 from cartnet.shop.catalogue.spreadsheets.report import format_report
 from cartnet.shop.catalogue.spreadsheets.text import printable
 from cartnet.shop.catalogue.spreadsheets.writer import export_csv
-from cartnet.tools.catalogue_upload import Import, PriceUnit, items_of, price_unit_of
-from cartnet.tools.operator_client import UPGRADING, Asking, Shop, ask
+from cartnet.tools.catalogue_upload import (
+    UPGRADING_MESSAGE,
+    CatalogueUpload,
+    UploadResult,
+    fetch_currency,
+    fetch_items,
+)
+from cartnet.tools.operator_client import OperatorClient, run_as_operator
 from cartnet.web.files.workbook_process import read_catalogue
 
 if TYPE_CHECKING:
@@ -46,52 +52,50 @@ class CatalogueFile:
         """
         self._path = path
         self._stock = stock
-        self._reading: ParsedFile | None = None
+        self._contents: ParsedFile | None = None
         self._decimals = 0
         try:
-            self._wishes = ImportOptions(
+            self._options = ImportOptions(
                 parse_column_map(columns) if columns else {}, stock, prices
             )
             with path.open("rb") as file:
                 self._data = file.read(IMPORT_FILE_BYTES_MAX + 1)
-        except UnreadableFile as refused:
-            raise ToolError(f"--{refused}") from None
+        except UnreadableFile as error:
+            raise ToolError(f"--{error}") from None
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
-    def read(self, unit: PriceUnit) -> None:
+    @property
+    def is_parsed(self) -> bool:
+        return self._contents is not None
+
+    def parse(self, currency: Currency) -> None:
         """Parse the file for a shop with the given currency.
 
         :raises ToolError: if the file has errors.
         """
         try:
-            self._reading = read_catalogue(
-                self._data, self._wishes, unit.decimals, unit.currency
+            self._contents = read_catalogue(
+                self._data, self._options, currency.decimals, currency.code
             )
-        except UnreadableFile as refused:
-            raise ToolError(f"{self._path}: {refused}") from None
-        self._decimals = unit.decimals
-        self._raise_errors(self._reading)
+        except UnreadableFile as error:
+            raise ToolError(f"{self._path}: {error}") from None
+        self._decimals = currency.decimals
+        self._raise_errors(self._contents)
 
-    def plan(
-        self, known: Iterable[DescribedItem], unit: Callable[[], PriceUnit]
-    ) -> ImportPlan:
-        """Compare the file with the shop's current items, and return the changes.
+    def plan(self, items: Iterable[DescribedItem]) -> ImportPlan:
+        """Compare the parsed file with the shop's current items.
 
-        :param unit: fetches the shop's currency. Called only if the file is not yet
-            parsed.
-        :raises ToolError: if the file has errors.
+        :raises ToolError: if the comparison finds errors in the file.
         """
-        if self._reading is None:
-            self.read(unit())
-        assert self._reading is not None, "it has been read"
-        planned = plan_import(self._reading, known, self._stock, self._decimals)
-        self._raise_errors(self._reading)
-        return planned
+        assert self._contents is not None, "parse() must be called first"
+        plan = plan_import(self._contents, items, self._stock, self._decimals)
+        self._raise_errors(self._contents)
+        return plan
 
-    def _raise_errors(self, reading: ParsedFile) -> None:
+    def _raise_errors(self, contents: ParsedFile) -> None:
         """Raise a ToolError that lists the file's errors, if it has any."""
-        errors = reading.errors
+        errors = contents.errors
         if not errors.count:
             return
         lines = [
@@ -116,34 +120,37 @@ def import_catalogue(
     file = CatalogueFile(parsed.file, parsed.columns, parsed.stock, parsed.prices)
     if parsed.url is None and configuration.shop.decimals is not None:
         # Report errors in the file before connecting to the shop.
-        file.read(PriceUnit(configuration.shop.decimals, configuration.shop.currency))
-    run_id = urandom(8).hex()
+        file.parse(Currency(configuration.shop.currency, configuration.shop.decimals))
 
-    def job(asking: Asking) -> list[str]:
-        run = Import(asking, file.plan, run_id, progress)
-        outcome = run.run(replace=parsed.replace, check=parsed.dry_run)
-        assert run.planned is not None, "it has been held against the catalogue"
-        report = run.planned.report(
-            str(parsed.file), outcome, imported=not parsed.dry_run
+    def upload(client: OperatorClient) -> UploadResult:
+        def make_plan(items: list[DescribedItem]) -> ImportPlan:
+            if not file.is_parsed:
+                file.parse(fetch_currency(client))
+            return file.plan(items)
+
+        return CatalogueUpload(client, urandom(8).hex(), progress).run(
+            make_plan, replace=parsed.replace, dry_run=parsed.dry_run
         )
-        count = len(run.planned.items)
-        items = "1 item" if count == 1 else f"{count} items"
-        lines = [
-            f"{parsed.file} can be imported: {items}"
-            if parsed.dry_run
-            else f"imported {items} from {parsed.file}; the inventory is at revision"
-            f" {run.revision}"
-        ]
-        if outcome is None:
-            lines.append(
-                "one by one, and no more than names, prices and stocks: the inventory"
-                f" is {UPGRADING}"
-            )
-        elif run.planned.is_first:
-            lines.append("the demo's items go with the first catalogue")
-        return [*lines, *format_report(report)]
 
-    return ask(configuration, parsed.url, parsed.password_file, job)
+    plan, imported, revision = run_as_operator(
+        configuration, parsed.url, parsed.password_file, upload
+    )
+    items = "1 item" if len(plan.items) == 1 else f"{len(plan.items)} items"
+    lines = [
+        f"{parsed.file} can be imported: {items}"
+        if parsed.dry_run
+        else f"imported {items} from {parsed.file}; the inventory is at revision"
+        f" {revision}"
+    ]
+    if imported is None:
+        lines.append(
+            f"{UPGRADING_MESSAGE}, so items are imported one by one, with only their"
+            " names, prices and stocks"
+        )
+    elif plan.is_first:
+        lines.append("the first catalogue replaces the demo items")
+    report = plan.report(str(parsed.file), imported, imported=not parsed.dry_run)
+    return [*lines, *format_report(report)]
 
 
 def export_catalogue(parsed: Namespace, configuration: Configuration) -> bytes:
@@ -153,19 +160,16 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> bytes:
     :raises ToolError: if the catalogue cannot be fetched.
     """
 
-    def job(asking: Asking, shop: Shop) -> bytes:
-        items, _ = items_of(asking, shop)
+    def download(client: OperatorClient) -> bytes:
+        items, _ = fetch_items(client)
         decimals = configuration.shop.decimals
         if parsed.url is not None or decimals is None:
-            decimals = price_unit_of(asking, shop).decimals
+            decimals = fetch_currency(client).decimals
         return export_csv(items, decimals, parsed.separator, parsed.decimal)
 
-    def run(asking: Asking) -> bytes:
-        return asking.run(partial(job, asking))
-
     try:
-        return ask(configuration, parsed.url, parsed.password_file, run)
-    except ApiError as refused:
-        raise ToolError(refused.message) from None
-    except OSError as error:
+        return run_as_operator(
+            configuration, parsed.url, parsed.password_file, download
+        )
+    except (ApiError, OSError) as error:
         raise ToolError(str(error)) from None

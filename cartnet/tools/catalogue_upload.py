@@ -1,185 +1,225 @@
-"""Uploads a catalogue to the inventory as one atomic import."""
+"""Uploads a catalogue to the inventory.
+
+The items are staged in parts and then imported atomically. An inventory with an older
+format version cannot do that, so it receives the items one by one. Each of those calls
+has its own idempotency key, so a retry is never applied twice (S6).
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, Final
+from collections.abc import Callable, Iterator, Sequence
+from itertools import chain
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 import msgspec
 
+from cartnet.base.currencies import Currency
 from cartnet.base.errors import ApiError
 from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.results import DescribedItem, DescribedItems, Imported
-from cartnet.tools.legacy_item_upload import Putting
-from cartnet.tools.operator_client import UPGRADING, Asking, Shop
+from cartnet.tools.operator_client import (
+    CallResult,
+    OperatorClient,
+    ShopCall,
+    is_upgrading,
+)
 
 if TYPE_CHECKING:
-    from cartnet.shop.catalogue.commands import StagedItem
     from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
 
 IMPORT_WINDOW_PARTS: Final = 8
-"""The most parts in flight during a staged catalogue import."""
+"""The most parts in flight during an atomic import."""
+
+IMPORT_WINDOW_ITEMS: Final = 32
+"""The most items in flight during an item-by-item import. It must be below the number
+of idempotency keys remembered per user."""
+
+UPGRADING_MESSAGE: Final = "the inventory is still being upgraded"
+
+_UNKNOWN_CALL_CODES: Final = ("bad_request", "not_found")
+"""The errors of an older balancer or console for a call that it does not know."""
+
+_LEGACY_FIELDS: Final = ("name", "price", "stock")
+"""The only item fields that an inventory with an older format version stores."""
 
 
-_UNKNOWN_CALL: Final = ("bad_request", "not_found")
-"""What a balancer or a console of an older release says of a call that is new."""
+class _ShopResponse(msgspec.Struct):
+    """The fields of ``get_shop`` that are needed here. Older releases omit them."""
 
-
-_DECIMALS_BEFORE: Final = 2
-"""Of prices, in shops of releases that do not say it."""
-
-
-class PriceUnit(msgspec.Struct, frozen=True):
-    """The decimals and the currency of the shop's prices."""
-
-    decimals: int = _DECIMALS_BEFORE
     currency: str | None = None
+    decimals: int = 2
 
 
-class _Inventory(msgspec.Struct):
+class _InventoryResponse(msgspec.Struct):
     items: list[DescribedItem]
 
 
-def items_of(asking: Asking, shop: Shop) -> tuple[list[DescribedItem], bool]:
-    """Return the whole catalogue, and whether the inventory knows all of this release:
-    one of an older version has but names, prices and stocks."""
+class _ItemResponse(msgspec.Struct):
+    revision: int
+
+
+def fetch_items(client: OperatorClient) -> tuple[list[DescribedItem], bool]:
+    """Return all items, and whether the inventory has an older format version."""
     items: list[DescribedItem] = []
     args: dict[str, str] = {}
     while True:
         try:
-            page = asking.ask(shop, "list_items", args, DescribedItems)
-        except ApiError as refused:
-            if refused.code not in _UNKNOWN_CALL and UPGRADING not in refused.message:
+            page = client.call("list_items", args, DescribedItems)
+        except ApiError as error:
+            if error.code not in _UNKNOWN_CALL_CODES and not is_upgrading(error):
                 raise
-            return asking.ask(shop, "get_inventory", {}, _Inventory).items, False
+            return client.call("get_inventory", {}, _InventoryResponse).items, True
         items += page.items
         if page.next is None:
-            return items, True
+            return items, False
         args = {"after": page.next}
 
 
-def price_unit_of(asking: Asking, shop: Shop) -> PriceUnit:
-    """Ask the shop for the decimals and the currency of its prices."""
+def fetch_currency(client: OperatorClient) -> Currency:
+    """Return the currency of the shop's prices."""
     try:
-        return asking.ask(shop, "get_shop", {}, PriceUnit)
-    except ApiError as refused:
-        if refused.code not in _UNKNOWN_CALL:
+        shop = client.call("get_shop", {}, _ShopResponse)
+    except ApiError as error:
+        if error.code not in _UNKNOWN_CALL_CODES:
             raise
-        return PriceUnit()
+        shop = _ShopResponse()
+    return Currency(shop.currency, shop.decimals)
 
 
-class Import:
-    """One run of the tool.
+class UploadResult(NamedTuple):
+    """The result of an upload.
 
-    :ivar planned: what the file changes, once the shop has said what it has.
-    :ivar revision: the inventory's, with the file.
+    :ivar imported: the inventory's counts, or None if the items went one by one.
+    :ivar revision: the inventory's revision after the upload.
+    """
+
+    plan: ImportPlan
+    imported: Imported | None
+    revision: int
+
+
+class CatalogueUpload:
+    """One run of ``cartnet import-catalog``.
+
+    :param run_id: a random id that makes the batch name and idempotency keys unique.
+    :param progress: called with progress messages.
     """
 
     def __init__(
-        self,
-        asking: Asking,
-        plan: Callable[[Iterable[DescribedItem], Callable[[], PriceUnit]], ImportPlan],
-        run_id: str,
-        progress: Callable[[str], object],
+        self, client: OperatorClient, run_id: str, progress: Callable[[str], object]
     ) -> None:
-        """
-        :param plan: holds the file against all items; the second argument asks the shop
-            for the unit of its prices.
-        :param run_id: what makes this run's batch and keys its own.
-        :param progress: is told how far it is.
-        """
-        self.planned: ImportPlan | None = None
-        self.revision = 0
-        self._asking = asking
-        self._plan = plan
+        self._client = client
         self._run_id = run_id
         self._progress = progress
-        self._staged = 0
-        self._was_sent = False
-        self._singly: Putting | None = None
+        # Every error message ends with this, so that the operator knows what changed.
+        self._state = "nothing was imported"
 
-    def run(self, *, replace: bool, check: bool) -> Imported | None:
-        """Bring the file in, or with ``check`` only see what would come of it.
+    def run(
+        self,
+        make_plan: Callable[[list[DescribedItem]], ImportPlan],
+        *,
+        replace: bool,
+        dry_run: bool,
+    ) -> UploadResult:
+        """Import the items that ``make_plan`` derives from the shop's current ones.
 
-        Return what the inventory says of that; one of an older version says nothing.
-
-        :raises ToolError: it cannot be done.
+        :raises ToolError: if the import fails.
         """
-
-        def job(shop: Shop) -> Imported | None:
-            return self._bring(shop, replace=replace, check=check)
-
         try:
-            return self._asking.run(job)
-        except ApiError as refused:
-            why = refused.message.rstrip(".")
-            raise ToolError(f"{why}; {self._so_far()}") from None
+            items, is_legacy = fetch_items(self._client)
+            plan = make_plan(items)
+            if not is_legacy:
+                try:
+                    return self._import_atomically(plan, replace, dry_run)
+                except ApiError as error:
+                    if not is_upgrading(error):
+                        raise
+            return self._import_one_by_one(plan, replace, dry_run)
+        except ApiError as error:
+            raise ToolError(f"{error.message.rstrip('.')}; {self._state}") from None
         except OSError as error:
-            raise ToolError(f"{error}; {self._so_far()}") from None
+            raise ToolError(f"{error}; {self._state}") from None
 
-    def _bring(self, shop: Shop, *, replace: bool, check: bool) -> Imported | None:
-        if self.planned is None:
-            items, knows_all = items_of(self._asking, shop)
-            self.planned = self._plan(items, lambda: price_unit_of(self._asking, shop))
-            if not knows_all:
-                self._begin_singly(self.planned, replace=replace)
-        if self._singly is None:
-            try:
-                outcome = self._bring_whole(shop, self.planned, replace, check)
-            except ApiError as refused:
-                if UPGRADING not in refused.message:
-                    raise
-                self._begin_singly(self.planned, replace=replace)
-            else:
-                self.revision = outcome.revision
-                return outcome
-        assert self._singly is not None, "it has just begun"
-        if not check:
-            self._singly.put(shop)
-            self.revision = self._singly.revision
-        return None
+    def _send(
+        self, calls: Sequence[ShopCall], window: int
+    ) -> Iterator[tuple[ShopCall, CallResult]]:
+        """Send calls, ``window`` at a time, and yield each with its result."""
+        for start in range(0, len(calls), window):
+            yield from self._client.call_all(calls[start : start + window])
 
-    def _bring_whole(
-        self, shop: Shop, planned: ImportPlan, replace: bool, check: bool
-    ) -> Imported:
-        parts = list(planned.batches())
-        while self._staged < len(parts):
-            some = range(self._staged, len(parts))[:IMPORT_WINDOW_PARTS]
-            self._asking.ask_all(shop, [self._part(at, parts[at]) for at in some])
-            self._staged = some.stop
-            sent = sum(map(len, parts[: some.stop]))
-            self._progress(f"{sent} of {len(planned.items)} items")
-        self._was_sent = not check
-        args = {"batch": self._run_id, "parts": len(parts)}
-        flags = {"replace": replace or planned.is_first, "check": check}
+    def _import_atomically(
+        self, plan: ImportPlan, replace: bool, dry_run: bool
+    ) -> UploadResult:
+        batch = {"batch": self._run_id}
+        parts = [
+            ShopCall("stage_items", {**batch, "part": number, "items": items})
+            for number, items in enumerate(plan.batches())
+        ]
+        staged_count = 0
+        for call, result in self._send(parts, IMPORT_WINDOW_PARTS):
+            if isinstance(result, ApiError):
+                raise result
+            staged_count += len(call.args["items"])
+            self._progress(f"{staged_count} of {len(plan.items)} items")
+        flags = {"replace": replace or plan.is_first, "check": dry_run}
+        args = {**batch, "parts": len(parts), **flags}
         try:
-            return self._asking.ask(shop, "import_items", args | flags, Imported)
-        except ApiError:
-            self._was_sent = False
+            imported = self._client.call("import_items", args, Imported)
+        except OSError:
+            if not dry_run:
+                self._state = "the import may or may not have happened: run it again"
             raise
+        return UploadResult(plan, imported, imported.revision)
 
-    def _part(self, at: int, items: tuple[StagedItem, ...]) -> Mapping[str, Any]:
-        args = {"batch": self._run_id, "part": at, "items": items}
-        return {"call": "stage_items", "args": args}
-
-    def _begin_singly(self, planned: ImportPlan, *, replace: bool) -> None:
+    def _import_one_by_one(
+        self, plan: ImportPlan, replace: bool, dry_run: bool
+    ) -> UploadResult:
         if replace:
             raise ToolError(
-                f"the inventory is {UPGRADING}: --replace can be had once that is done;"
-                " nothing was imported"
+                f"{UPGRADING_MESSAGE}: --replace is available once that is done;"
+                f" {self._state}"
             )
-        if any(item.hidden for item in planned.items):
+        if any(item.hidden for item in plan.items):
             raise ToolError(
-                f"the inventory is {UPGRADING} and cannot hide items until that is"
-                " done, but the file has hidden items; nothing was imported"
+                f"{UPGRADING_MESSAGE} and cannot hide items until that is done, but"
+                f" the file has hidden items; {self._state}"
             )
-        self._singly = Putting(
-            self._asking, planned.items, self._run_id, self._progress
+        if dry_run:
+            return UploadResult(plan, None, 0)
+        # Release 0.1.0 lacks change_item. Sort those calls first and send the first
+        # one alone, so that nothing has changed if it fails.
+        calls = sorted(self._item_calls(plan), key=lambda call: call.name)
+        results = chain(
+            self._send(calls[:1], 1), self._send(calls[1:], IMPORT_WINDOW_ITEMS)
         )
+        self._state = f"0 of {len(calls)} items were imported"
+        revision = 0
+        for done_count, (call, result) in enumerate(results, 1):
+            if isinstance(result, ApiError):
+                reason = _describe_item_error(call, result)
+                raise ToolError(f"item {call.args['item']}: {reason}; {self._state}")
+            response = msgspec.json.decode(result, type=_ItemResponse)
+            revision = max(revision, response.revision)
+            self._state = f"{done_count} of {len(calls)} items were imported"
+            self._progress(self._state)
+        return UploadResult(plan, None, revision)
 
-    def _so_far(self) -> str:
-        if self._singly is not None:
-            return self._singly.so_far
-        if self._was_sent:
-            return "whether the file counts is unknown: import it once more"
-        return "nothing was imported"
+    def _item_calls(self, plan: ImportPlan) -> Iterator[ShopCall]:
+        """Yield a call for each item that has a name, a price or a stock."""
+        for number, item in enumerate(plan.items):
+            values = {name: getattr(item, name) for name in _LEGACY_FIELDS}
+            given = {name: value for name, value in values.items() if value is not None}
+            if given:
+                name = "put_item" if given == values else "change_item"
+                key = f"import-{self._run_id}-{number}"
+                yield ShopCall(name, {"item": item.item, **given}, key)
+
+
+def _describe_item_error(call: ShopCall, error: ApiError) -> str:
+    is_unsupported = error.code == "bad_request" or is_upgrading(error)
+    if call.name == "change_item" and is_unsupported:
+        return (
+            f"{UPGRADING_MESSAGE}: rows without a stock, a name or a price can be"
+            " imported once that is done"
+        )
+    return error.message

@@ -13,11 +13,11 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.ops.admin.commands import AdminCommandRunner
-from cartnet.ops.admin.replies import Reply, reply_text
+from cartnet.ops.admin.replies import reply_text
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.topology import Group, Kind, Member, Topology
 from cartnet.replication.replica.status import Status
-from cartnet.tools.http_client import ConsoleSession, item_path
+from cartnet.tools.http_client import ConsoleSession
 
 
 class _ReportedGroup(msgspec.Struct):
@@ -38,61 +38,56 @@ class _ClusterReport(msgspec.Struct):
 class HttpInventory:
     """Maps the admin line's inventory calls to HTTP requests."""
 
-    def __init__(self, web: ConsoleSession) -> None:
-        self._web = web
+    def __init__(self, console: ConsoleSession) -> None:
+        self._console = console
 
     async def call(
         self, call: str, args: Mapping[str, Any], /, *, resend: bool
     ) -> msgspec.Raw:
-        match call:
-            case "get_inventory":
-                response = await self._web.request("GET", "/inventory")
-            case "reset_inventory":
-                response = await self._web.request("POST", "/inventory/reset")
-            case "reset_operator_password":
-                raise ApiError(
-                    "forbidden",
-                    "a lost password is replaced on a host of the cluster, without"
-                    " --url; one that is known is changed on the operator's page",
-                )
-            case _:
-                assert call == "set_stock"
-                response = await self._set_stock(args["item"], args["stock"])
+        if call == "reset_operator_password":
+            raise ApiError(
+                "forbidden",
+                "to reset a lost password, run this on a host of the cluster without"
+                " --url; to change a known one, use the operator's page",
+            )
+        if call == "set_stock":
+            response = await self._set_stock(args["item"], args["stock"])
+        else:
+            response = await self._console.call(call, args)
         return msgspec.Raw(msgspec.json.encode(response))
 
     async def _set_stock(self, item: str, stock: int) -> Any:
+        change = {"item": item, "stock": stock}
         try:
-            return await self._web.request("PATCH", item_path(item), {"stock": stock})
-        except ApiError as refused:
-            if refused.code not in {"not_found", "unavailable", "bad_request"}:
+            return await self._console.call("change_item", change)
+        except ApiError as error:
+            if error.code not in {"not_found", "unavailable", "bad_request"}:
                 raise
         # Release 0.1.0 can only replace a whole item. The same goes for an inventory
         # that is still being upgraded from it.
-        inventory = await self._web.request("GET", "/inventory")
-        for known in inventory["items"]:
-            if known["id"] == item:
-                body = {**known, "stock": stock}
-                del body["id"]
-                return await self._web.request("PUT", item_path(item), body)
+        inventory = await self._console.call("get_inventory", {})
+        for fields in inventory["items"]:
+            if fields.pop("id") == item:
+                return await self._console.call("put_item", fields | change)
         raise ApiError("not_found", f"no item is called {item}")
 
 
 class HttpCluster:
     """Implements :class:`cartnet.ops.admin.commands.ClusterControl` over HTTP."""
 
-    def __init__(self, web: ConsoleSession, topology: Topology) -> None:
+    def __init__(self, console: ConsoleSession, topology: Topology) -> None:
         self.topology = self.everyone = topology
-        self.inventory = HttpInventory(web)
-        self._web = web
+        self.inventory = HttpInventory(console)
+        self._console = console
 
     async def statuses(self) -> list[Status]:
-        return list((await _fetch_report(self._web)).replicas)
+        return list((await _fetch_report(self._console)).replicas)
 
     async def group_statuses(self, group: str) -> list[Status]:
         return [each for each in await self.statuses() if each.group == group]
 
     async def leader(self, group: str) -> str | None:
-        for each in (await _fetch_report(self._web)).groups:
+        for each in (await _fetch_report(self._console)).groups:
             if each.name == group:
                 return each.leader
         raise ApiError("not_found", f"no group is called {group}")
@@ -103,17 +98,17 @@ class HttpCluster:
         for status in (each for each in statuses if each.state == "unreachable"):
             try:
                 await self.control("heal", status.name)
-            except ApiError as refused:
+            except ApiError as error:
                 # The replica is unreachable for some other reason than isolation.
-                if refused.code not in ("conflict", "unavailable"):
+                if error.code not in ("conflict", "unavailable"):
                     raise
             else:
                 healed.append(status.name)
         return healed
 
     async def transfer(self, group: str, target: str) -> None:
-        await self._web.request(
-            "POST", f"/cluster/groups/{_segment(group)}/transfer", {"to": target}
+        await self._console.call(
+            "transfer", {"group": _checked_name(group), "to": target}
         )
 
     async def add_replica(self, group: str, address: str) -> NoReturn:
@@ -123,60 +118,62 @@ class HttpCluster:
         raise _membership_error()
 
     async def control(self, verb: str, name: str) -> None:
-        path = f"/cluster/replicas/{_segment(name)}/{verb}"
-        await self._web.request("POST", path)
+        args = {"replica": _checked_name(name), "command": verb}
+        await self._console.call("control_replica", args)
 
 
 def _membership_error() -> ApiError:
     return ApiError(
-        "forbidden", "members are changed on a host of the cluster, without --url"
+        "forbidden",
+        "to add or remove a replica, run this on a host of the cluster without --url",
     )
 
 
-async def command(
-    reactor: Any, url: str, password: str, words: Sequence[str], seconds_max: float
+async def run_command(
+    reactor: Any, url: str, password: str, words: Sequence[str], timeout: float
 ) -> tuple[str, bool]:
     """Run one admin command, and return its reply and whether it succeeded.
 
     :raises ToolError: if the console does not respond or the login fails.
     """
-    web = ConsoleSession(reactor, url, seconds_max)
+    console = ConsoleSession(reactor, url, timeout)
     try:
         try:
-            await web.log_in(password)
-            report = await _fetch_report(web)
-        except ApiError as refused:
-            raise ToolError(f"{web.url}: {refused.message}") from None
-        cluster = HttpCluster(web, _topology(report))
+            await console.call("login", {"username": "operator", "password": password})
+            report = await _fetch_report(console)
+        except ApiError as error:
+            raise ToolError(f"{console.url}: {error.message}") from None
+        cluster = HttpCluster(console, _topology(report))
         return await _reply(AdminCommandRunner(cluster), list(words))
     except OSError as error:
         raise ToolError(
-            f"no answer from the console at {web.url}: {error}; is it running?"
+            f"no answer from the console at {console.url}: {error}; is it running?"
         ) from None
     finally:
-        await web.close()
+        await console.close()
 
 
 async def _reply(commands: AdminCommandRunner, words: list[str]) -> tuple[str, bool]:
     as_json = words[:1] == ["json"]
     if as_json:
         words = words[1:]
-    outcome: Reply
     try:
         if words[:1] in (["exit"], ["quit"], ["password"]):
-            raise ApiError("bad_request", f"{words[0]} is for the admin port alone")
+            raise ApiError(
+                "bad_request", f"{words[0]} is only available on the admin port"
+            )
         outcome = await commands.run(words or ["json"])
-    except ApiError as refused:
-        return reply_text(refused, as_json), False
+    except ApiError as error:
+        return reply_text(error, as_json), False
     return reply_text(outcome, as_json), True
 
 
-async def _fetch_report(web: ConsoleSession) -> _ClusterReport:
-    response = await web.request("GET", "/cluster")
+async def _fetch_report(console: ConsoleSession) -> _ClusterReport:
+    response = await console.call("get_cluster", {})
     try:
         return msgspec.convert(response, _ClusterReport)
     except msgspec.ValidationError as error:
-        raise ConnectionError(f"its report of the cluster is unfit: {error}") from None
+        raise ConnectionError(f"its cluster report is invalid: {error}") from None
 
 
 def _topology(report: _ClusterReport) -> Topology:
@@ -192,8 +189,8 @@ def _topology(report: _ClusterReport) -> Topology:
     return Topology(report.cluster, tuple(groups))
 
 
-def _segment(name: str) -> str:
-    """Return a name for use in a URL path. Valid names never need escaping."""
+def _checked_name(name: str) -> str:
+    """Return ``name``, or raise ``not_found`` if no replica or group can have it."""
     if not name.replace("-", "").replace("_", "").replace(".", "").isalnum():
         raise ApiError("not_found", f"no replica or group is called {name}")
     return name

@@ -1,8 +1,8 @@
-"""A client of the console's HTTP API that logs in as the operator."""
+"""A client of the console's HTTP API, for commands that are given ``--url``."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Coroutine, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Final, TypeVar, cast
 from urllib.parse import quote, urlencode
@@ -23,12 +23,11 @@ from twisted.web.client import RequestTransmissionFailed as TransmissionFailed
 from cartnet.base.errors import CODES, ApiError
 from cartnet.ops.errors import ToolError
 from cartnet.replication.cluster.address import PORT_MAX
-from cartnet.tools.line_client import Answer, Failed
-from cartnet.web.http.routes import ROUTES
+from cartnet.tools.operator_client import CallResult, ShopCall
+from cartnet.web.http.routes import PREFIX, ROUTES
 
 T = TypeVar("T")
 
-API: Final = "/api/v1"
 CONNECT_SECONDS_MAX: Final = 3.0
 
 _ROUTES: Final = {route.call.name: route for route in ROUTES}
@@ -41,93 +40,133 @@ _CONNECTION_ERRORS: Final = (
 )
 
 
+class _ErrorBody(msgspec.Struct):
+    code: str
+    message: str
+    details: dict[str, Any] = {}
+
+
 class ConsoleSession:
     """One login session at a console.
 
     :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
     """
 
-    def __init__(self, reactor: Any, url: str, seconds_max: float) -> None:
+    def __init__(self, reactor: Any, url: str, timeout: float) -> None:
         """Create a client without connecting yet.
 
-        :param seconds_max: the timeout of each request.
+        :param timeout: how long to wait for each response, in seconds.
         :raises ToolError: if ``url`` is not a valid console URL.
         """
         self.url = _origin(url)
         self._reactor = reactor
-        self._seconds_max = seconds_max
+        self._timeout = timeout
         self._pool = HTTPConnectionPool(reactor)
         agent = Agent(reactor, connectTimeout=CONNECT_SECONDS_MAX, pool=self._pool)
         self._http = treq.client.HTTPClient(agent)
         self._session: str | None = None
 
-    async def log_in(self, password: str) -> None:
-        """Log in as the operator. Raises the same errors as :meth:`request`."""
-        credentials = {"username": "operator", "password": password}
-        answer = await self.request("POST", "/session", credentials)
-        try:
-            self._session = answer["session"]
-        except (KeyError, TypeError):
-            raise ConnectionError("what answered is no console") from None
-
     async def close(self) -> None:
         """Log out, if the console is still reachable, and close the connections."""
         if self._session is not None:
             with suppress(ApiError, OSError):
-                await self.request("DELETE", "/session")
+                await self.call("logout", {})
         await self._pool.closeCachedConnections()
 
-    async def request(
-        self,
-        method: str,
-        path: str,
-        body: Mapping[str, Any] | None = None,
-        key: str | None = None,
+    async def call(
+        self, name: str, args: Mapping[str, Any], key: str | None = None
     ) -> Any:
-        """Send one request and return the decoded JSON response.
+        """Make a call through its HTTP route, and return the decoded JSON response.
 
-        :param path: the path relative to ``/api/v1``.
-        :raises Refused: if the console returns an error.
+        After a ``login``, later calls use its session, as on the line protocol.
+
+        :raises ApiError: if the console returns an error.
         :raises OSError: if the connection fails or times out, or the server is not a
             console.
         """
+        route, other_args = _ROUTES[name], dict(args)
+        segments = {
+            placeholder: quote(other_args.pop(argument), safe="")
+            for placeholder, argument in route.path_fields.items()
+        }
+        url = self.url + PREFIX + route.path.format(**segments)
         headers: dict[str | bytes, str | bytes] = {"Accept": "application/json"}
         if self._session is not None:
             headers["Authorization"] = f"Bearer {self._session}"
         if key is not None:
             headers["Idempotency-Key"] = key
-        content = None
-        if body is not None:
+        body = None
+        if other_args and route.is_write:
             headers["Content-Type"] = "application/json"
-            content = msgspec.json.encode(body)
+            body = msgspec.json.encode(other_args)
+        elif other_args:
+            url += f"?{urlencode(other_args)}"
 
-        async def asked() -> tuple[int, bytes]:
-            url = self.url + API + path
+        async def exchange() -> tuple[int, bytes]:
             response = await self._http.request(
-                method,
-                url,
-                headers=headers,
-                data=content,
-                allow_redirects=False,
+                route.method, url, headers=headers, data=body, allow_redirects=False
             )
             return response.code, await response.content()
 
-        asking = Deferred.fromCoroutine(asked())
+        request = Deferred.fromCoroutine(exchange())
         try:
-            status, answered = await asking.addTimeout(self._seconds_max, self._reactor)
+            status, content = await request.addTimeout(self._timeout, self._reactor)
         except DeferredTimeoutError:
-            raise ConnectionError("it takes too long") from None
+            raise ConnectionError("the request timed out") from None
         except _CONNECTION_ERRORS as error:
             raise ConnectionError(_describe_error(error)) from None
-        if status == 204:
-            return None
         try:
-            answer = msgspec.json.decode(answered)
-        except msgspec.MsgspecError:
-            raise ConnectionError("what answered is no console") from None
-        if status < 400:
-            return answer
-        raise _to_api_error(answer)
+            result = None if status == 204 else msgspec.json.decode(content)
+            if status >= 400:
+                raise _to_api_error(result)
+            if name == "login":
+                self._session = cast("Any", result)["session"]
+        except (msgspec.MsgspecError, KeyError, TypeError):
+            raise ConnectionError("the server is not a cartnet console") from None
+        return result
+
+
+class HttpConnection:
+    """A blocking wrapper of :class:`ConsoleSession`, for use in a worker thread.
+
+    Implements :class:`~cartnet.tools.operator_client.ShopConnection`.
+    """
+
+    def __init__(self, reactor: Any, url: str, timeout: float) -> None:
+        self._reactor = reactor
+        self._session = ConsoleSession(reactor, url, timeout)
+
+    def close(self) -> None:
+        self._run_in_reactor(self._session.close())
+
+    def send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
+        return self._run_in_reactor(self._send_all(calls))
+
+    def _run_in_reactor(self, coroutine: Coroutine[Any, Any, T]) -> T:
+        def start() -> Deferred[Any]:
+            return Deferred.fromCoroutine(coroutine)
+
+        result: Any = blockingCallFromThread(self._reactor, start)
+        return cast("T", result)
+
+    async def _send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
+        requests = [Deferred.fromCoroutine(self._send(call)) for call in calls]
+        # Wait for all before raising the first failure, so that no request is still in
+        # flight when it is retried on another connection.
+        outcomes: list[tuple[bool, Any]] = await DeferredList(
+            requests, consumeErrors=True
+        )
+        for _, outcome in outcomes:
+            if isinstance(outcome, Failure):
+                outcome.raiseException()
+        return [outcome for _, outcome in outcomes]
+
+    async def _send(self, call: ShopCall) -> CallResult:
+        try:
+            response = await self._session.call(call.name, call.args, call.key)
+        except ApiError as error:
+            return error
+        return msgspec.Raw(msgspec.json.encode(response))
 
 
 def _origin(url: str) -> str:
@@ -143,8 +182,8 @@ def _origin(url: str) -> str:
         address = URL()
     if address.userinfo:
         raise ToolError(
-            "--url: expected no user in the console's address; who asks is the"
-            " operator, whose password --password-file tells"
+            "--url: expected an address without a username or password; the command"
+            " logs in as the operator, with the password from --password-file"
         )
     if (
         address.scheme not in ("http", "https")
@@ -152,7 +191,7 @@ def _origin(url: str) -> str:
         or not 0 < (address.port or 0) <= PORT_MAX
     ):
         raise ToolError(
-            f"--url {url!r}: expected the console's address, by a host's name or its"
+            f"--url {url!r}: expected the console's address with a host name or an"
             " IPv4 address, such as http://127.0.0.1:8080"
         )
     return str(address.to_text())
@@ -166,85 +205,14 @@ def _describe_error(error: Exception) -> str:
         return "its certificate is for another host name"
     if isinstance(error, SSL.Error):
         if "certificate" in str(error):
-            return "its certificate is not one that this machine trusts"
-        return "it does not speak TLS; perhaps its address is http://..."
+            return "its certificate is not trusted by this machine"
+        return "it does not use TLS; try http:// instead of https://"
     if not isinstance(error, (ConnectError, ConnectionClosed)):
-        return "what answered does not speak HTTP"
+        return "the server is not an HTTP server"
     return str(error).rstrip(".") or type(error).__name__
 
 
-def _to_api_error(answer: Any) -> ApiError:
-    try:
-        error = msgspec.convert(answer["error"], Failed)
-    except (msgspec.ValidationError, KeyError, TypeError):
-        raise ConnectionError("what answered is no console") from None
+def _to_api_error(response: Any) -> ApiError:
+    error = msgspec.convert(response["error"], _ErrorBody)
     code: Any = error.code if error.code in CODES else "internal"
     return ApiError(code, error.message, error.details)
-
-
-class WebBalancer:
-    """A console in the place of a :class:`~cartnet.tools.line_client.Balancer`, for a
-    tool that runs in a thread."""
-
-    def __init__(self, reactor: Any, url: str, seconds_max: float) -> None:
-        self._reactor = reactor
-        self._web = ConsoleSession(reactor, url, seconds_max)
-
-    def __enter__(self) -> WebBalancer:
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._block(self._web.close)
-
-    def call_all(self, requests: Sequence[Mapping[str, Any]]) -> list[Answer]:
-        """Send requests together; give their answers in the same order.
-
-        :raises OSError: the connection failed, or was too slow.
-        """
-
-        async def all_of_them() -> list[Answer]:
-            asked = [Deferred.fromCoroutine(self._call(each)) for each in requests]
-            # Wait for all before raising the first failure, so that no request is still
-            # in flight when it is retried on another connection.
-            ended = DeferredList(asked, consumeErrors=True)
-            results: list[tuple[bool, Any]] = await ended
-            for _, result in results:
-                if isinstance(result, Failure):
-                    result.raiseException()
-            return [answer for _, answer in results]
-
-        return self._block(all_of_them)
-
-    def _block(self, call: Callable[[], Coroutine[Any, Any, T]]) -> T:
-        def begin() -> Deferred[Any]:
-            return Deferred.fromCoroutine(call())
-
-        done: Any = blockingCallFromThread(self._reactor, begin)
-        return cast("T", done)
-
-    async def _call(self, request: Mapping[str, Any]) -> Answer:
-        args = dict(request["args"])
-        try:
-            if request["call"] == "login":
-                await self._web.log_in(args["password"])
-                return Answer(None)
-            route = _ROUTES[request["call"]]
-            path = route.path.format(
-                **{
-                    name: quote(args.pop(argument), safe="")
-                    for name, argument in route.path_fields.items()
-                }
-            )
-            if not route.is_write:
-                path = f"{path}?{urlencode(args)}"
-            body = args if route.is_write else None
-            ok = await self._web.request(route.method, path, body, request.get("key"))
-        except ApiError as refused:
-            error = Failed(refused.code, refused.message, dict(refused.details))
-            return Answer(None, error=error)
-        return Answer(None, ok=msgspec.Raw(msgspec.json.encode(ok)))
-
-
-def item_path(item: str) -> str:
-    """Return an item's path, relative to ``/api/v1``."""
-    return f"/inventory/{quote(item, safe='')}"

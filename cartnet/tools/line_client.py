@@ -4,19 +4,20 @@ from __future__ import annotations
 
 import socket
 import ssl
-from collections.abc import Mapping, Sequence
-from types import TracebackType
+from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from cartnet.base.limits import LINE_BYTES_MAX
 from cartnet.replication.cluster.address import is_loopback, split
+from cartnet.replication.rpc.replies import BadReply, Reply, decode_reply
 from cartnet.replication.rpc.tls.pem import for_replica
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration, Tls
     from cartnet.replication.cluster.topology import Topology
+    from cartnet.tools.operator_client import CallResult, ShopCall
 
 CONNECT_SECONDS_MAX: Final = 3.0
 
@@ -84,80 +85,56 @@ def start_tls(
     return secured
 
 
-class Failed(msgspec.Struct):
-    """A reply's error."""
+class LineConnection:
+    """A line protocol connection to a balancer.
 
-    code: str
-    message: str
-    details: dict[str, Any] = {}
+    Implements :class:`~cartnet.tools.operator_client.ShopConnection`.
 
-
-class Answer(msgspec.Struct):
-    """A reply's line; what was asked for stays encoded."""
-
-    id: int | str | None
-    ok: msgspec.Raw = msgspec.Raw(b"null")
-    error: Failed | None = None
-
-
-class Balancer:
-    """One connection, in a ``with`` statement.
-
-    Everything raises OSError where the connection fails, or is too slow.
+    :param timeout: how long to wait for each reply, in seconds.
     """
 
     def __init__(
-        self,
-        address: str,
-        reply_seconds_max: float,
-        configuration: Configuration | None = None,
+        self, address: str, timeout: float, configuration: Configuration | None = None
     ) -> None:
-        """Connect to ``address``; wait for replies up to ``reply_seconds_max``."""
         self._socket = connect(address, configuration)
-        self._socket.settimeout(reply_seconds_max)
-        self._unread = b""
-        self._id = 0
+        self._socket.settimeout(timeout)
+        self._buffer = b""
+        self._next_id = 0
 
-    def __enter__(self) -> Balancer:
-        return self
-
-    def __exit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    def close(self) -> None:
         self._socket.close()
 
-    def call_all(self, requests: Sequence[Mapping[str, Any]]) -> list[Answer]:
-        """Send requests together; give their answers in the same order."""
-        ids = range(self._id, self._id + len(requests))
-        self._id += len(requests)
-        lines = [
-            msgspec.json.encode({"id": each, **request}) + b"\n"
-            for each, request in zip(ids, requests, strict=True)
-        ]
-        self._socket.sendall(b"".join(lines))
-        answers: dict[int | str | None, Answer] = {}
-        while not all(each in answers for each in ids):
-            answer = self._answer()
-            answers[answer.id] = answer
-        return [answers[each] for each in ids]
+    def send_all(self, calls: Sequence[ShopCall]) -> list[CallResult]:
+        ids = range(self._next_id, self._next_id + len(calls))
+        self._next_id += len(calls)
+        self._socket.sendall(b"".join(map(_encode_request, ids, calls)))
+        results: dict[int | str | None, CallResult] = {}
+        while not all(request_id in results for request_id in ids):
+            reply = self._read_reply()
+            results[reply.id] = reply.error or reply.ok or msgspec.Raw(b"null")
+        return [results[request_id] for request_id in ids]
 
-    def _answer(self) -> Answer:
-        while b"\n" not in self._unread:
+    def _read_reply(self) -> Reply:
+        while b"\n" not in self._buffer:
             chunk = self._socket.recv(65_536)
             if not chunk:
                 raise ConnectionResetError("the balancer closed the connection")
-            self._unread += chunk
-            if len(self._unread) > 2 * LINE_BYTES_MAX:
-                raise ConnectionError("the balancer sent a line without an end")
-        line, self._unread = self._unread.split(b"\n", 1)
+            self._buffer += chunk
+            if len(self._buffer) > 2 * LINE_BYTES_MAX:
+                raise ConnectionError("the balancer sent a line that is too long")
+        line, self._buffer = self._buffer.split(b"\n", 1)
         try:
-            answer = msgspec.json.decode(line, type=Answer)
-        except msgspec.MsgspecError:
-            raise ConnectionError("what answered is no balancer") from None
-        if answer.id is None:
-            reason = answer.error.message if answer.error else "no id"
-            raise ConnectionError(f"the balancer refused a line: {reason}")
-        return answer
+            reply = decode_reply(line)
+        except BadReply:
+            raise ConnectionError("the server is not a cartnet balancer") from None
+        if reply.id is None:
+            reason = reply.error.message if reply.error else "no id"
+            raise ConnectionError(f"the balancer rejected a request: {reason}")
+        return reply
+
+
+def _encode_request(request_id: int, call: ShopCall) -> bytes:
+    request = {"id": request_id, "call": call.name, "args": call.args}
+    if call.key is not None:
+        request["key"] = call.key
+    return msgspec.json.encode(request) + b"\n"

@@ -313,11 +313,11 @@ def _ctl(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
         reply, succeeded = command_reactor.run_reactor(
             partial(
-                ctl_http.command,
+                ctl_http.run_command,
                 url=parsed.url,
                 password=operator_password(parsed.password_file, configuration),
                 words=parsed.command,
-                seconds_max=ctl.REPLY_SECONDS_MAX,
+                timeout=ctl.REPLY_SECONDS_MAX,
             )
         )
     (sys.stdout if succeeded else sys.stderr).write(reply)

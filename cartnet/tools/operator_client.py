@@ -1,35 +1,38 @@
-"""The shop as a tool asks it: as its operator, over one connection after the other."""
+"""The client through which commands call the shop as its operator.
+
+It logs in, retries transient errors and fails over to the next address. It runs over
+the line protocol (:mod:`cartnet.tools.line_client`) or, with ``--url``, over HTTP
+(:mod:`cartnet.tools.http_client`).
+"""
 
 from __future__ import annotations
 
 import threading
-from collections.abc import Callable, Mapping, Sequence
-from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, NoReturn, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol, TypeAlias, TypeVar
 
 import msgspec
 
-from cartnet.base.errors import CODES, ApiError
+from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.ops.errors import ToolError
-from cartnet.tools.line_client import Answer, Balancer
 
 if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
 
-IMPORT_STALL_SECONDS_MAX: Final = 30.0
-"""An import fails after this long without progress, not counting waits that the server
-asks for.
-"""
-
-
 T = TypeVar("T")
 
-PAUSE_SECONDS: Final = 1.0
+STALL_SECONDS_MAX: Final = 30.0
+"""How long to retry without progress, not counting waits that the server requests."""
 
-AGAIN: Final = frozenset(
+RETRY_PAUSE_SECONDS: Final = 1.0
+
+RETRY_AFTER_SECONDS_MAX: Final = 120
+"""A longer ``retry_after`` from the server is ignored."""
+
+TRANSIENT_CODES: Final = frozenset(
     {
         "unavailable",
         "overloaded",
@@ -37,158 +40,208 @@ AGAIN: Final = frozenset(
         "rate_limited",
         "timeout",
         "internal",
-        "unauthenticated",
+        "unauthenticated",  # The retry logs in again.
     }
 )
-"""What another sending may cure; the last one, by another login."""
-
-UPGRADING: Final = "still being upgraded"
-"""What a group says of a call that its older members do not know: that takes longer."""
 
 
-class Shop(Protocol):
-    """A connection to the shop; what it does raises OSError where that fails."""
+class ShopCall(NamedTuple):
+    """A call's name, its arguments and its idempotency key, if it needs one."""
 
-    def call_all(self, requests: list[Mapping[str, Any]], /) -> list[Answer]:
-        """Send requests together; give their answers in the same order."""
-
-
-class AgainError(Exception):
-    """This connection gets no further; another one may."""
+    name: str
+    args: Mapping[str, Any]
+    key: str | None = None
 
 
-@dataclass
-class Asking:
-    """One run of a tool.
+CallResult: TypeAlias = msgspec.Raw | ApiError
+"""The JSON of a successful response, or the server's error."""
 
-    :ivar addresses: where the shop is to be had; the next is asked where one fails.
-    :ivar connect: connects to one of them.
-    :ivar pause: waits for so many seconds.
-    :ivar uptime: tells how many seconds have passed, from any start.
+
+class ShopConnection(Protocol):
+    """A blocking connection to a balancer or a console."""
+
+    def send_all(self, calls: Sequence[ShopCall], /) -> list[CallResult]:
+        """Send calls concurrently, and return their results in the same order.
+
+        :raises OSError: if the connection fails or times out.
+        """
+
+    def close(self) -> None:
+        """Close the connection."""
+
+
+class OperatorClient:
+    """Calls the shop as its operator. Every call must be safe to repeat.
+
+    :param addresses: the servers to try in turn.
+    :param connect: opens a connection to one of those addresses.
+    :param sleep: blocks for a number of seconds.
+    :param monotonic: returns the time of a monotonic clock, in seconds.
     """
 
-    addresses: Sequence[str]
-    connect: Callable[[str], AbstractContextManager[Shop]]
-    password: str
-    pause: Callable[[float], object]
-    uptime: Callable[[], float]
-    _patient_until: float = 0.0
+    def __init__(
+        self,
+        addresses: Sequence[str],
+        connect: Callable[[str], ShopConnection],
+        password: str,
+        sleep: Callable[[float], object],
+        monotonic: Callable[[], float],
+    ) -> None:
+        self._addresses = addresses
+        self._connect = connect
+        self._password = password
+        self._sleep = sleep
+        self._monotonic = monotonic
+        self._connection: ShopConnection | None = None
+        self._failure_count = 0
+        self._deadline = 0.0
 
-    def run(self, job: Callable[[Shop], T]) -> T:
-        """Do a job, which is begun anew on the next connection where one fails.
+    def close(self) -> None:
+        """Close the connection. The next call opens a new one."""
+        connection, self._connection = self._connection, None
+        if connection is not None:
+            connection.close()
 
-        :raises OSError: it has got no further for too long.
-        """
-        attempts = 0
-        self.note_progress()
-        while True:
-            address = self.addresses[attempts % len(self.addresses)]
-            try:
-                with self.connect(address) as shop:
-                    self._log_in(shop)
-                    return job(shop)
-            except (OSError, AgainError) as error:
-                attempts += 1
-                if self.uptime() >= self._patient_until:
-                    raise OSError(f"{address}: {error}") from None
-                self.pause(PAUSE_SECONDS)
-
-    def note_progress(self) -> None:
-        """Be patient anew: the job has got further."""
-        self._patient_until = self.uptime() + IMPORT_STALL_SECONDS_MAX
-
-    def ask(
-        self, shop: Shop, call: str, args: Mapping[str, Any], form: Callable[..., T]
+    def call(
+        self, name: str, args: Mapping[str, Any], response_type: Callable[..., T]
     ) -> T:
-        """Ask for something that may be asked for again.
+        """Make one call and decode its response.
 
-        :param form: the type of its answer.
-        :raises Refused: asking again is of no use.
+        :raises ApiError: if the call fails with a permanent error.
+        :raises OSError: if the shop stays unavailable for too long.
         """
-        (answer,) = self.ask_all(shop, [{"call": call, "args": args}])
-        found: T = msgspec.json.decode(answer.ok, type=form)
-        return found
+        ((_, result),) = self.call_all([ShopCall(name, args)])
+        if isinstance(result, ApiError):
+            raise result
+        response: T = msgspec.json.decode(result, type=response_type)
+        return response
 
-    def ask_all(self, shop: Shop, requests: list[Mapping[str, Any]]) -> list[Answer]:
-        """Ask for several such things together."""
-        answers = shop.call_all(requests)
-        for answer in answers:
-            if not is_done(answer):
-                self.wait(answer)
-        self.note_progress()
-        return answers
+    def call_all(
+        self, calls: Sequence[ShopCall]
+    ) -> Iterator[tuple[ShopCall, CallResult]]:
+        """Send calls concurrently, and yield each with its final result.
 
-    def wait(self, answer: Answer) -> NoReturn:
-        """Wait as long as a refusal says, then have another connection ask again."""
-        assert answer.error is not None, "it was refused"
-        seconds = answer.error.details.get("retry_after")
-        if isinstance(seconds, int) and 0 < seconds <= 120:
-            self.pause(float(seconds))
-            self._patient_until += seconds
-        raise AgainError(one_line(answer.error.message))
+        Calls that meet a transient error are retried, and so are yielded later.
 
-    def _log_in(self, shop: Shop) -> None:
-        credentials = {"username": "operator", "password": self.password}
-        (answer,) = shop.call_all([{"call": "login", "args": credentials}])
-        if answer.error is not None and answer.error.code == "unauthenticated":
-            message = one_line(answer.error.message)
-            raise ToolError(f"the operator's password is refused: {message}")
-        try:
-            if not is_done(answer):
-                self.wait(answer)
-        except ApiError as refused:
-            raise ToolError(f"the operator cannot log in: {refused.message}") from None
+        :raises OSError: if no call completes for ``STALL_SECONDS_MAX``.
+        :raises ToolError: if the operator cannot log in.
+        """
+        self._extend_deadline()
+        while calls:
+            try:
+                results = self._logged_in().send_all(calls)
+            except (OSError, ApiError) as error:
+                self._fail_over(error)
+                continue
+            retries: list[tuple[ShopCall, ApiError]] = []
+            for call, result in zip(calls, results, strict=True):
+                if isinstance(result, ApiError) and _is_transient(result):
+                    retries.append((call, result))
+                    continue
+                self._extend_deadline()
+                yield call, _printable(result)
+            calls = [call for call, _ in retries]
+            if retries:
+                self._fail_over(retries[0][1])
+
+    @property
+    def _address(self) -> str:
+        return self._addresses[self._failure_count % len(self._addresses)]
+
+    def _extend_deadline(self) -> None:
+        self._deadline = self._monotonic() + STALL_SECONDS_MAX
+
+    def _logged_in(self) -> ShopConnection:
+        """Return the connection, opening it and logging in if necessary.
+
+        :raises ApiError: if the login meets a transient error.
+        """
+        if self._connection is None:
+            self._connection = self._connect(self._address)
+            credentials = {"username": "operator", "password": self._password}
+            (result,) = self._connection.send_all([ShopCall("login", credentials)])
+            if isinstance(result, ApiError):
+                message = one_line(result.message)
+                if result.code == "unauthenticated":
+                    raise ToolError(f"the operator's password was rejected: {message}")
+                if not _is_transient(result):
+                    raise ToolError(f"the operator cannot log in: {message}")
+                raise result
+        return self._connection
+
+    def _fail_over(self, error: OSError | ApiError) -> None:
+        """Disconnect, pause and select the next address, or raise at the deadline."""
+        self.close()
+        reason = str(error)
+        if isinstance(error, ApiError):
+            reason = one_line(error.message)
+            seconds = error.details.get("retry_after")
+            if isinstance(seconds, int) and 0 < seconds <= RETRY_AFTER_SECONDS_MAX:
+                self._sleep(float(seconds))
+                self._deadline += seconds
+        if self._monotonic() >= self._deadline:
+            raise OSError(f"{self._address}: {reason}") from None
+        self._failure_count += 1
+        self._sleep(RETRY_PAUSE_SECONDS)
 
 
-def is_done(answer: Answer) -> bool:
-    """Whether a request was done; if not, it may be sent again.
-
-    :raises Refused: that would be of no use.
-    """
-    if answer.error is None:
-        return True
-    message = one_line(answer.error.message)
-    if answer.error.code in AGAIN and UPGRADING not in message:
-        return False
-    code: Any = answer.error.code if answer.error.code in CODES else "internal"
-    raise ApiError(code, message)
+def is_upgrading(error: ApiError) -> bool:
+    """Return whether a call failed because its group has an older format version."""
+    # Servers before release 0.6.0 send no detail, so only their text can tell.
+    return "upgrading" in error.details or "still being upgraded" in error.message
 
 
-def ask(
+def _is_transient(error: ApiError) -> bool:
+    # An upgrade waits for the administrator, which takes too long to wait for here.
+    return error.code in TRANSIENT_CODES and not is_upgrading(error)
+
+
+def _printable(result: CallResult) -> CallResult:
+    """Make an error's message safe to print on a terminal."""
+    if isinstance(result, ApiError):
+        return ApiError(result.code, one_line(result.message), result.details)
+    return result
+
+
+def run_as_operator(
     configuration: Configuration,
     url: str | None,
     password_file: Path | None,
-    job: Callable[[Asking], T],
+    job: Callable[[OperatorClient], T],
 ) -> T:
-    """Do a tool's job through the balancers, or through the console at ``url``."""
-    # Twisted takes its while: no other tool should wait for it.
+    """Run ``job`` with a client of the balancers, or of the console at ``url``."""
+    # Imported here to keep Twisted out of the other commands' startup.
     from cartnet.server.system_environment import Uptime
+    from cartnet.tools.line_client import LineConnection
 
-    seconds_max = configuration.timing.request_timeout + 2
-    asking = Asking(
-        [each.address for each in configuration.topology.balancers.members],
-        lambda address: Balancer(address, seconds_max, configuration),
-        operator_password(password_file, configuration),
-        threading.Event().wait,
-        Uptime().seconds,
-    )
+    timeout = configuration.timing.request_timeout + 2
+    password = operator_password(password_file, configuration)
+
+    def run(addresses: Sequence[str], connect: Callable[[str], ShopConnection]) -> T:
+        sleep, monotonic = threading.Event().wait, Uptime().seconds
+        client = OperatorClient(addresses, connect, password, sleep, monotonic)
+        with closing(client):
+            return job(client)
+
     if url is None:
-        return job(asking)
+        balancers = configuration.topology.balancers.members
+        return run(
+            [member.address for member in balancers],
+            lambda address: LineConnection(address, timeout, configuration),
+        )
 
     from twisted.internet.threads import deferToThread
 
     from cartnet.server import command_reactor
-    from cartnet.tools import http_client
+    from cartnet.tools.http_client import HttpConnection
 
-    async def through_console(reactor: Any) -> T:
-        asking.addresses = [url]
-        asking.connect = lambda address: http_client.WebBalancer(
-            reactor, address, seconds_max
+    async def run_in_thread(reactor: Any) -> T:
+        result: T = await deferToThread(
+            run, [url], lambda address: HttpConnection(reactor, address, timeout)
         )
-        done: T = await deferToThread(job, asking)
-        return done
+        return result
 
-    return command_reactor.run_reactor(through_console)
+    return command_reactor.run_reactor(run_in_thread)
 
 
 def operator_password(given: Path | None, configuration: Configuration) -> str:
@@ -203,10 +256,10 @@ def operator_password(given: Path | None, configuration: Configuration) -> str:
         hint = ""
         if given is None and isinstance(error, FileNotFoundError):
             hint = (
-                " a new shop writes it at its first start, on one host, and no backup"
-                " has it: cartnet ctl reset-operator-password makes a new one;"
+                " a new shop writes this file on one host at its first start, and no"
+                " backup has it: cartnet ctl reset-operator-password makes a new one;"
             )
         raise ToolError(
-            f"the operator's password: {path}: {reason};{hint}"
-            " --password-file tells another file"
+            f"cannot read the operator's password from {path}: {reason};{hint}"
+            " use --password-file to name another file"
         ) from None

@@ -75,6 +75,7 @@ class FakeShop:
         self.keys: list[str] = []
         self.staged: dict[str, dict[int, list[dict[str, Any]]]] = {}
         self.revision = 0
+        self.knows_list_items = not older
         self._older = older
 
     def __call__(self, request: dict[str, Any]) -> dict[str, Any] | None:
@@ -84,7 +85,7 @@ class FakeShop:
                 return error("unauthenticated")
             return {"ok": {"session": "it.x", "user": "operator"}}
         if call in ("get_inventory", "list_items"):
-            if call == "list_items" and self._older:
+            if call == "list_items" and not self.knows_list_items:
                 return error("bad_request")
             return {"ok": {"revision": 0, "items": self.listed, "next": None}}
         if self.before:
@@ -95,7 +96,7 @@ class FakeShop:
             return {"ok": {"batch": args["batch"], "part": args["part"]}}
         if call == "import_items":
             return {"ok": self._imported(args)}
-        assert self._older, "nobody puts items one by one without need"
+        assert self._older, "only an old inventory gets items one by one"
         if call == "change_item" and args["item"] not in self.items:
             return error("not_found")
         self.keys.append(request["key"])

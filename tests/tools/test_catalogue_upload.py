@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import closing
 
 from twisted.trial.unittest import SynchronousTestCase
 
@@ -11,17 +12,16 @@ from cartnet.ops.errors import ToolError
 from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan, plan_import
 from cartnet.shop.catalogue.spreadsheets.reader import ImportOptions, read_file
-from cartnet.tools import line_client as connection
-from cartnet.tools.catalogue_upload import Import
-from cartnet.tools.legacy_item_upload import IMPORT_WINDOW_ITEMS
+from cartnet.tools.catalogue_upload import IMPORT_WINDOW_ITEMS, CatalogueUpload
+from cartnet.tools.line_client import LineConnection
 from cartnet.tools.operator_client import (
-    IMPORT_STALL_SECONDS_MAX,
-    PAUSE_SECONDS,
-    Asking,
+    RETRY_PAUSE_SECONDS,
+    STALL_SECONDS_MAX,
+    OperatorClient,
 )
 from tests.tools.balancers import FakeBalancer, FakeShop, error
 
-ANSWER_SECONDS_MAX = 30.0
+RESPONSE_SECONDS_MAX = 30.0
 """The timeout for each response, long enough to be reached only on failure."""
 
 APPLES = "id,name,price,stock\nA,Apples,1.00,5\n"
@@ -32,9 +32,9 @@ def table(count: int) -> str:
     return "id,name,price,stock\n" + "".join(rows)
 
 
-def planned(text: str) -> Callable[[Iterable[DescribedItem], object], ImportPlan]:
+def planner(text: str) -> Callable[[Iterable[DescribedItem]], ImportPlan]:
     """Return a function that plans the import of ``text`` against the shop's items."""
-    return lambda known, _: plan_import(
+    return lambda known: plan_import(
         read_file(text.encode(), ImportOptions(), 2), known, None, 2
     )
 
@@ -45,15 +45,6 @@ class UploadTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.paused: list[float] = []
         self.progress: list[str] = []
-
-    def asking(self, addresses: Sequence[str], password: str) -> Asking:
-        return Asking(
-            addresses=addresses,
-            password=password,
-            connect=lambda address: connection.Balancer(address, ANSWER_SECONDS_MAX),
-            pause=self.paused.append,
-            uptime=lambda: sum(self.paused),
-        )
 
     def upload(
         self,
@@ -66,9 +57,18 @@ class UploadTests(SynchronousTestCase):
         check: bool = False,
     ) -> Imported | None:
         with FakeBalancer(shop) as self.balancer:
-            asking = self.asking([*others, self.balancer.address], password)
-            self.run = Import(asking, planned(text), "0f", self.progress.append)
-            return self.run.run(replace=replace, check=check)
+            client = OperatorClient(
+                addresses=[*others, self.balancer.address],
+                connect=lambda address: LineConnection(address, RESPONSE_SECONDS_MAX),
+                password=password,
+                sleep=self.paused.append,
+                monotonic=lambda: sum(self.paused),
+            )
+            with closing(client):
+                upload = CatalogueUpload(client, "0f", self.progress.append)
+                result = upload.run(planner(text), replace=replace, dry_run=check)
+        self.revision = result.revision
+        return result.imported
 
     def calls(self) -> list[str]:
         return [each["call"] for each in self.balancer.requests]
@@ -88,7 +88,7 @@ class AtomicImportTests(UploadTests):
         assert outcome is not None
         self.assertEqual((outcome.added, outcome.changed), (count, 0))
         self.assertEqual(len(shop.items), count)
-        self.assertEqual(self.run.revision, outcome.revision)
+        self.assertEqual(self.revision, outcome.revision)
         self.assertEqual(self.calls()[2:], [*["stage_items"] * 2, "import_items"])
         self.assertEqual(self.progress[-1], f"{count} of {count} items")
         self.assertEqual(
@@ -112,7 +112,7 @@ class AtomicImportTests(UploadTests):
 
         before = ["login", "list_items", "stage_items", "import_items"]
         self.assertEqual(self.calls(), [*before, "login", "import_items"])
-        self.assertEqual(self.paused, [PAUSE_SECONDS])
+        self.assertEqual(self.paused, [RETRY_PAUSE_SECONDS])
 
     def test_dead_balancer(self) -> None:
         """If one balancer is down, the next one is tried."""
@@ -124,12 +124,14 @@ class AtomicImportTests(UploadTests):
 
     def test_retry_after_is_obeyed(self) -> None:
         """``retry_after`` is obeyed, and does not count towards the timeout."""
-        wait = 2 * int(IMPORT_STALL_SECONDS_MAX)
+        wait = 2 * int(STALL_SECONDS_MAX)
         self.upload(
             FakeShop(error("unavailable"), error("rate_limited", retry_after=wait))
         )
 
-        self.assertEqual(self.paused, [PAUSE_SECONDS, float(wait), PAUSE_SECONDS])
+        self.assertEqual(
+            self.paused, [RETRY_PAUSE_SECONDS, float(wait), RETRY_PAUSE_SECONDS]
+        )
 
     def test_refused(self) -> None:
         """If the inventory rejects the import, the error says that nothing changed."""
@@ -139,7 +141,7 @@ class AtomicImportTests(UploadTests):
 
     def test_wrong_password(self) -> None:
         """A wrong password is not retried."""
-        with self.assertRaisesRegex(ToolError, "the operator's password is refused"):
+        with self.assertRaisesRegex(ToolError, "the operator's password was rejected"):
             self.upload(FakeShop(), password="wrong")
         self.assertEqual(self.paused, [])
 
@@ -148,17 +150,17 @@ class AtomicImportTests(UploadTests):
         staged = {"ok": {"batch": "0f", "part": 0}}
         for before, outcome in (
             ((), "nothing was imported"),
-            ((staged,), "whether the file counts is unknown: import it once more"),
+            ((staged,), "the import may or may not have happened: run it again"),
         ):
             self.paused.clear()
             shop = FakeShop(*before, *[error("timeout")] * 100)
             with self.assertRaisesRegex(ToolError, f"it is timeout; {outcome}$"):
                 self.upload(shop)
-            self.assertEqual(sum(self.paused), IMPORT_STALL_SECONDS_MAX)
+            self.assertEqual(sum(self.paused), STALL_SECONDS_MAX)
 
     def test_no_balancer(self) -> None:
         """A server that uses another protocol is reported as not being a balancer."""
-        with self.assertRaisesRegex(ToolError, "what answered is no balancer"):
+        with self.assertRaisesRegex(ToolError, "the server is not a cartnet balancer"):
             self.upload(lambda request: {"error": "what?"})
 
     def test_first_catalogue(self) -> None:
@@ -187,7 +189,7 @@ class OlderInventoryTests(UploadTests):
 
         self.assertIsNone(self.upload(shop, table(count)))
 
-        self.assertEqual((len(shop.items), self.run.revision), (count, count))
+        self.assertEqual((len(shop.items), self.revision), (count, count))
         self.assertEqual(len(set(shop.keys)), count)
         self.assertEqual(self.progress[-1], f"{count} of {count} items were imported")
 
@@ -204,7 +206,7 @@ class OlderInventoryTests(UploadTests):
         self.upload(shop)
         shop.before = [{"ok": {"revision": 1}}, *late]
         self.upload(shop, table(9))
-        self.assertEqual(self.paused, [7.0, PAUSE_SECONDS])
+        self.assertEqual(self.paused, [7.0, RETRY_PAUSE_SECONDS])
 
     def test_stock_that_is_left_alone(self) -> None:
         """An empty stock cell keeps the old stock, or means 0 for a new item."""
@@ -224,6 +226,18 @@ class OlderInventoryTests(UploadTests):
         message = "item A: .* still being upgraded: .*; 0 of 10 items were imported"
         with self.assertRaisesRegex(ToolError, message):
             self.upload(shop, table(9) + "A,,2.00,\n")
+
+    def test_upgrade_is_recognised_by_detail_or_old_message(self) -> None:
+        """If staging is rejected during an upgrade, the items go one by one."""
+        by_message = error("unavailable")
+        by_message["error"]["message"] = "it is still being upgraded"
+        for rejection in (error("unavailable", upgrading=True), by_message):
+            shop = FakeShop(rejection, older=True)
+            shop.knows_list_items = True
+
+            self.assertIsNone(self.upload(shop))
+
+            self.assertEqual((list(shop.items), self.paused), (["A"], []))
 
     def test_hidden_items(self) -> None:
         """Hidden items fail the import, because an old inventory would sell them."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import socket
+from contextlib import closing
 from typing import Any, cast
 
 from twisted.internet import reactor
@@ -19,14 +20,14 @@ from typing_extensions import override
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import STAGED_ITEMS_MAX
 from cartnet.ops.errors import ToolError
-from cartnet.tools.catalogue_upload import Import
-from cartnet.tools.http_client import ConsoleSession, WebBalancer
+from cartnet.tools.catalogue_upload import CatalogueUpload, UploadResult
+from cartnet.tools.http_client import ConsoleSession, HttpConnection
 from cartnet.tools.operator_client import (
-    IMPORT_STALL_SECONDS_MAX,
-    PAUSE_SECONDS,
-    Asking,
+    RETRY_PAUSE_SECONDS,
+    STALL_SECONDS_MAX,
+    OperatorClient,
 )
-from tests.tools.test_catalogue_upload import APPLES, planned, table
+from tests.tools.test_catalogue_upload import APPLES, planner, table
 
 HEAD = b"HTTP/1.1 %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n"
 
@@ -88,9 +89,7 @@ class ConsoleSessionTests(TestCase):
     async def request(
         self, response: bytes, seconds_max: float = 30, scheme: str = "http"
     ) -> object:
-        return await self.web(response, seconds_max, scheme).request(
-            "GET", "/inventory"
-        )
+        return await self.web(response, seconds_max, scheme).call("get_inventory", {})
 
     async def test_answers(self) -> None:
         """A success returns its JSON, and an error response raises that error."""
@@ -136,20 +135,20 @@ class ConsoleSessionTests(TestCase):
         ):
             with self.assertRaises(OSError) as caught:
                 await self.request(response)
-            self.assertIn("what answered ", str(caught.exception))
+            self.assertIn("the server is not ", str(caught.exception))
 
     async def test_no_session(self) -> None:
         """A login response without a session counts as a connection error."""
         for response in (b"{}", b"[]", b"null"):
             web = self.web(HEAD % (b"200 OK", len(response)) + response)
-            with self.assertRaisesRegex(OSError, "what answered is no console"):
-                await web.log_in("correct horse")
+            with self.assertRaisesRegex(OSError, "not a cartnet console"):
+                await web.call("login", {"username": "operator", "password": "secret"})
 
     async def test_no_tls(self) -> None:
         """Using https on a plain HTTP port gives a readable error."""
         with self.assertRaises(OSError) as caught:
             await self.request(HEAD % (b"400 Bad Request", 0), scheme="https")
-        self.assertIn("it does not speak TLS", str(caught.exception))
+        self.assertIn("it does not use TLS", str(caught.exception))
 
     async def test_too_slow(self) -> None:
         """Waiting for the headers or for the body times out."""
@@ -215,43 +214,44 @@ class ImportTests(TestCase):
         self.inventory.listen()
         self.addCleanup(lambda: maybeDeferred(self.inventory.port.stopListening))
 
-    def importing(self, url: str, text: str) -> Import:
-        asking = Asking(
+    def upload(self, url: str, text: str) -> UploadResult:
+        """Import a catalogue. This blocks, so it must run in a thread."""
+        client = OperatorClient(
             addresses=[url],
+            connect=lambda address: HttpConnection(reactor, address, 30),
             password="correct horse",
-            connect=lambda address: WebBalancer(reactor, address, 30),
-            pause=self.pause,
-            uptime=lambda: sum(self.paused),
+            sleep=self.pause,
+            monotonic=lambda: sum(self.paused),
         )
-        return Import(asking, planned(text), "0f", lambda done: None)
+        with closing(client):
+            upload = CatalogueUpload(client, "0f", lambda message: None)
+            return upload.run(planner(text), replace=False, dry_run=False)
 
     def pause(self, seconds: float) -> None:
         self.paused.append(seconds)
         if len(self.paused) == 2:
             blockingCallFromThread(cast("Any", reactor), self.inventory.listen)
 
-    async def test_nobody_listens(self) -> None:
+    async def test_console_is_down(self) -> None:
         """If the console is down, the import times out with an error that names it."""
         with socket.create_server(("127.0.0.1", 0)) as server:
             url = f"http://127.0.0.1:{server.getsockname()[1]}"
-        run = self.importing(url, APPLES)
         self.paused = [0.0, 0.0]
 
         refusal = f"^{url}: Connection was refused.*; nothing was imported$"
         with self.assertRaisesRegex(ToolError, refusal):
-            await deferToThread(run.run, replace=False, check=False)
+            await deferToThread(self.upload, url, APPLES)
 
-        self.assertEqual(sum(self.paused), IMPORT_STALL_SECONDS_MAX)
+        self.assertEqual(sum(self.paused), STALL_SECONDS_MAX)
 
-    async def test_comes_back(self) -> None:
+    async def test_console_restarts(self) -> None:
         """If the console restarts during an import, unconfirmed parts are resent."""
         self.inventory.goes_at = 2
         url = f"http://127.0.0.1:{self.inventory.number}"
-        run = self.importing(url, table(2 * STAGED_ITEMS_MAX + 1))
 
-        await deferToThread(run.run, replace=False, check=False)
+        result = await deferToThread(self.upload, url, table(2 * STAGED_ITEMS_MAX + 1))
 
         self.assertEqual(
-            (run.revision, sorted(self.inventory.parts[-3:])), (7, [0, 1, 2])
+            (result.revision, sorted(self.inventory.parts[-3:])), (7, [0, 1, 2])
         )
-        self.assertEqual(self.paused, [PAUSE_SECONDS, PAUSE_SECONDS])
+        self.assertEqual(self.paused, [RETRY_PAUSE_SECONDS, RETRY_PAUSE_SECONDS])

@@ -93,7 +93,7 @@ class AdminCommandRunner:
     async def run(self, words: list[str]) -> Reply:
         """Run one command and return its reply.
 
-        :raises Refused: if the command fails.
+        :raises ApiError: if the command fails.
         """
         match words:
             case ["help", *topics]:

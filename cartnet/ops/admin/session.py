@@ -75,7 +75,7 @@ class PasswordLock:
     def check(self, host: str, typed: str) -> None:
         """Check a password that was sent from ``host``.
 
-        :raises Refused: ``unauthenticated`` if it is wrong, or ``rate_limited`` after
+        :raises ApiError: ``unauthenticated`` if it is wrong, or ``rate_limited`` after
             too many wrong passwords from this host.
         """
         if self._password is None:
