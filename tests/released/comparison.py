@@ -1,7 +1,10 @@
-"""What a program that was written for the release misses in today's answers.
+"""Finds the differences between a release's responses and today's that break programs.
 
-New fields, lines, columns and words may be there. What is missing or different is a
-:class:`Difference`.
+Statuses, error codes, details, fields, columns and keywords must match. New fields,
+lines and trailing columns are allowed.
+
+Prose, such as an error message or a help text, may be reworded. It must keep its prefix
+(``error:`` or ``cartnet:``), and every option, name and number that it mentions.
 """
 
 from __future__ import annotations
@@ -21,7 +24,7 @@ VARY: Final = frozenset(
         *("created_at", "ends_at", "pay_by", "speaks", "waiting"),
     }
 )
-"""Fields that differ from run to run: of them the type is compared."""
+"""Fields that differ from run to run. Only their types are compared."""
 
 VARY_OR_NULL: Final = frozenset(
     {
@@ -35,10 +38,29 @@ VARY_OR_NULL: Final = frozenset(
         "why",
     }
 )
-"""Those that are null for a while."""
+"""Fields that differ from run to run, and that may also be null for a while."""
 
-FOR_PEOPLE: Final = frozenset({"message", "err"})
-"""Texts in which new words may stand anywhere, since what they list grows."""
+PROSE_FIELDS: Final = frozenset({"message", "err"})
+"""The fields that hold an error message and a command's standard error."""
+
+REPORTS: Final = re.compile(
+    r"cartnet (import-catalog|backup|restore|certs) |admin> (add|remove)-replica"
+)
+"""Requests whose output is one summary line, followed by advice in prose."""
+
+PREFIX: Final = re.compile(r"(error|cartnet|usage): ", re.IGNORECASE)
+"""The beginnings by which a script recognises an error."""
+
+FACT: Final = re.compile(
+    r"(?<![\w-])--?[a-z][\w-]*"  # An option.
+    r"|\{\w+\}"  # A placeholder for a port or an id.
+    r"|[\w/-]+\.[a-z]+\b"  # A file name.
+    r"|\w*[\d_]\w*"  # A number, or a name such as s1r0 or add_to_cart.
+)
+"""The parts of prose that rewording must keep."""
+
+SUBCOMMAND: Final = re.compile(r"(?m)^    ([a-z][a-z-]*)(?:  |$)")
+"""A subcommand in the output of ``cartnet --help``."""
 
 PATTERNS: Final = {
     r"\b(s\d|it)\.[\w-]{43}(?![\w-])": r"\1.TOKEN",
@@ -56,20 +78,20 @@ PATTERNS: Final = {
     r"\bgroups, \d+ rows\b": "groups, N rows",
     r"\b\d+ bytes\b": "N bytes",
 }
-"""What differs from run to run within texts, and what stands for it."""
+"""Patterns for text that differs from run to run, with their placeholders."""
 
 CHARACTERS_SHOWN: Final = 200
-"""Of each side of a difference."""
+"""How much of each side of a difference is printed."""
 
 
 @dataclass(frozen=True)
 class Difference:
-    """One thing that has changed.
+    """One part of a response that has changed since the release.
 
     :ivar request: the line of the conversation.
-    :ivar at: which part of its answer, such as ``ok.items.0.price``.
-    :ivar released: what the release says there, and ``today`` what is said now, with
-        placeholders for what differs from run to run.
+    :ivar at: the path within the response, such as ``ok.items.0.price``.
+    :ivar released: the release's normalised value.
+    :ivar today: today's normalised value.
     """
 
     request: str
@@ -78,27 +100,27 @@ class Difference:
     today: str
 
 
-def plain(value: Any, names: Mapping[str, str], key: str = "") -> Any:
-    """An answer with placeholders for what differs from run to run.
+def normalise(value: Any, names: Mapping[str, str], key: str = "") -> Any:
+    """Replace the parts of a response that differ from run to run with placeholders.
 
-    :param names: the names that stand for what was known before, such as ports.
+    :param names: known values, such as ports, by the name of their placeholder.
     """
     if key in VARY or (key in VARY_OR_NULL and value is not None):
         return f"({type(value).__name__})"
     match value:
         case {"samples": list(), "timeline": list()}:
-            # The console's history of the last seconds depends on the moment.
+            # The console's recent history depends on timing.
             return {name: f"({type(part).__name__})" for name, part in value.items()}
         case dict():
-            return {name: plain(part, names, name) for name, part in value.items()}
+            return {name: normalise(part, names, name) for name, part in value.items()}
         case [{"kind": _, "text": _}, *_] if key == "timeline":
-            # What has happened when depends on the moment; that somebody leads has.
+            # The events depend on timing, but there is always one about a leader.
             event = next(event for event in value if event["kind"] == "leader")
             return [{name: f"({type(part).__name__})" for name, part in event.items()}]
         case [str(), *_] if key == "lines":
-            return ["(of a log)"]
+            return ["(log lines)"]
         case list():
-            return [plain(part, names) for part in value]
+            return [normalise(part, names) for part in value]
         case str():
             for name, part in names.items():
                 value = re.sub(rf"(?<!\w){re.escape(part)}(?!\w)", f"{{{name}}}", value)
@@ -110,44 +132,28 @@ def plain(value: Any, names: Mapping[str, str], key: str = "") -> Any:
 def differences(
     request: str, released: Any, today: Any, at: str = ""
 ) -> Iterator[Difference]:
-    """What a plain answer of the release has, and today's has not, or has otherwise."""
+    """Yield whatever the release's normalised response has, and today's lacks."""
     key = at.rpartition(".")[2]
     match released, today:
-        case _, {"failed": why} if not at:
-            yield Difference(request, at, "(an answer)", why)
+        case _, {"failed": reason} if not at:
+            yield Difference(request, at, "(a response)", reason)
         case dict(), dict():
             for name, part in released.items():
-                where = f"{at}.{name}" if at else name
+                path = f"{at}.{name}" if at else name
                 if name in today:
-                    yield from differences(request, part, today[name], where)
+                    yield from differences(request, part, today[name], path)
                 else:
-                    yield _difference(request, where, part, "(missing)")
+                    yield _difference(request, path, part, "(missing)")
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
-        case str(), str() if {released, today} == ENDED:
-            return
-        case str(), str() if _are_for_people(request, key, released):
-            if not _has_all(released.split(), today.split()):
-                yield _difference(request, at, released, today)
-        case str(), str() if "\n" in released:
-            lines = iter(today.splitlines())
-            for line in released.splitlines():
-                if not any(_begins(each, line) for each in lines):
-                    yield _difference(request, at, line, today)
-                    return
+        case str(), str():
+            if (missing := _missing_text(request, key, released, today)) is not None:
+                yield _difference(request, at, missing, today)
         case _ if key in VARY_OR_NULL and None in (released, today):
             return
         case _ if (type(released), released) != (type(today), today):
             yield _difference(request, at, released, today)
-
-
-ENDED: Final = {
-    "The session is unknown or has ended; log in again.",
-    "the session has ended: log in",
-}
-"""What a WebSocket of either version says of a session that has ended: the one if the
-shard's feed tells it first, the other if the console does."""
 
 
 def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
@@ -155,18 +161,41 @@ def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
     return Difference(request, at, *shown)
 
 
-def _are_for_people(request: str, key: str, released: str) -> bool:
-    return key in FOR_PEOPLE or "--help" in request or released.startswith("error: ")
+def _missing_text(request: str, key: str, released: str, today: str) -> str | None:
+    """Return the part of the release's text that today's lacks, or None."""
+    if key in PROSE_FIELDS or released.startswith("error: ") or "json help" in request:
+        return _missing_prose(released, today)
+    if "--help" in request:
+        gone = set(SUBCOMMAND.findall(released)) - set(SUBCOMMAND.findall(today))
+        return min(gone) if gone else _missing_prose(released, today)
+    if "admin> help" in request:
+        # Each line has a command's usage, two spaces and a description.
+        usages = (re.sub(r"  .*", "", text) for text in (released, today))
+        return _missing_line(*usages)
+    if key in ("out", "reply") and REPORTS.search(request):
+        summary, _, advice = released.partition("\n")
+        missing = _missing_line(summary, today.partition("\n")[0])
+        return missing or _missing_prose(advice, today)
+    if "\n" in released:
+        return _missing_line(released, today)
+    return None if released == today else released
 
 
-def _has_all(few: list[str], many: list[str]) -> bool:
-    """Whether ``many`` has all words of ``few``, in their order, whatever is between
-    them and whichever comma follows them."""
-    rest = (each.strip(",;.") for each in many)
-    return all(each.strip(",;.") in rest for each in few)
+def _missing_prose(released: str, today: str) -> str | None:
+    """Return ``released`` unless ``today`` has its prefix and all its facts."""
+    if not released:
+        return None
+    prefix = PREFIX.match(released)
+    has_prefix = prefix is None or today.startswith(prefix[0])
+    has_facts = set(FACT.findall(released)) <= set(FACT.findall(today))
+    return None if today and has_prefix and has_facts else released
 
 
-def _begins(line: str, released: str) -> bool:
-    """Whether a line has the columns of another, and perhaps more."""
-    columns = released.split()
-    return line.split()[: len(columns)] == columns
+def _missing_line(released: str, today: str) -> str | None:
+    """Return the first line that today lacks. Order counts, and columns may follow."""
+    lines = iter(today.splitlines())
+    for line in released.splitlines():
+        columns = line.split()
+        if not any(each.split()[: len(columns)] == columns for each in lines):
+            return line
+    return None

@@ -20,7 +20,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.released import FIRST, source
-from tests.released.comparison import plain
+from tests.released.comparison import normalise
 from tests.released.conversation import FOLDER, Request
 from tests.released.responses import Response, parsed, read_response
 from tests.released.websocket import WebSocket
@@ -320,7 +320,8 @@ def play(player: Player, requests: list[Request]) -> list[Any]:
     with closing(player):
         responses = list(player.responses(requests))
         return [
-            (response, plain(response, player.placeholders)) for response in responses
+            (response, normalise(response, player.placeholders))
+            for response in responses
         ]
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from tests.released.comparison import differences, plain
+from tests.released.comparison import differences, normalise
 
 CART = {
     "version": 3,
@@ -17,12 +17,12 @@ CART = {
 LIST = "s1r0  127.0.0.1:5005  alive  leader  term=1\ns1r1  127.0.0.1:5006  dead   -\n"
 
 
-class ComparingTests(SynchronousTestCase):
+class ComparisonTests(SynchronousTestCase):
     """Comparing a release's response with today's."""
 
     def found(self, released: Any, today: Any, request: str = "") -> list[str]:
         """Return the paths at which the two responses differ."""
-        pair = plain(released, {}), plain(today, {})
+        pair = normalise(released, {}), normalise(today, {})
         return [each.at for each in differences(request, *pair)]
 
     def test_fields(self) -> None:
@@ -37,7 +37,7 @@ class ComparingTests(SynchronousTestCase):
         free = [CART["items"][0] | {"price": 0}]
         self.assertEqual(self.found(CART, CART | {"items": free}), ["items.0.price"])
 
-    def test_what_varies(self) -> None:
+    def test_varying_fields(self) -> None:
         """Fields that vary between runs are compared only by type."""
         self.assertEqual(self.found(CART, CART | {"version": 4}), [])
         self.assertEqual(self.found(CART, CART | {"version": "4"}), ["version"])
@@ -51,8 +51,8 @@ class ComparingTests(SynchronousTestCase):
     def test_names(self) -> None:
         """A saved order id gets its own placeholder, unlike other order ids."""
         names = {"order": "988b87e76cea0151-18"}
-        self.assertEqual(plain("988b87e76cea0151-18", names), "{order}")
-        self.assertEqual(plain("988b87e76cea0151-19", names), "ORDER")
+        self.assertEqual(normalise("988b87e76cea0151-18", names), "{order}")
+        self.assertEqual(normalise("988b87e76cea0151-19", names), "ORDER")
 
     def test_lines(self) -> None:
         """Lines may be added anywhere, and columns at the end of a line."""
@@ -64,12 +64,43 @@ class ComparingTests(SynchronousTestCase):
             other = LIST.replace(old, new)
             self.assertEqual(self.found({"reply": LIST}, {"reply": other}), ["reply"])
 
-    def test_sentences(self) -> None:
-        """Messages and help may tell of more, and leave nothing out."""
-        old = {"message": "a request has no field x; it has: id, call, args"}
-        new = {"message": "a request has no field x; it has: id, call, trace, args."}
-        self.assertEqual(self.found(old, new), [])
-        self.assertEqual(self.found(new, old), ["message"])
-        old, new = {"out": "[--rows N]\n"}, {"out": "[--all]\n  [--rows\n  N]\n"}
-        self.assertEqual(self.found(old, new, "$ cartnet databases --help"), [])
-        self.assertEqual(self.found(new, old, "$ cartnet databases --help"), ["out"])
+    def test_errors_keep_code_and_details(self) -> None:
+        old = {"code": "conflict", "message": "no", "details": {"leader": "s1r0"}}
+        self.assertEqual(self.found(old, old | {"message": "that is not possible"}), [])
+        self.assertEqual(self.found(old, old | {"message": ""}), ["message"])
+        self.assertEqual(self.found(old, old | {"code": "timeout"}), ["code"])
+        self.assertEqual(self.found(old, old | {"details": {}}), ["details.leader"])
+
+    def test_prose_keeps_prefix_names_and_numbers(self) -> None:
+        old = "cartnet: s1r0 has 3 files in a.ini: tell --data\n"
+        new = "cartnet: use --data, because a.ini lists 3 files for s1r0\n"
+        self.assertEqual(self.found({"err": old}, {"err": new}), [])
+        for fact in ("cartnet: ", "s1r0", "3 ", "a.ini", "--data"):
+            other = new.replace(fact, "")
+            self.assertEqual(self.found({"err": old}, {"err": other}), ["err"], fact)
+        self.assertEqual(self.found({"reply": "error: x"}, {"reply": "x"}), ["reply"])
+
+    def test_help_keeps_options_and_commands(self) -> None:
+        for request, old, new, removed in (
+            (
+                "$ cartnet ctl --help",
+                "  --rows N  a\n",
+                "--all\n--rows N b\n",
+                "--rows",
+            ),
+            ("$ cartnet --help", "    talk  a\n", "    ctl  c\n    talk  b\n", "talk"),
+            ("me@admin> help", "kill NAME  a\n", "list  c\nkill NAME   b\n", "NAME"),
+        ):
+            self.assertEqual(self.found({"out": old}, {"out": new}, request), [])
+            less = {"out": new.replace(removed, "")}
+            self.assertEqual(self.found({"out": old}, less, request), ["out"])
+
+    def test_report_keeps_its_summary_line(self) -> None:
+        request = "$ cartnet import-catalog a.csv"
+        old = {"out": "imported 2 items\ntry --stock\n"}
+        for text, expected in (
+            ("imported 2 items\nuse the option --stock\n", []),
+            ("2 items imported\ntry --stock\n", ["out"]),
+            ("imported 2 items\n", ["out"]),
+        ):
+            self.assertEqual(self.found(old, {"out": text}, request), expected)
