@@ -1,10 +1,9 @@
 """Row locks for commands, always taken in the same order to prevent deadlocks.
 
-The account row is locked first. It protects all of that user's data, including orders;
-an API token's row does the same for its client. Items are locked next, sorted by id.
-The counters come last: a shard's event numbers, the catalogue's revision
-(:mod:`cartnet.postgres.objects`) and the last feed offset
-(:mod:`cartnet.postgres.command_runner`).
+Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. Accounts and
+API tokens are locked first, then items, sorted by id. The counters come last: a shard's
+event numbers, the catalogue's revision (:mod:`cartnet.postgres.objects`) and the last
+feed offset (:mod:`cartnet.postgres.command_runner`).
 """
 
 from __future__ import annotations
@@ -15,69 +14,20 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.layout import LAYOUTS
-from cartnet.shop.accounts.commands import (
-    AssignShard,
-    ChangeAccount,
-    CloseSession,
-    CreateAccount,
-    CreateGuest,
-    CreateResetToken,
-    CreateToken,
-    DeleteAccount,
-    EndSessions,
-    ExtendSession,
-    OpenSession,
-    PutStaff,
-    RemoveToken,
-    RevokeResets,
-    SetOperatorPassword,
-    SetPassword,
-)
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.tables import SessionRow
-from cartnet.shop.carts.commands import (
-    AddToCart,
-    MergeCart,
-    RemoveFromCart,
-    SetQuantity,
-)
 from cartnet.shop.carts.tables import CartLineRow, CartRow
-from cartnet.shop.catalogue.commands import (
-    ChangeItem,
-    ChangeStock,
-    ImportItems,
-    PutItem,
-    RemoveItem,
-    ResetInventory,
-    SetStock,
-    StageItems,
-)
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import (
-    AllocateStock,
     BeginCheckout,
-    FinishCheckout,
-    FinishRestock,
-    Restock,
 )
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.shard import CartCommand, OrderCommand
-from cartnet.shop.notifications.commands import (
-    PruneSubscribers,
-    RecordMailFailure,
-    RemoveMailFailure,
-    RetryMail,
-    UpdateSubscriber,
-)
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders.commands import (
-    AssignOffsets,
-    CancelOrder,
-    ConfirmPayment,
-    ConfirmRefund,
     ExpireOrder,
-    MarkOrder,
 )
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
@@ -87,7 +37,6 @@ from cartnet.shop.orders.tables import (
     OrderRow,
     PaymentRow,
 )
-from cartnet.shop.pricing.commands import RecordCurrency
 from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
@@ -122,41 +71,32 @@ _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
 
 
 def lock(tables: Tables, command: AnyCommand) -> None:
-    """Lock the rows that a command may change, so that conflicting commands wait."""
+    """Lock the rows that a command declares, so that conflicting commands wait."""
+    if isinstance(command, InitGroup | RecordClockSkew):
+        return  # The command runner locks the group's row before it reads it.
+    assert command.locks is not None, "this command only runs within another one"
+    for rows in command.locks:
+        _lock_rows(tables, rows, command)
+
+
+def _lock_rows(tables: Tables, rows: Lock, command: Any) -> None:
     cursor = tables.cursor
-    match command:
-        case (
-            AddToCart()
-            | SetQuantity()
-            | RemoveFromCart()
-            | MergeCart()
-            | BeginCheckout()
-            | ExtendSession()
-            | CloseSession()
-        ):
-            _lock_account(cursor, _BY_SESSION, command.session)
-        case CreateAccount():
+    match rows:
+        case Lock.NAMED_ACCOUNT:
             _lock_account(cursor, "username = ?", command.username)
+        case Lock.GUEST_ACCOUNT:
             if command.guest_session is not None:
                 _lock_account(cursor, _BY_SESSION, command.guest_session)
-        case (
-            OpenSession()
-            | CreateGuest()
-            | SetPassword()
-            | CreateResetToken()
-            | RevokeResets()
-            | ChangeAccount()
-            | EndSessions()
-            | DeleteAccount()
-        ):
-            _lock_account(cursor, "username = ?", command.username)
-        case (
-            MarkOrder()
-            | CancelOrder()
-            | ConfirmPayment()
-            | ConfirmRefund()
-            | ExpireOrder()
-        ):
+        case Lock.SESSION_ACCOUNT:
+            _lock_account(cursor, _BY_SESSION, command.session)
+        case Lock.OPERATOR_ACCOUNT:
+            _lock_account(cursor, "username = ?", OPERATOR)
+        case Lock.API_TOKEN:
+            cursor.execute(
+                "SELECT name FROM tokens WHERE session = ? FOR UPDATE",
+                (command.session,),
+            )
+        case Lock.ORDER:
             # No row protects the idempotency keys of staff. If two commands with the
             # same key race, one fails on the unique index.
             index = parse_log_index(command.order)
@@ -165,41 +105,20 @@ def lock(tables: Tables, command: AnyCommand) -> None:
             cursor.execute(
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
             )
-        case PutItem() | ChangeItem() | RemoveItem() | ChangeStock():
-            _lock_staff(cursor, command.session)
+        case Lock.ITEM:
             lock_items(tables, [command.item])
-        case StageItems():
-            pass  # Each part is a single row, which no other command writes.
-        case ResetInventory() | ImportItems():
-            _lock_staff(cursor, command.session)
+        case Lock.ALL_ITEMS:
             _lock_and_cache_items(tables, "TRUE", [])
-        case SetStock():
-            lock_items(tables, [command.item])
-        case SetOperatorPassword() | CreateToken() | RemoveToken() | PutStaff():
-            _lock_account(cursor, "username = ?", OPERATOR)
-        case UpdateSubscriber() | RecordMailFailure() | RemoveMailFailure():
+        case Lock.SUBSCRIBER:
             cursor.execute(
                 "SELECT name FROM receivers WHERE name = ? FOR UPDATE", (command.name,)
             )
-        case PruneSubscribers() | RetryMail():
+        case Lock.ALL_SUBSCRIBERS:
             cursor.execute("SELECT name FROM receivers ORDER BY name FOR UPDATE")
-        case RecordCurrency():
+        case Lock.CURRENCY:
             cursor.execute("SELECT id FROM recorded_currency FOR UPDATE")
-        case InitGroup() | RecordClockSkew():
-            pass  # The command runner locks the group's row before it reads it.
-        case (
-            FinishCheckout()
-            | FinishRestock()
-            | AllocateStock()
-            | Restock()
-            | AssignOffsets()
-        ):
-            raise AssertionError("these are part of a shard's other commands")
-        case AssignShard():
-            # If two commands insert the same row, one fails, retries and finds it.
-            pass
         case _:
-            assert_never(command)
+            assert_never(rows)
 
 
 def lock_items(tables: Tables, items: Iterable[str]) -> None:
@@ -264,11 +183,13 @@ def _prefetch_order(tables: TransactionObjects, order: str) -> None:
     index = parse_log_index(order)
     if index is None:
         return
-    layout, ask = LAYOUTS[OrderRow], tables.cursor.queue
+    layout, queue = LAYOUTS[OrderRow], tables.cursor.queue
     kinds: tuple[Any, ...] = (OrderRow, HoldRow, PaymentRow)
-    pending_rows = [ask(LAYOUTS[kind].find, (index,)) for kind in kinds]
-    lines = ask(layout.find_lines, (index,))
-    events = ask(f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", (index,))
+    pending_rows = [queue(LAYOUTS[kind].find, (index,)) for kind in kinds]
+    lines = queue(layout.find_lines, (index,))
+    events = queue(
+        f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", (index,)
+    )
     for kind, rows in zip(kinds, pending_rows, strict=True):
         tables.cache_absent(kind, index)
         for row in rows():
@@ -285,9 +206,3 @@ def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> No
     cursor.execute(
         f"SELECT username FROM accounts WHERE {condition} FOR UPDATE", (value,)
     )
-
-
-def _lock_staff(cursor: Cursor, session: str | None) -> None:
-    """Lock the operator's account or the API token that ``session`` identifies."""
-    _lock_account(cursor, _BY_SESSION, session)
-    cursor.execute("SELECT name FROM tokens WHERE session = ? FOR UPDATE", (session,))

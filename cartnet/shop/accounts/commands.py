@@ -1,14 +1,17 @@
-"""TODO."""
+"""Log commands for accounts, sessions, API tokens and staff."""
 
 from __future__ import annotations
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand, StaffCommand
+from cartnet.shop.machines.locks import Lock
 
 
 class AssignShard(Command, frozen=True, tag="assign_shard"):
     """Assign ``username`` to ``shard``, unless it already has a shard."""
+
+    locks = ()  # If two commands insert the same row, one retries and finds it.
 
     username: str
     shard: str
@@ -26,6 +29,8 @@ class CreateAccount(Command, frozen=True, tag="create_account"):
         since version 7.
     """
 
+    locks = (Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT)
+
     username: str
     password_hash: str
     key: str | None
@@ -38,6 +43,7 @@ class CreateGuest(Command, frozen=True, tag="open_guest"):
     """Create a guest account, which has no password, and open its only session."""
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     session: str
@@ -53,6 +59,7 @@ class SetPassword(Command, frozen=True, tag="set_password"):
     """
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     password_hash: str
@@ -65,6 +72,7 @@ class CreateResetToken(Command, frozen=True, tag="allow_reset"):
     """Store a password reset token for an account. ``token`` is its SHA-256."""
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     token: str
@@ -74,6 +82,7 @@ class RevokeResets(Command, frozen=True, tag="revoke_resets"):
     """Invalidate all password reset links of an account."""
 
     since = versions.V7
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
 
@@ -82,6 +91,7 @@ class ChangeAccount(Command, frozen=True, tag="change_account"):
     """Set an account's email address, or remove it if ``email`` is null."""
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
     email: str | None
@@ -91,6 +101,7 @@ class EndSessions(Command, frozen=True, tag="end_sessions"):
     """End all sessions of an account."""
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
 
@@ -99,6 +110,7 @@ class DeleteAccount(Command, frozen=True, tag="delete_account"):
     """Delete an account and anonymise its orders, one batch of orders per command."""
 
     since = versions.V5_ITEM_DETAILS
+    locks = (Lock.NAMED_ACCOUNT,)
 
     username: str
 
@@ -114,6 +126,8 @@ class OpenSession(Command, frozen=True, tag="open_session"):
     :ivar seconds: The idle timeout of the session; since version 6.
     """
 
+    locks = (Lock.NAMED_ACCOUNT,)
+
     username: str
     password_hash: str
     session: str
@@ -125,6 +139,7 @@ class ExtendSession(Command, frozen=True, tag="keep_session"):
     """Restart the idle timeout of a session, so that it expires in ``seconds``."""
 
     since = versions.V6_IDLE_SESSIONS
+    locks = (Lock.SESSION_ACCOUNT,)
 
     session: str
     seconds: int
@@ -133,11 +148,15 @@ class ExtendSession(Command, frozen=True, tag="keep_session"):
 class CloseSession(Command, frozen=True, tag="close_session"):
     """End a session. An unknown session is rejected with ``unauthenticated``."""
 
+    locks = (Lock.SESSION_ACCOUNT,)
+
     session: str
 
 
 class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
     """Create the operator's account. Only ``replace`` changes an existing one."""
+
+    locks = (Lock.OPERATOR_ACCOUNT,)
 
     password_hash: str
     replace: bool = False
@@ -148,6 +167,7 @@ class CreateToken(KeyedCommand, frozen=True, tag="create_token"):
 
     since = versions.V4_FULFILMENT
     call = "create_token"
+    locks = (Lock.OPERATOR_ACCOUNT,)
 
     name: str
     rights: tuple[str, ...]
@@ -160,6 +180,7 @@ class RemoveToken(KeyedCommand, frozen=True, tag="remove_token"):
 
     since = versions.V4_FULFILMENT
     call = "remove_token"
+    locks = (Lock.OPERATOR_ACCOUNT,)
 
     name: str
 
@@ -174,6 +195,7 @@ class PutStaff(StaffCommand, frozen=True, tag="put_staff"):
     since = versions.V5_ITEM_DETAILS
     call = "put_staff"
     key_fields = ("user", "rights")
+    locks = (Lock.OPERATOR_ACCOUNT,)
 
     user: str
     rights: tuple[str, ...]

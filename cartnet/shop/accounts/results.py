@@ -1,4 +1,4 @@
-"""TODO."""
+"""Results and API responses for accounts, sessions, API tokens and staff."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for accounts, sessions, API tokens, staff and the username directory."""
 
 from __future__ import annotations
 

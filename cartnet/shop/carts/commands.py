@@ -1,4 +1,4 @@
-"""TODO."""
+"""Log commands for carts."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import msgspec
 
 from cartnet.base import versions
 from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
 
 
 class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
@@ -17,6 +18,7 @@ class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
 
     call = "add_to_cart"
     key_fields = ("item", "quantity")
+    locks = (Lock.SESSION_ACCOUNT,)
 
     item: str
     quantity: int
@@ -31,6 +33,7 @@ class SetQuantity(KeyedCommand, frozen=True, tag="set_quantity"):
 
     call = "set_quantity"
     key_fields = ("item", "quantity")
+    locks = (Lock.SESSION_ACCOUNT,)
 
     item: str
     quantity: int
@@ -42,6 +45,7 @@ class RemoveFromCart(KeyedCommand, frozen=True, tag="remove_from_cart"):
 
     call = "remove_from_cart"
     key_fields = ("item",)
+    locks = (Lock.SESSION_ACCOUNT,)
 
     item: str
 
@@ -62,6 +66,7 @@ class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     since = versions.V5_ITEM_DETAILS
     call = "merge_cart"
     key_fields = ("items",)
+    locks = (Lock.SESSION_ACCOUNT,)
 
     items: tuple[CartItem, ...]
     unknown_items: tuple[str, ...] = ()

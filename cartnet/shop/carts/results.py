@@ -1,4 +1,4 @@
-"""TODO."""
+"""Results and API responses for carts."""
 
 from __future__ import annotations
 

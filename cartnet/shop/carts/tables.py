@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for carts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Log commands for items, stock and imports."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import msgspec
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import StaffCommand
+from cartnet.shop.machines.locks import Lock
 
 ITEM_DETAIL_FIELDS: Final = (
     "description",
@@ -31,6 +32,7 @@ class PutItem(StaffCommand, frozen=True, tag="put_item"):
     call = "put_item"
     key_fields = ("item", "name", "price", "stock")
     optional_key_fields = ITEM_DETAIL_FIELDS
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
     name: str
@@ -53,6 +55,7 @@ class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
     call = "change_item"
     key_fields = ("item", "name", "price", "stock")
     optional_key_fields = ITEM_DETAIL_FIELDS
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
     name: str | None
@@ -73,6 +76,7 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
 
     call = "remove_item"
     key_fields = ("item",)
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
     by: str | None = None
@@ -101,6 +105,7 @@ class StageItems(StaffCommand, frozen=True, tag="stage_items"):
 
     since = versions.V5_ITEM_DETAILS
     call = "stage_items"
+    locks = ()  # Each part is a single row, which no other command writes.
 
     batch: str
     part: int
@@ -119,6 +124,7 @@ class ImportItems(StaffCommand, frozen=True, tag="import_items"):
     since = versions.V5_ITEM_DETAILS
     call = "import_items"
     key_fields = ("batch", "parts", "replace", "check")
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ALL_ITEMS)
 
     batch: str
     parts: int
@@ -137,6 +143,7 @@ class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
 
     call = "update_inventory"
     key_fields = ("item", "quantity_change")
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
     quantity_change: int
@@ -146,6 +153,8 @@ class ChangeStock(StaffCommand, frozen=True, tag="change_stock"):
 class SetStock(Command, frozen=True, tag="set_stock"):
     """Set an item's stock (the admin command ``stock ITEM QUANTITY``)."""
 
+    locks = (Lock.ITEM,)
+
     item: str
     stock: int
 
@@ -154,5 +163,6 @@ class ResetInventory(StaffCommand, frozen=True, tag="reset_inventory"):
     """Restore the sample items of a new inventory, and remove all others."""
 
     call = "reset_inventory"
+    locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ALL_ITEMS)
 
     by: str | None = None

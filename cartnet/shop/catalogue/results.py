@@ -1,4 +1,4 @@
-"""TODO."""
+"""Results and API responses for items, stock and imports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for items, stock and imports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Log commands for checkouts and restocks, and the inventory's decisions."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
 
 
 class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
@@ -31,6 +32,7 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
 
     call = "checkout"
     key_fields = ("expected_total",)
+    locks = (Lock.SESSION_ACCOUNT,)
 
     expected_total: int | None
     cart_version: int | None = None
@@ -123,6 +125,8 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
         the order is placed without waiting for payment.
     """
 
+    locks = None  # On PostgreSQL, this is a step within another command.
+
     order: str
     decision: Decision
     payment_seconds: int = 0
@@ -132,6 +136,7 @@ class FinishRestock(Command, frozen=True, tag="finish_return"):
     """Record that the inventory has restocked the lines of a cancelled order."""
 
     since = versions.V4_FULFILMENT
+    locks = None  # On PostgreSQL, this is a step within another command.
 
     order: str
 
@@ -157,6 +162,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.
     """
 
+    locks = None  # On PostgreSQL, this is a step within another command.
+
     group_id: str
     index: int
     lines: tuple[RequestedLine, ...]
@@ -172,6 +179,7 @@ class Restock(Command, frozen=True, tag="take_back"):
     """Put an order's lines back into stock. Repeating the command has no effect."""
 
     since = versions.V4_FULFILMENT
+    locks = None  # On PostgreSQL, this is a step within another command.
 
     group_id: str
     index: int

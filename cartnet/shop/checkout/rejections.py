@@ -1,4 +1,4 @@
-"""TODO."""
+"""The rejections that a failed checkout returns to the customer."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Results that tell the coordinator to start a checkout or restock saga."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""The inventory's tables of stock allocations, rejections and restocks."""
 
 from __future__ import annotations
 

@@ -2,7 +2,8 @@
 
 Each feature defines its own commands in its ``commands.py``. The leader validates a
 call's arguments before it builds a command, and puts every time, id, hash and random
-choice into the command, so that applying it is deterministic.
+choice into the command, so that applying it is deterministic. Every command also
+declares its ``locks``; see :mod:`cartnet.shop.machines.locks`.
 
 In all commands, prices and totals are integers in minor units (cents). ``session`` is
 the SHA-256 of a session token, in hex. ``key`` is the caller's idempotency key, or

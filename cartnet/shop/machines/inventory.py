@@ -21,7 +21,6 @@ from cartnet.replication.objects.commands import (
     RecordClockSkew,
     TimestampedCommand,
 )
-from cartnet.replication.objects.group import GroupRow
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import (
@@ -34,12 +33,6 @@ from cartnet.shop.accounts.commands import (
     RemoveToken,
     SetOperatorPassword,
     SetPassword,
-)
-from cartnet.shop.accounts.tables import (
-    AccountRow,
-    ApiTokenRow,
-    SessionRow,
-    StaffMemberRow,
 )
 from cartnet.shop.catalogue import imports
 from cartnet.shop.catalogue import rules as catalogue
@@ -55,19 +48,12 @@ from cartnet.shop.catalogue.commands import (
 )
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.catalogue.rules import changes, find, items
-from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, StagedItemsRow
 from cartnet.shop.checkout import allocation
 from cartnet.shop.checkout.commands import AllocateStock, Restock
-from cartnet.shop.checkout.tables import (
-    AllocationRow,
-    RejectedAllocationRow,
-    RestockRow,
-    ShardProgressRow,
-)
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.registry import InventoryCommand
 from cartnet.shop.machines.results import CommandResult, NoResult
-from cartnet.shop.machines.state import IdempotencyKeyRow
+from cartnet.shop.machines.state import INVENTORY_TABLES
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
     PruneSubscribers,
@@ -76,13 +62,10 @@ from cartnet.shop.notifications.commands import (
     RetryMail,
     UpdateSubscriber,
 )
-from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
-from cartnet.shop.orders.tables import FeedOffsetsRow, InventoryCountersRow
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
-from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -109,26 +92,7 @@ _DECODER = msgspec.json.Decoder(TimestampedCommand[InventoryCommand])
 class InventoryMachine:
     """The state machine of the inventory group."""
 
-    kinds = (
-        GroupRow,
-        CurrencyRow,
-        AccountRow,
-        SessionRow,
-        IdempotencyKeyRow,
-        ItemRow,
-        AllocationRow,
-        RejectedAllocationRow,
-        ShardProgressRow,
-        RestockRow,
-        InventoryCountersRow,
-        FeedOffsetsRow,
-        SubscriberRow,
-        ApiTokenRow,
-        DescriptionRow,
-        StagedItemsRow,
-        StaffMemberRow,
-        UndeliveredMailRow,
-    )
+    kinds = INVENTORY_TABLES
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

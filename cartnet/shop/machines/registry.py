@@ -1,4 +1,4 @@
-"""TODO."""
+"""The commands that each state machine accepts."""
 
 from __future__ import annotations
 

@@ -18,15 +18,8 @@ from cartnet.replication.objects.commands import (
     RecordClockSkew,
     TimestampedCommand,
 )
-from cartnet.replication.objects.group import GroupRow
 from cartnet.shop.accounts import deletion, shard_rules
 from cartnet.shop.accounts import rules as accounts
-from cartnet.shop.accounts.tables import (
-    AccountRow,
-    LookAlikeRow,
-    ResetTokenRow,
-    SessionRow,
-)
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import (
     AddToCart,
@@ -56,7 +49,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.registry import ShardCommand
 from cartnet.shop.machines.results import CommandResult, NoResult
-from cartnet.shop.machines.state import IdempotencyKeyRow
+from cartnet.shop.machines.state import SHARD_TABLES
 from cartnet.shop.orders import contacts, fulfilment
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
@@ -68,15 +61,10 @@ from cartnet.shop.orders.commands import (
 )
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.tables import (
-    HoldRow,
-    OrderEventRow,
     OrderRow,
-    PaymentRow,
-    ShardCountersRow,
 )
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
-from cartnet.shop.pricing.tables import CurrencyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -105,21 +93,7 @@ _DECODER = msgspec.json.Decoder(TimestampedCommand[ShardCommand])
 class ShardMachine:
     """The state machine of a shard group."""
 
-    kinds = (
-        GroupRow,
-        AccountRow,
-        SessionRow,
-        IdempotencyKeyRow,
-        CartRow,
-        OrderRow,
-        ShardCountersRow,
-        OrderEventRow,
-        HoldRow,
-        PaymentRow,
-        LookAlikeRow,
-        ResetTokenRow,
-        CurrencyRow,
-    )
+    kinds = SHARD_TABLES
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

@@ -1,4 +1,4 @@
-"""The tables that several state machines share.
+"""The list of each state machine's tables, and the table of idempotency keys.
 
 Each feature defines its own tables in its ``tables.py``. A struct is a table, and its
 fields are the columns. Columns added by later format versions come last, marked with
@@ -8,19 +8,40 @@ their version and with the default for older rows. Amounts are integers in minor
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
-import cartnet.replication.objects.group
-import cartnet.shop.accounts.tables
-import cartnet.shop.carts.tables
-import cartnet.shop.catalogue.tables
-import cartnet.shop.checkout.tables
-import cartnet.shop.notifications.tables
-import cartnet.shop.orders.tables
-import cartnet.shop.pricing.tables  # noqa: F401
-from cartnet.replication.objects.layout import TABLES, stored
-
-__all__ = ["TABLES"]
+from cartnet.replication.objects.group import GroupRow
+from cartnet.replication.objects.layout import LAYOUTS, stored
+from cartnet.shop.accounts.tables import (
+    AccountRow,
+    ApiTokenRow,
+    LookAlikeRow,
+    ResetTokenRow,
+    SessionRow,
+    ShardAssignmentRow,
+    StaffMemberRow,
+)
+from cartnet.shop.carts.tables import CartRow
+from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, StagedItemsRow
+from cartnet.shop.checkout.tables import (
+    AllocationRow,
+    RejectedAllocationRow,
+    RestockRow,
+    ShardProgressRow,
+)
+from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
+from cartnet.shop.orders.tables import (
+    FeedOffsetsRow,
+    HoldRow,
+    InventoryCountersRow,
+    OrderEventRow,
+    OrderRow,
+    PaymentRow,
+    ShardCountersRow,
+)
+from cartnet.shop.pricing.tables import CurrencyRow
 
 
 # Rows are looked up by user and key. The primary key is the log index, so the oldest
@@ -50,3 +71,51 @@ class IdempotencyKeyRow(msgspec.Struct, frozen=True, gc=False):
     remembered_at: int
     order_index: int | None
     refusal: str | None
+
+
+DIRECTORY_TABLES: Final = (GroupRow, ShardAssignmentRow)
+
+SHARD_TABLES: Final = (
+    GroupRow,
+    AccountRow,
+    SessionRow,
+    IdempotencyKeyRow,
+    CartRow,
+    OrderRow,
+    ShardCountersRow,
+    OrderEventRow,
+    HoldRow,
+    PaymentRow,
+    LookAlikeRow,
+    ResetTokenRow,
+    CurrencyRow,
+)
+
+INVENTORY_TABLES: Final = (
+    GroupRow,
+    CurrencyRow,
+    AccountRow,
+    SessionRow,
+    IdempotencyKeyRow,
+    ItemRow,
+    AllocationRow,
+    RejectedAllocationRow,
+    ShardProgressRow,
+    RestockRow,
+    InventoryCountersRow,
+    FeedOffsetsRow,
+    SubscriberRow,
+    ApiTokenRow,
+    DescriptionRow,
+    StagedItemsRow,
+    StaffMemberRow,
+    UndeliveredMailRow,
+)
+
+TABLES: Final = {
+    table.name: table
+    for row_type in (*DIRECTORY_TABLES, *SHARD_TABLES, *INVENTORY_TABLES)
+    for table in (LAYOUTS[row_type].table, LAYOUTS[row_type].lines)
+    if table is not None
+}
+"""The SQL tables of all state machines, by name, including the tables of lines."""

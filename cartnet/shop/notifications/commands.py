@@ -1,9 +1,10 @@
-"""TODO."""
+"""Log commands for order feed subscribers and undelivered mail."""
 
 from __future__ import annotations
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.locks import Lock
 
 
 class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
@@ -13,6 +14,7 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
     """
 
     since = versions.V4_FULFILMENT
+    locks = (Lock.SUBSCRIBER,)
 
     name: str
     place: int = 0
@@ -25,6 +27,7 @@ class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
     """Delete all subscribers except ``names``, along with their progress."""
 
     since = versions.V4_FULFILMENT
+    locks = (Lock.ALL_SUBSCRIBERS,)
 
     names: tuple[str, ...]
 
@@ -36,6 +39,7 @@ class RecordMailFailure(Command, frozen=True, tag="note_mail"):
     """
 
     since = versions.V7
+    locks = (Lock.SUBSCRIBER,)
 
     name: str
     place: int
@@ -52,6 +56,7 @@ class RemoveMailFailure(Command, frozen=True, tag="forget_mail"):
     """Remove the record of a mail that was delivered after all, or failed long ago."""
 
     since = versions.V7
+    locks = (Lock.SUBSCRIBER,)
 
     name: str
     place: int
@@ -61,5 +66,6 @@ class RetryMail(Command, frozen=True, tag="retry_mail"):
     """Try the undelivered mails of one order again, or those of all orders."""
 
     since = versions.V7
+    locks = (Lock.ALL_SUBSCRIBERS,)
 
     order: str | None = None

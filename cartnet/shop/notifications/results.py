@@ -1,4 +1,4 @@
-"""TODO."""
+"""API responses about order feed subscribers and undelivered mail."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for order feed subscribers and undelivered mail."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Log commands for orders and the order feed."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing_extensions import override
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
 
 
 class CommandWithNotes(KeyedCommand, frozen=True):
@@ -31,6 +32,7 @@ class MarkOrder(CommandWithNotes, frozen=True, tag="mark_order"):
     since = versions.V4_FULFILMENT
     call = "mark_order"
     key_fields = ("order", "delivery", "tracking", "note")
+    locks = (Lock.ORDER,)
 
     order: str
     delivery: str
@@ -48,6 +50,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
 
     since = versions.V4_FULFILMENT
     call = "cancel_order"
+    locks = (Lock.ORDER,)
 
     order: str
     restock: bool = True
@@ -62,6 +65,7 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
 
     since = versions.V4_FULFILMENT
     call = "confirm_payment"
+    locks = (Lock.ORDER,)
 
     order: str
     amount: int
@@ -75,6 +79,7 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
     since = versions.V4_FULFILMENT
     call = "confirm_refund"
     key_fields = ("order", "note")
+    locks = (Lock.ORDER,)
 
     order: str
     note: str | None = None
@@ -86,6 +91,7 @@ class ExpireOrder(Command, frozen=True, tag="expire_order"):
     """Cancel an unpaid order if its payment deadline has passed."""
 
     since = versions.V4_FULFILMENT
+    locks = (Lock.ORDER,)
 
     order: str
 
@@ -97,6 +103,7 @@ class AssignOffsets(Command, frozen=True, tag="place_events"):
     """
 
     since = versions.V4_FULFILMENT
+    locks = None  # On PostgreSQL, the command that records an event does this.
 
     group_id: str
     events: int

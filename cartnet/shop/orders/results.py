@@ -1,4 +1,4 @@
-"""TODO."""
+"""Results and API responses for orders and the order feed."""
 
 from __future__ import annotations
 

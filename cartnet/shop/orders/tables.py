@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for orders and the order feed."""
 
 from __future__ import annotations
 

@@ -1,15 +1,17 @@
-"""TODO."""
+"""Log commands for the shop's currency."""
 
 from __future__ import annotations
 
 from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.locks import Lock
 
 
 class RecordCurrency(Command, frozen=True, tag="record_currency"):
     """Record the currency that the leader is configured with."""
 
     since = versions.V7
+    locks = (Lock.CURRENCY,)
 
     code: str | None
     decimals: int

@@ -1,4 +1,4 @@
-"""TODO."""
+"""Tables for the shop's currency."""
 
 from __future__ import annotations
 

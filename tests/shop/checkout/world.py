@@ -138,7 +138,7 @@ class _Calls:
         self.on_elected = coordinator.on_elected
         self.on_step_down = coordinator.on_step_down
 
-    def applied(self, index: int) -> None:
+    def on_applied(self, index: int) -> None:
         pass
 
 
