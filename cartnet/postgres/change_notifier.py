@@ -87,8 +87,8 @@ class ChangeNotifier:
         if reason != self._last_error:
             self._last_error = reason
             self._logger.warn(
-                "the database passes on no notifications, so processes see each other's"
-                " changes later: {why}",
+                "LISTEN/NOTIFY failed, so this process polls and sees other "
+                "processes' changes later: {why}",
                 why=reason,
             )
 

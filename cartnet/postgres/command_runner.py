@@ -149,7 +149,7 @@ class CommandRunner:
         self, begun: CheckoutBegun, shard: _Participant, inventory: _Participant
     ) -> CommandResult:
         stock, shard_id = inventory.objects, group_id(shard.objects)
-        assert shard_id is not None, "an order has begun"
+        assert shard_id is not None, "a shard that begins a checkout has an id"
         fetch_number = stock.cursor.queue_nextval("order_number")
         lock_items(stock, [line.item for line in begun.lines])
         stock.cache(InventoryCountersRow(numbers=fetch_number() - 1))
@@ -180,7 +180,7 @@ class CommandRunner:
             tables.execute("SELECT id FROM machine FOR UPDATE")
         if group_row is None:
             group_row = Tables(tables).get(GroupRow, 1)
-            assert group_row is not None, "it is there from the start"
+            assert group_row is not None, "the group's row is created with its schema"
             if group_row.group_id is not None:
                 self._group_rows[group.name] = group_row
         if not changes_group_row:
@@ -192,7 +192,7 @@ def _restock(
     begun: RestockBegun, shard: _Participant, inventory: _Participant
 ) -> CommandResult:
     order = shard.objects.get(OrderRow, begun.index)
-    assert order is not None, "it has just been cancelled"
+    assert order is not None, "the order was cancelled in this transaction"
     lock_items(inventory.objects, [line.item for line in order.lines])
     answer = inventory.apply(messages.restock_command(begun))
     if isinstance(answer, CommandRejected):

@@ -123,7 +123,7 @@ class DatabaseConnection:
         """
         batch = _Batch()
         if not self.is_open:
-            return fail(DatabaseLost("it has ended before"))
+            return fail(DatabaseLost("the connection is already closed"))
         self._batches.append(batch)
         try:
             for sql, parameters in statements:
@@ -164,7 +164,7 @@ class DatabaseConnection:
 
     def close(self) -> None:
         """Close the connection. The server rolls back any open transaction."""
-        self._close("it was closed")
+        self._close("the connection was closed by this process")
 
     def _close(self, reason: str) -> None:
         if not self.is_open:
@@ -211,7 +211,7 @@ class DatabaseConnection:
                 if result is not None:
                     self._on_result(self._batches[0], result)
                 elif self._pgconn.status == pq.ConnStatus.BAD:
-                    self._close("the other side has gone")
+                    self._close("the server closed the connection")
             while self.on_notification is not None and (
                 notification := self._pgconn.notifies()
             ):
@@ -250,7 +250,7 @@ def _encode_parameter(value: Any) -> bytes | None:
         return f"{{{','.join(map(_encode_element, value))}}}".encode()
     text = str(value).encode()
     # PostgreSQL would silently truncate the text at a NUL.
-    assert b"\0" not in text, "a text has no NUL"
+    assert b"\0" not in text, "text must not contain NUL"
     return text
 
 
@@ -258,7 +258,7 @@ def _encode_element(value: str | int | None) -> str:
     """Format one element of a PostgreSQL array literal."""
     if not isinstance(value, str):
         return "NULL" if value is None else str(value)
-    assert "\0" not in value, "a text has no NUL"
+    assert "\0" not in value, "text must not contain NUL"
     escaped = value.replace("\\", r"\\").replace('"', r"\"")
     return f'"{escaped}"'
 

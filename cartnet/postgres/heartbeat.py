@@ -26,7 +26,7 @@ INTERVAL_SECONDS: Final = 2.0
 STALLED_SECONDS: Final = 5.0
 """A database that takes longer to commit a heartbeat is not ready."""
 
-_STALLED: Final = "the database does not commit; its synchronous standby may be away"
+_STALLED: Final = "the database is not committing; its synchronous standby may be down"
 
 
 async def commit_heartbeat(
@@ -38,8 +38,9 @@ async def commit_heartbeat(
     )
     if skipped:
         logger.warn(
-            "the database was restored, failed over, crashed or stopped for long, so"
-            " recent orders may be missing: {count} order numbers are skipped",
+            "the database was restored, failed over, crashed or was down for "
+            "a long time, so recent orders may be missing: {count} order "
+            "numbers are skipped",
             count=skipped,
         )
 
@@ -105,7 +106,7 @@ class DatabaseHeartbeat:
             return
         self._pool.not_ready_reason = reason
         if reason is None:
-            self._logger.info("the database answers again")
+            self._logger.info("the database accepts writes again")
         else:
             message = f"{reason}: {detail.strip()}" if detail else reason
             self._logger.warn("{why}", why=message)

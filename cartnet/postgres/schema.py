@@ -72,8 +72,9 @@ def _check_shards(topology: groups.Topology, connection: Connection[Any]) -> Non
     configured = sorted(shard.name for shard in topology.shards)
     if existing and existing != configured:
         raise ShardMismatch(
-            f"its shop has the shards {', '.join(existing)}, and the configuration"
-            f" {', '.join(configured)}: name them in [shard:...] sections"
+            f"the database has the shards {', '.join(existing)}, but the "
+            f"configuration has {', '.join(configured)}: add a [shard:...] "
+            "section for each of the database's shards, and no others"
         )
 
 

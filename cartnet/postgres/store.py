@@ -198,11 +198,13 @@ class DatabaseStore:
                 raise
             except Error as error:
                 # For example, the disk is full or an administrator cancelled the query.
-                self._logger.warn("the database says: {error}", error=error)
+                self._logger.warn("database error: {error}", error=error)
                 if outcome_unknown:
                     raise _outcome_unknown_error() from None
                 raise ApiError(
-                    "unavailable", "the database refuses it; the log here says why"
+                    "unavailable",
+                    "the database rejected the request; see the server's log "
+                    "for the reason",
                 ) from None
             else:
                 self._pool.reachable = True
@@ -264,10 +266,13 @@ class DatabaseStore:
                 last_error = error
             except errors.LockNotAvailable:
                 raise ApiError(
-                    "unavailable", "another transaction is in the way: try again"
+                    "unavailable", "timed out waiting for a database lock: try again"
                 ) from None
-        self._logger.warn("others are always quicker: {error}", error=last_error)
-        raise ApiError("overloaded", "others are always quicker here: try again")
+        self._logger.warn(
+            "a transaction kept conflicting with others and was abandoned: {error}",
+            error=last_error,
+        )
+        raise ApiError("overloaded", "too many conflicting requests: try again")
 
     async def _delete_expired(self, connection: DatabaseConnection) -> None:
         def body(transaction: Transaction) -> None:
@@ -306,7 +311,8 @@ def _is_idempotent(command: Command) -> bool:
 def _outcome_unknown_error() -> ApiError:
     return ApiError(
         "timeout",
-        "the database has not said whether it was done; the same key finds out",
+        "the database did not confirm the write, so it may or may not have "
+        "happened: retry with the same idempotency key",
     )
 
 

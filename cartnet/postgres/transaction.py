@@ -59,7 +59,7 @@ _LOCAL_TIMEOUTS: Final = set_timeouts(local=True)
 def _suspend() -> None:
     """Suspend the transaction's greenlet, and switch back to the reactor."""
     parent = getcurrent().parent
-    assert parent is not None, "a transaction's function runs in one"
+    assert parent is not None, "rows can only be fetched inside Transaction.run"
     parent.switch()
 
 

@@ -57,8 +57,8 @@ def with_tls(
         credentials = Credentials(configuration.tls, name)
     except (OSError, TypeError, ValueError) as error:
         raise StartError(
-            f"{configuration.source}: [cluster] tls_certificate, tls_key and"
-            f" tls_authority are of no use to {name}: {error}"
+            f"{configuration.source}: cannot load [cluster] tls_certificate, "
+            f"tls_key and tls_authority for {name}: {error}"
         ) from None
     network = SecureNetwork(
         environment.network,

@@ -199,14 +199,12 @@ class DatabaseGroups:
                 # The database may still be starting, or another process may be creating
                 # the tables.
                 if isinstance(error, ShardMismatch):  # Other errors may name hosts.
-                    self._pool.not_ready_reason = f"the database does not fit: {error}"
+                    self._pool.not_ready_reason = f"configuration mismatch: {error}"
                 if str(error) != last_error:
                     last_error = str(error)
-                    self._logger.warn(
-                        "the database is waited for: {why}", why=last_error
-                    )
+                    self._logger.warn("waiting for the database: {why}", why=last_error)
                     print_error(
-                        f"cartnet: the database is waited for: {last_error.strip()}"
+                        f"cartnet: waiting for the database: {last_error.strip()}"
                     )
                 await deferLater(self._clock, 10 * DATABASE_RETRY_SECONDS)
         self._pool.not_ready_reason = None

@@ -132,8 +132,9 @@ class Process(Service):
         configuration = self._plan.configuration
         if unknown := unknown_calls(configuration.shop):
             raise StartError(
-                f"{configuration.source}: [shop] has a limit for {', '.join(unknown)}:"
-                " expected all, or a call of the shop such as checkout"
+                f"{configuration.source}: [shop] has a limit for "
+                f"{', '.join(unknown)}: expected 'all' or the name of a call, "
+                "such as checkout"
             )
         # A restored inventory already has an operator, so no password file is written.
         first = configuration.topology.inventory.preference[:1]
@@ -324,11 +325,13 @@ class Process(Service):
         try:
             configuration = reload_configuration(self._plan.configuration)
         except ConfigurationError as error:
-            self._logger.error("{error}; nothing has changed", error=error)
+            self._logger.error(
+                "{error}; keeping the current configuration", error=error
+            )
             return
         self._logger.info(
-            "{source} was read again: the admin password, chaos and the metrics token"
-            " are as it says now; all else counts from the next start",
+            "{source} was reloaded: the admin password, chaos and the metrics "
+            "token now apply; all other settings need a restart",
             source=source,
         )
         self._plan = replace(self._plan, configuration=configuration)
@@ -398,7 +401,7 @@ class Process(Service):
         print_line(f"stopped{where}")
 
     def _on_console_stop_failed(self, failure: Failure) -> None:
-        self._logger.failure("the console did not stop in order", failure)
+        self._logger.failure("the console did not shut down cleanly", failure)
 
 
 def _handle_first_stop_signal_only() -> None:

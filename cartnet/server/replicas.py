@@ -219,6 +219,6 @@ class ReplicaFactory:
 def log_file_error(error: OSError) -> StartError:
     """Return the start-up error for a log file that cannot be opened."""
     return StartError(
-        f"cannot write logs into {error.filename}: {error.strerror}; change `logs` in"
-        " the configuration, or its permissions"
+        f"cannot write logs into {error.filename}: {error.strerror}; fix its "
+        "permissions, or change `logs` in the configuration"
     )

@@ -223,8 +223,8 @@ def _make_database_groups(
         from cartnet.server.postgres_groups import DatabaseGroups
     except ImportError as error:
         raise StartError(
-            f"[cluster] engine needs what is not installed ({error}): run"
-            " pip install '.[postgresql]' in the checkout of cartnet"
+            f"[cluster] engine needs the PostgreSQL driver ({error}): run pip "
+            "install '.[postgresql]' in cartnet's source directory"
         ) from None
 
     name = plan.replicas[0] if plan.replicas else "console"

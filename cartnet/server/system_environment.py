@@ -225,9 +225,10 @@ class DescriptorMonitor:
         if not self._warned:
             self._warned = True
             self._logger.warn(
-                "{used} of {most} descriptors are in use, and the rest is kept for the"
-                " cluster itself: from now on new clients take the places of the oldest"
-                " ones; `ulimit -n`, or LimitNOFILE= of systemd, allows more",
+                "{used} of {most} descriptors are in use, and the rest are "
+                "reserved for the cluster: new clients now replace the oldest "
+                "ones. Raise the limit with `ulimit -n` or systemd's "
+                "LimitNOFILE=",
                 used=limit - reserved,
                 most=limit,
             )
@@ -267,7 +268,9 @@ def use_monotonic_clock(reactor: Any) -> None:
     Twisted uses the wall clock, so setting that back by a minute would delay all timers
     by a minute.
     """
-    assert not reactor.getDelayedCalls(), "timers by the other clock"
+    assert not reactor.getDelayedCalls(), (
+        "the clock must be switched before any timer is set"
+    )
     reactor.seconds = time.monotonic
 
 
@@ -282,7 +285,7 @@ def skip_log_context(reactor: Any) -> None:
         try:
             handle(*args)
         except Exception:
-            logger.failure("an event of a socket broke")
+            logger.failure("unhandled error in a socket event")
 
     module = vars(sys.modules[type(reactor).__module__])
     if module.get("log") is log:

@@ -83,7 +83,7 @@ def test_shopping_leaves_no_session_state(tmp_path: Path, pooled: str) -> None:
         finally:
             crowd.close()
         cluster.check_running()
-        assert "the database says" not in cluster.logs()
+        assert "database error: " not in cluster.logs()
         assert "Traceback" not in cluster.logs()
         with psycopg.connect(pooled, autocommit=True, prepare_threshold=None) as other:
             for _ in range(2 * POOL_SIZE):

@@ -104,7 +104,7 @@ def test_other_shards_are_refused(connection: Any) -> None:
     s2 = group_of_addresses("s2", "shard", ("127.0.0.1:4",))
     for groups in ((lb, *TOPOLOGY.shards, s2, it), (lb, s2, it)):
         with pytest.raises(
-            schema.ShardMismatch, match="its shop has the shards s1, and"
+            schema.ShardMismatch, match="the database has the shards s1, but"
         ):
             schema.create(Topology("shop", groups), connection)
     assert connection.execute(COLUMNS.replace("'s1'", "'s2'")).fetchall()

@@ -148,7 +148,10 @@ class Gateway:
         )
 
     def transfer(self, target: str) -> NoReturn:
-        raise ApiError("conflict", "nobody leads here: the database has the shop")
+        raise ApiError(
+            "conflict",
+            "there is no leadership to transfer: the shop runs on PostgreSQL",
+        )
 
     # --- called by the listener ------------------------------------------------------
 
@@ -157,14 +160,14 @@ class Gateway:
 
     def rejection_reason(self, identity: Identity) -> str | None:
         if identity.purpose == "peer":
-            return "this balancer has no peers: the database has the shop"
+            return "this balancer has no peers: the shop runs on PostgreSQL"
         return None
 
     def on_inbound_peer(self, identity: Identity) -> NoReturn:
-        raise AssertionError("a peer is unwelcome")
+        raise AssertionError("a gateway accepts no peer connections")
 
     def on_peer_message(self, sender: str, message: PeerMessage) -> NoReturn:
-        raise AssertionError("a peer is unwelcome")
+        raise AssertionError("a gateway accepts no peer connections")
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:

@@ -103,7 +103,10 @@ class LocalClient:
         timeout: float | None = None,
     ) -> msgspec.Raw:
         """Fail with ``unavailable``, since a group in PostgreSQL has no replicas."""
-        raise ApiError("unavailable", f"{self.group.name} has no members")
+        raise ApiError(
+            "unavailable",
+            f"{self.group.name} has no replicas: the shop runs on PostgreSQL",
+        )
 
     def watch(
         self,

@@ -2,13 +2,16 @@
 
 Read in this order::
 
+    tables.py          the tables of accounts, sessions, staff and API tokens
+    commands.py        the log entries that change them
+    results.py         the results of those commands, and the API's responses
     rules.py           accounts and sessions in the state machine
     shard_rules.py     applies a shard's account commands, including resets
-    deletion.py        deletes accounts, and guests who have left
+    deletion.py        erases deleted accounts, and guests who have left
     adoption.py        moves a guest's orders to a new account
     directory.py       the state machine that assigns usernames to shards
     staff_rules.py     staff rights and API tokens in the state machine
-    usernames.py       valid, equal and confusable usernames
+    usernames.py       validates usernames and detects confusable ones
     session_tokens.py  creates and recognises session tokens
     passwords.py       hashes passwords off the reactor
     logins.py          handles login, logout and whoami

@@ -88,8 +88,8 @@ def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandR
     if open_orders:
         return CommandRejected(
             "conflict",
-            "There are orders that are under way: the account can be deleted once they"
-            " are sent or cancelled, and what is owed is paid back.",
+            "This account has open orders. It can be deleted once they have "
+            "been shipped or cancelled and any refunds have been paid.",
             {"orders": [order.order_id for order in open_orders]},
         )
     batch = username, ORDERS_ANONYMISED_AT_ONCE_MAX

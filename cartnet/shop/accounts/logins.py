@@ -204,4 +204,6 @@ def _login_attempt(context: RequestContext, password_hash: str | None) -> LoginA
 
 
 def _overloaded_error() -> ApiError:
-    return ApiError("overloaded", "too many passwords to check: try later")
+    return ApiError(
+        "overloaded", "too many password checks are waiting: try again later"
+    )

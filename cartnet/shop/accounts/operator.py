@@ -176,7 +176,7 @@ class OperatorAccount:
         except ApiError as refused:
             # The next applied entry triggers another check.
             self._logger.info(
-                "cannot see to the operator's password: {message}",
+                "could not initialise the operator password: {message}",
                 message=refused.message,
             )
 
@@ -206,7 +206,7 @@ class OperatorAccount:
             )
         except OSError as error:
             raise ApiError(
-                "unavailable", f"the operator's password cannot be kept: {error}"
+                "unavailable", f"could not store the operator password: {error}"
             ) from error
         return result
 
@@ -216,7 +216,9 @@ class OperatorAccount:
     def _on_check_failed(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
-        self._logger.failure("the operator's account broke", failure)
+        self._logger.failure(
+            "unexpected error while checking the operator password", failure
+        )
         self._on_fatal_error(failure)
 
     def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:

@@ -131,7 +131,9 @@ class Passwords:
         keeps its slot until it finishes.
         """
         if len(self._slots.waiting) >= HASHES_WAITING_MAX:
-            raise ApiError("overloaded", "too many passwords to check: try later")
+            raise ApiError(
+                "overloaded", "too many password checks are waiting: try again later"
+            )
         slot = self._slots.acquire()
         result: Deferred[Any] = Deferred(lambda _: slot.cancel())
 

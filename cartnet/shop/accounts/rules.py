@@ -49,7 +49,7 @@ WRONG_CREDENTIALS: Final = CommandRejected(
     "unauthenticated", "The username or the password is wrong."
 )
 PASSWORD_CHANGED: Final = CommandRejected(
-    "conflict", "The password has been changed meanwhile: log in with that one."
+    "conflict", "The password has just been changed. Log in with the new one."
 )
 UNKNOWN_ACCOUNT: Final = CommandRejected("not_found", "There is no such account.")
 

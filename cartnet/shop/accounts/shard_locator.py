@@ -71,7 +71,7 @@ class ShardLocator:
         shard = await self._find_locally(username) or await self._call_directory(
             "assign", args, deadline
         )
-        assert shard is not None, "the directory assigns or refuses"
+        assert shard is not None, "a successful assignment always names a shard"
         return shard
 
     async def _find_locally(self, username: str) -> str | None:

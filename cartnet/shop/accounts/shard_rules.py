@@ -56,7 +56,8 @@ AccountCommand = (
 )
 
 INVALID_RESET_LINK: Final = CommandRejected(
-    "not_found", "This link was used before, or is too old: ask for another."
+    "not_found",
+    "This link has expired or has already been used. Please request a new one.",
 )
 
 

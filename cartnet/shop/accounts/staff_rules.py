@@ -25,17 +25,20 @@ Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]
 
 RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
 
-FORBIDDEN: Final = CommandRejected("forbidden", "You do not have the right for that.")
+FORBIDDEN: Final = CommandRejected(
+    "forbidden", "You do not have permission to do that."
+)
 NAME_TAKEN: Final = CommandRejected(
-    "conflict", "There is a token of this name: remove it first, or choose another."
+    "conflict",
+    "A token with this name already exists. Remove it first, or choose another name.",
 )
 TOO_MANY_TOKENS: Final = CommandRejected(
-    "too_large", f"There are at most {TOKENS_MAX} tokens."
+    "too_large", f"There can be at most {TOKENS_MAX} API tokens. Remove one first."
 )
 TOO_MANY_STAFF: Final = CommandRejected(
-    "too_large", f"At most {STAFF_MAX} shoppers have rights: take some away first."
+    "too_large", f"There can be at most {STAFF_MAX} staff members. Remove one first."
 )
-UNKNOWN_TOKEN: Final = CommandRejected("not_found", "There is no token of this name.")
+UNKNOWN_TOKEN: Final = CommandRejected("not_found", "There is no token with this name.")
 
 _DAY_SECONDS: Final = 24 * 3600
 

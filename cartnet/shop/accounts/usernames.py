@@ -122,7 +122,7 @@ def canonical_username(text: str) -> str:
             is_plain(folded) or all(map(_is_of_one_script, folded.split("@")))
         ):
             return folded
-    raise ValueError("not the form of a username")
+    raise ValueError("not a valid username")
 
 
 def is_plain(username: str) -> bool:

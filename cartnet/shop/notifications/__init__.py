@@ -5,6 +5,9 @@ there. A subscriber that is down delays only its own events.
 
 Read in this order::
 
+    tables.py          the tables of subscribers and undelivered mails
+    commands.py        the log entries that change them
+    results.py         the API's responses about them
     rules.py           undelivered mails in the state machine
     errors.py          the ways in which a delivery can fail
     subscribers.py     creates the configured subscribers

@@ -136,7 +136,7 @@ class SubscriberDelivery:
                 # The shop itself is unavailable, which does not count against the
                 # subscriber.
                 self._logger.info(
-                    "{receiver} waits: {why}",
+                    "{receiver}: delivery is delayed: {why}",
                     receiver=self._subscriber.name,
                     why=refused.message,
                 )
@@ -204,7 +204,10 @@ class SubscriberDelivery:
             if isinstance(error, Undelivered):
                 raise
             # A faulty subscriber must not stop the shop.
-            self._logger.failure("{receiver} broke", receiver=self._subscriber.name)
+            self._logger.failure(
+                "{receiver}: unexpected error while sending an event",
+                receiver=self._subscriber.name,
+            )
             raise Undelivered(describe_error(error)) from None
 
     async def _record_failure(
@@ -223,7 +226,9 @@ class SubscriberDelivery:
         self._logger.warn(
             "{receiver} {what}: {why}",
             receiver=progress.name,
-            what="is given up until it is resumed" if stopped else "does not take it",
+            what="is suspended until staff resume it"
+            if stopped
+            else "did not accept an event",
             why=why,
         )
         recorded = await self._record(
@@ -256,7 +261,9 @@ class SubscriberDelivery:
     def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
-        self._logger.failure("the delivery to a receiver broke", failure)
+        self._logger.failure(
+            "unexpected error while delivering the order feed", failure
+        )
         self._on_fatal_error(failure)
 
 

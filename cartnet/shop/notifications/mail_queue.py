@@ -182,7 +182,9 @@ class MailQueue:
         except CancelledError:
             raise
         except Exception as error:
-            self._logger.failure("{name}: a mail cannot be made", name=subscriber.name)
+            self._logger.failure(
+                "{name}: could not compose a mail", name=subscriber.name
+            )
             why = f"the mail cannot be made ({type(error).__name__})"
             return MailRejected(why, permanent=True)
         return None

@@ -55,11 +55,10 @@ def customer_mail(shop: ShopConfig, order: Order) -> MailMessage | None:
     name = f"order {_order_reference(order)}"
     match latest_change(order):
         case ("unpaid", "unpaid") if shop.payment_text is not None:
-            subject = f"Please pay your {name}"
+            subject = f"Please pay for your {name}"
             until = _date(shop, order.pay_by or 0)
             opening = [
-                "Thank you for your order. Everything in it is kept for you until"
-                f" {until}.",
+                f"Thank you for your order. Your items are reserved until {until}.",
                 f"Please pay {_money(shop, order, order.total or 0)} with the reference"
                 f' "{name}":'
                 f" {isolate_bidi(shop.payment_text)}",
@@ -67,27 +66,31 @@ def customer_mail(shop: ShopConfig, order: Order) -> MailMessage | None:
         case ("placed" | "paid", "placed"):
             subject, opening = f"Your {name}", ["Thank you for your order."]
         case ("paid", "cancelled"):
-            subject = f"Your payment for {name} came too late"
+            subject = f"Your payment for {name} arrived too late"
             opening = [
-                "The order was cancelled by then.",
+                "Unfortunately, your order had already been cancelled when we "
+                "received your payment.",
                 *_refund_promise(shop, order),
             ]
         case ("refunded", _):
-            subject = f"You get your money for {name} back"
-            opening = ["The shop has paid it back."]
+            subject = f"Your refund for {name}"
+            opening = ["We have refunded your payment."]
         case ("shipped", _):
-            subject, opening = f"Your {name} is on its way", ["It has been sent."]
+            subject, opening = (
+                f"Your {name} is on its way",
+                ["We have shipped your order."],
+            )
             if order.tracking:
-                opening = [f"This number follows it: {isolate_bidi(order.tracking)}"]
+                opening = [f"Your tracking number is {isolate_bidi(order.tracking)}"]
             if order.changes and (note := order.changes[-1].note):
                 opening.append(isolate_bidi(note))
         case ("cancelled", _):
             subject, opening = (
-                f"Your {name} is cancelled",
+                f"Your {name} has been cancelled",
                 [*_cancellation_reason(order), *_refund_promise(shop, order)],
             )
             if order.delivery == "returned":
-                subject = f"Your {name} has come back"
+                subject = f"We have received the return of your {name}"
         case _:
             return None
     signature = (
@@ -101,15 +104,15 @@ def _cancellation_reason(order: Order) -> Iterator[str]:
     """Yield the reason for an order's cancellation, if it is known."""
     [*_, change] = order.changes or ()
     if change.by is None:
-        yield "It was not paid in time."
+        yield "We did not receive your payment in time."
     elif change.note:
-        yield f"The reason: {isolate_bidi(change.note)}"
+        yield f"Reason: {isolate_bidi(change.note)}"
 
 
 def _refund_promise(shop: ShopConfig, order: Order) -> Iterator[str]:
     """Yield the promise of a refund, if the order was paid."""
     if order.payment is not None:
-        yield f"The shop pays you {_money(shop, order, order.payment.amount)} back."
+        yield f"We will refund {_money(shop, order, order.payment.amount)} to you."
 
 
 def owner_mail(shop: ShopConfig, owner: str, order: Order) -> MailMessage | None:
@@ -138,13 +141,15 @@ def suspension_mail(
 ) -> MailMessage:
     """Return the owner's mail about a subscriber that has been suspended."""
     text = (
-        f"{subscriber} does not accept events: {isolate_bidi(reason)}\n\n"
-        "It is tried no more. Nothing is lost: once it works again, resume it on the"
-        " page of the programs, and it gets everything since."
+        f"{subscriber} is not accepting events: "
+        f"{isolate_bidi(reason)}\n\nDeliveries to it have been suspended, but "
+        "nothing is lost. Once it works again, resume it under API tokens on "
+        "the operator's page, and it will receive everything that it has "
+        "missed."
     )
     if shop.url is not None:
         text += f"\n\n{shop.url.rstrip('/')}/operator#/programs"
-    return MailMessage(owner, f"{shop.name}: {subscriber} is given up", text, at)
+    return MailMessage(owner, f"{shop.name}: {subscriber} has been suspended", text, at)
 
 
 def password_reset_mail(
@@ -152,23 +157,26 @@ def password_reset_mail(
 ) -> MailMessage:
     """Return the mail with a password reset link."""
     text = (
-        "Somebody, you perhaps, has asked for a new password for "
-        f"{isolate_bidi(username)}."
-        f" This link sets one, within an hour and once:\n\n{link}\n\n"
-        "If it was not you, do nothing: your password stays as it is.\n\n"
-        f"{shop.name}"
+        "We received a request to reset the password for "
+        f"{isolate_bidi(username)}. Use this link to choose a new one. It "
+        f"works once, and expires in an hour:\n\n{link}\n\nIf you did not "
+        "request this, you can ignore this message. Your password will not "
+        f"change.\n\n{shop.name}"
     )
-    return MailMessage(to, f"{shop.name}: a new password", text, at)
+    return MailMessage(to, f"{shop.name}: Reset your password", text, at)
 
 
 def _order_summary(shop: ShopConfig, order: Order, page: str = "") -> Iterator[str]:
-    yield f"Order {_order_reference(order)} of {_date(shop, order.placed_at or 0)}"
+    yield (
+        f"Order {_order_reference(order)}, placed on "
+        f"{_date(shop, order.placed_at or 0)}"
+    )
     rows = [_summary_row(shop, order, line) for line in order.lines]
     if order.shipping is not None:
         rows.append(("Shipping", _money(shop, order, order.shipping)))
     rows.append(("Total", _money(shop, order, order.total or 0)))
     if order.tax is not None:
-        rows.append(("Tax in it", _money(shop, order, order.tax)))
+        rows.append(("Tax included", _money(shop, order, order.tax)))
     width = max(len(amount) for _, amount in rows)
     yield "\n".join(f"{amount:>{width}}  {label}" for label, amount in rows)
     if shop.url is not None:

@@ -56,7 +56,9 @@ class ResetMailer:
     def __call__(self, address: str, username: str, link: str) -> None:
         """Queue a reset mail, or drop it if too many are waiting."""
         if self._waiting_count >= RESET_MAILS_WAITING_MAX:
-            self._logger.warn("a link to a new password is not sent: too many wait")
+            self._logger.warn(
+                "dropped a password reset mail: too many are waiting to be sent"
+            )
             return
         self._waiting_count += 1
         at = int(self._environment.wall())
@@ -64,7 +66,9 @@ class ResetMailer:
         message_id = f"password.{self._environment.token_bytes(16).hex()}"
         sending = Deferred.fromCoroutine(self._send(message, message_id))
         sending.addErrback(
-            lambda failure: self._logger.failure("a mail broke", failure)
+            lambda failure: self._logger.failure(
+                "unexpected error while sending a password reset mail", failure
+            )
         )
         sending.addBoth(self._on_done)
 
@@ -88,4 +92,4 @@ class ResetMailer:
                     break
             await pause(clock, delay)
             delay = min(2 * delay, DELIVERY_RETRY_SECONDS_MAX)
-        self._logger.warn("a link to a new password is not sent: {why}", why=why)
+        self._logger.warn("could not send a password reset mail: {why}", why=why)

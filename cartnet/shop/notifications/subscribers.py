@@ -79,7 +79,7 @@ def make_suspension_alert(
             )
         except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
-                "the owner is not told that {receiver} is given up: {why}",
+                "could not mail the owner that {receiver} is suspended: {why}",
                 receiver=receiver,
                 why=describe_error(error),
             )
@@ -109,7 +109,7 @@ class NotificationJob:
 
     def on_elected(self) -> None:
         """Start a delivery for each subscriber."""
-        assert not self._deliveries, "a leader is deposed before it leads again"
+        assert not self._deliveries, "a leader steps down before it is elected again"
         for subscriber in self._subscribers:
             feed = (
                 self._mail_feed

@@ -50,12 +50,12 @@ class MessageTests(SynchronousTestCase):
         self.assertEqual(
             self.text(ORDER),
             "Thank you for your order.\n\n"
-            "Order 12 of 2023-11-14 23:13 (Europe/Zurich)\n\n"
+            "Order 12, placed on 2023-11-14 23:13 (Europe/Zurich)\n\n"
             " 3.00  2 x Apple\n"
             "10.00  1 x <b>=1+1\n"
             " 5.90  Shipping\n"
             "18.90  Total\n"
-            " 1.42  Tax in it\n\n"
+            " 1.42  Tax included\n\n"
             "https://shop.example/#/orders/s1-3\n\n"
             "Ännies Laden",
         )
@@ -111,11 +111,13 @@ class MessageTests(SynchronousTestCase):
         expired = msgspec.structs.replace(late, changes=(change,), payment=None)
 
         for order in (late, returned):
-            self.assertIn("The shop pays you 18.90 back.", self.text(order) or "")
-        self.assertTrue((self.text(expired) or "").startswith("It was not paid in"))
+            self.assertIn("We will refund 18.90 to you.", self.text(order) or "")
+        self.assertTrue(
+            (self.text(expired) or "").startswith("We did not receive your")
+        )
         message = customer_mail(SHOP, returned)
         assert message is not None
-        self.assertIn("has come back", message.subject)
+        self.assertIn("received the return", message.subject)
 
     def test_no_mail_without_an_address(self) -> None:
         self.assertIsNone(self.text(msgspec.structs.replace(ORDER, contact=None)))

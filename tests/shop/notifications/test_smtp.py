@@ -188,8 +188,8 @@ class MessageTests(SmtpTestCase):
 
         [received] = self.server.received
         self.assertEqual(received.recipient, "me@shop")
-        self.assertIn("webhook:books is given up", received.message["Subject"])
-        self.assertIn("does not accept events: gone", received.message.get_content())
+        self.assertIn("webhook:books has been suspended", received.message["Subject"])
+        self.assertIn("is not accepting events: gone", received.message.get_content())
 
 
 class ReplyTests(SmtpTestCase):

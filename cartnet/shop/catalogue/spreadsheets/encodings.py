@@ -95,8 +95,8 @@ def _decode(data: bytes, encoding: str) -> tuple[str, str]:
         text = data.decode(encoding)
     except UnicodeDecodeError as error:
         raise UnreadableFile(
-            f"its text is not the {name} that it seems to be, from byte"
-            f" {error.start + 1} on: save it again as UTF-8"
+            f"the file looks like {name}, but byte {error.start + 1} is not "
+            "valid in that encoding: save it again as UTF-8"
         ) from None
     return text.removeprefix("\ufeff").replace("\0", ""), name
 
@@ -126,5 +126,5 @@ def _guess_encoding(data: bytes) -> str:
             continue
     best = from_bytes(sample, cp_isolation=_OTHER_ENCODINGS).best()
     if best is None:
-        raise UnreadableFile("it is neither text nor a workbook")
+        raise UnreadableFile("the file is neither text nor a workbook")
     return best.encoding

@@ -54,9 +54,12 @@ def read_sheets(data: bytes) -> Iterator[Sheet]:
         raise it too.
     """
     if len(data) > IMPORT_FILE_BYTES_MAX:
-        raise UnreadableFile(f"expected at most {IMPORT_FILE_BYTES_MAX // 1024**2} MiB")
+        raise UnreadableFile(
+            "the file is too large: expected at most "
+            f"{IMPORT_FILE_BYTES_MAX // 1024**2} MiB"
+        )
     if not data.strip(b"\0 \r\n\t"):
-        raise UnreadableFile("it is empty")
+        raise UnreadableFile("the file is empty")
     if is_workbook(data):
         for name, rows in read_workbook(data):
             yield Sheet(f"workbook, sheet {name}", None, _check_limits(rows))
@@ -64,7 +67,7 @@ def read_sheets(data: bytes) -> Iterator[Sheet]:
     text, encoding = decode_text(data)
     if text.lstrip()[:1] == "<":
         raise UnreadableFile(
-            "it is a web page, not a table: save it as CSV or a workbook"
+            "the file is a web page, not a table: save it as CSV or as a workbook"
         )
     first, _, rest = text.partition("\n")
     skipped = 0
@@ -109,9 +112,9 @@ def _read_csv(text: str, separator: str) -> Iterator[list[str]]:
 def _explain_csv_error(error: csv.Error) -> str:
     message = str(error)
     if "unexpected end" in message or "field larger" in message:
-        return "a quotation mark opens a cell that does not end"
+        return "a quotation mark opens a cell but is never closed"
     if "expected after" in message:
-        return 'a quotation mark within a quoted cell has to be doubled: "5"" pipe"'
+        return 'a quotation mark inside a quoted cell must be doubled, as in "5"" pipe"'
     return message
 
 

@@ -76,8 +76,8 @@ def parse_column_map(text: str) -> dict[Field, str]:
     found = list(_FIELD.finditer(text))
     if not found or found[0].start() != 0:
         raise UnreadableFile(
-            f"columns: expected such as name=Titel,price=VK, not {quoted(text)};"
-            f" there are: {', '.join(FIELDS)}"
+            "columns: expected a list such as name=Titel,price=VK, not "
+            f"{quoted(text)}; the fields are: {', '.join(FIELDS)}"
         )
     ends = [*(each.start() for each in found[1:]), len(text)]
     column_map: dict[Field, str] = {}
@@ -113,7 +113,8 @@ def find_header(
         if title and not any(_is_same_title(title, each) for each in used):
             available = ", ".join([*best.titles.values(), *best.left_out])
             raise UnreadableFile(
-                f"there is no column {quoted(title)}; there are: {available}"
+                f"there is no column {quoted(title)}; the file's columns are: "
+                f"{available}"
             )
     return best, chain((each for each in top if each[0] > best.row), rows)
 

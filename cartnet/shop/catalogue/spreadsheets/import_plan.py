@@ -123,7 +123,7 @@ def plan_import(
         if old is None:
             if not item.name or item.price is None:
                 missing = "price" if item.name else "name"
-                new = f"{item.item} is new, and needs a {missing}"
+                new = f"{item.item} is a new item, so it needs a {missing}"
                 parsed.add_error(row, "item", new)
                 continue
             if item.stock is None:
@@ -174,7 +174,7 @@ def _outcome(old: DescribedItem | None, new: StagedItem, decimals: int) -> Outco
         return given if given is not None or old is None else getattr(old, name)
 
     price = final_value("price")
-    assert isinstance(price, int), "a new one has a price"
+    assert isinstance(price, int), "a new item always has a price"
     return Outcome(
         new.item,
         str(final_value("name")),
@@ -187,13 +187,14 @@ def _outcome(old: DescribedItem | None, new: StagedItem, decimals: int) -> Outco
 
 def _external_pictures_notice(hosts: list[str]) -> Notice:
     return Notice(
-        f"pictures will be loaded from {', '.join(hosts)}, and go when that does:"
-        " upload them to keep them"
+        f"Pictures will be loaded from {', '.join(hosts)}, and will disappear "
+        "if they are removed there. Upload them to keep them."
     )
 
 
 def _no_stock_notice(items: list[str]) -> Notice:
     return Notice(
-        f"new, and with a stock of 0, since the file names none: {abbreviate(items)}",
+        "The file gives no stock for these new items, so they start with 0: "
+        f"{abbreviate(items)}",
         {"stock": "N"},
     )

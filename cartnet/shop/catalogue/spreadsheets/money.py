@@ -68,12 +68,12 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
         if is_whole and len(digits) <= _DIGITS_MAX:
             return ParsedNumber(exact, is_money=True, is_unambiguous=True)
         raise ValueError(
-            f"{quoted(cell)} was shortened by a spreadsheet: give its column the format"
-            " Number, and save it again"
+            f"{quoted(cell)} was shortened by a spreadsheet: format the column "
+            "as Number, and save the file again"
         )
     match = _FIGURE.search(bare)
     if match is None or not _is_currency(bare[: match.start()], bare[match.end() :]):
-        raise ValueError(f"{quoted(cell)} is no number")
+        raise ValueError(f"{quoted(cell)} is not a number")
     figure = match[0]
     if len(figure) > _DIGITS_MAX:
         raise ValueError(f"{quoted(cell)} is too large")
@@ -112,7 +112,9 @@ def _parse_figure(
         whole, fraction, last = figure, "", ""
     thousands = next((each for each in whole if each in ".,"), "")
     if whole and not _GROUPS.fullmatch(whole):
-        raise ValueError(f"{quoted(cell)} has its separators where no number has them")
+        raise ValueError(
+            f"{quoted(cell)} has a misplaced thousands or decimal separator"
+        )
     digits = whole.replace(thousands, "") if thousands else whole
     return Decimal(f"{digits or 0}.{fraction or 0}"), last, thousands
 
@@ -191,14 +193,15 @@ def parse_prices(
             # displayed.
             if places < 2 or number.value * 100 % 1 == 0:
                 errors[row] = (
-                    f"{quoted(cells[row])} is no {_describe_price(places, are_cents)}"
+                    f"{quoted(cells[row])} is not a "
+                    f"{_describe_price(places, are_cents)}"
                 )
                 continue
             rounded = rounded or row
         if number.thousands in points:
             mixed = mixed or row
         if amount < 0:
-            errors[row] = f"{quoted(cells[row])} is below zero"
+            errors[row] = f"{quoted(cells[row])} is negative"
             continue
         if amount > PRICE_MAX:
             maximum = format_amount(PRICE_MAX, decimals)
@@ -210,5 +213,5 @@ def parse_prices(
 
 def _describe_price(decimals: int, are_cents: bool) -> str:
     if are_cents:
-        return "whole number of the smallest unit"
-    return f"price with {decimals} decimals, as this shop has them"
+        return "whole number of the currency's smallest unit"
+    return f"valid price: this shop uses {decimals} decimal places"

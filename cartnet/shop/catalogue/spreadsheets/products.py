@@ -81,15 +81,16 @@ class ProductParser:
             product = _parse_row(self._header, number, row)
             if len(row) > len(columns) and any(row[len(columns) :]):
                 product.error = (
-                    f"it has {len(row)} cells, and there are {len(columns)} columns: a"
-                    " separator within a cell needs quotation marks around the cell"
+                    f"the row has {len(row)} cells, but the header has "
+                    f"{len(columns)}: put quotation marks around any cell that "
+                    "contains the separator"
                 )
             elif _filled_cells(product) == 1:
-                product.skip_reason = "nothing stands there but one cell"
+                product.skip_reason = "only one cell is filled in"
             elif _is_total(product):
                 product.skip_reason = "it is a total"
             elif tuple(row) == tuple(columns):
-                product.skip_reason = "the names of the columns stand there again"
+                product.skip_reason = "it repeats the header"
             elif not self._header.is_own_export:
                 self._complete(product)
             yield product
@@ -116,7 +117,9 @@ class ProductParser:
         elif key:
             parents[key] = texts
         if kind_of(product) in platform.parent_kinds:
-            product.skip_reason = "it only heads its variants"
+            product.skip_reason = (
+                "it is a parent row, so only its variants are imported"
+            )
         if platform.parent_link == "reference":
             options = self._link_woocommerce_variation(product) or options
             family = texts.get("parent", "")

@@ -124,9 +124,9 @@ def read_file(
     number, cells = first or (1, [])
     shown = printable(",".join(map(str, cells))[:QUOTED_CHARACTERS_MAX])
     raise UnreadableFile(
-        f"line {number}: expected the columns id,name,price,stock, or some of these, or"
-        f" names that other shops give them, not {shown or 'nothing'};"
-        " columns say which is which: name=Titel,price=VK"
+        f"line {number}: expected a header row such as id,name,price,stock, "
+        f"not {shown or 'an empty row'}; if the columns have other titles, map "
+        "them with the columns option, as in name=Titel,price=VK"
     )
 
 
@@ -149,16 +149,18 @@ def _read_items(
             items[product.row] = product
         if len(items) > CATALOGUE_ITEMS_MAX:
             raise UnreadableFile(
-                f"an inventory holds at most {CATALOGUE_ITEMS_MAX} items"
+                f"the catalogue can hold at most {CATALOGUE_ITEMS_MAX} items"
             )
     if not items and not parsed.errors.count:
-        raise UnreadableFile("no items below the names of the columns")
+        raise UnreadableFile("there are no items below the header row")
     first_number = (
         None if parsed.header.is_own_export else strip_float_suffixes(items.values())
     )
     if first_number is not None:
-        text = f'"{first_number.id}.0" was taken for {first_number.id}'
-        parsed.notices.append(Notice(f"{text}, and others likewise."))
+        text = f'The id "{first_number.id}.0" was read as {first_number.id}'
+        parsed.notices.append(
+            Notice(f"{text}, and other ids were shortened in the same way.")
+        )
     prices = _read_prices(parsed, items, options, decimals)
     _check_currency(parsed, items.values(), options, currency)
     visibility = Visibility(parsed.header, all_rows, list(items.values()))
@@ -169,7 +171,9 @@ def _read_items(
     for row, product in items.items():
         first = rows.setdefault(product.id, row)
         if first != row:
-            parsed.add_error(row, "item", f"{product.id} is in row {first}, too")
+            parsed.add_error(
+                row, "item", f"{product.id} is already used in row {first}"
+            )
             continue
         try:
             fields = values.parse(product)
@@ -180,7 +184,7 @@ def _read_items(
             price=prices.get(row), hidden=visibility.hidden.get(row), **fields
         )
     for change, row in values.adjustments.items():
-        parsed.notices.append(Notice(f"{change}, such as in row {row}."))
+        parsed.notices.append(Notice(f"{change}, for example in row {row}."))
     parsed.notices += visibility.notices
 
 
@@ -253,16 +257,19 @@ def _read_prices(
     if _NET.search(normalise_title(title)):
         parsed.notices.append(
             Notice(
-                f"{title}: prices without tax, it seems; in this shop they include it."
+                f"{title}: these look like prices without tax, but this shop's "
+                "prices include tax."
             )
         )
     if prices.rounded is not None:
-        text = f"Prices were rounded, such as {quoted(cells[prices.rounded])}"
+        text = f"Some prices were rounded, for example {quoted(cells[prices.rounded])}"
         parsed.notices.append(Notice(f"{text} in row {prices.rounded}."))
     if prices.mixed is not None:
-        text = f"{quoted(cells[prices.mixed])} in row {prices.mixed} was taken for"
+        text = f"{quoted(cells[prices.mixed])} in row {prices.mixed} was read as"
         amount = format_amount(prices.amounts[prices.mixed], decimals)
-        parsed.notices.append(Notice(f"{text} {amount}: see whether that is right."))
+        parsed.notices.append(
+            Notice(f"{text} {amount}. Please check that this is right.")
+        )
     return prices.amounts
 
 
@@ -281,7 +288,7 @@ def _price_unit_notice(
     text = f"{items[first].id} will cost {cost(first)}"
     other = cost(first, shift)
     if dearest != first:
-        text += f", and {items[dearest].id}, the dearest, {cost(dearest)}"
+        text += f", and {items[dearest].id}, the most expensive item, {cost(dearest)}"
         other += f" and {cost(dearest, shift)}"
     other_unit = "whole" if prices.are_cents else "cents"
-    return Notice(f"{text}. Should it be {other}?", {"prices": other_unit})
+    return Notice(f"{text}. Did you mean {other}?", {"prices": other_unit})

@@ -111,7 +111,7 @@ def format_report(report: Report) -> Iterator[str]:
     counts = {
         "new": report.added,
         "changed": report.changed,
-        "as before": report.unchanged,
+        "unchanged": report.unchanged,
         "removed": report.removed,
     }
     if any(counts.values()):

@@ -90,8 +90,9 @@ class FieldParser:
         if _SCIENTIFIC.fullmatch(product.id):
             raise InvalidCell(
                 "item",
-                f"{quoted(product.id)} is what a spreadsheet has made of a longer"
-                " number: give the column the format Text, and the number once more",
+                f"{quoted(product.id)} is a long number that a spreadsheet has "
+                "shortened: format the column as Text, and enter the number "
+                "again",
             )
         return values
 
@@ -103,9 +104,9 @@ class FieldParser:
         except ValueError as error:
             raise InvalidCell("stock", str(error)) from None
         if stock != stock.to_integral_value():
-            raise InvalidCell("stock", f"{quoted(product.stock)} is no whole number")
+            raise InvalidCell("stock", f"{quoted(product.stock)} is not a whole number")
         if stock < 0:
-            self._note_adjustment("A stock below zero was taken for 0", product)
+            self._note_adjustment("Negative stock was imported as 0", product)
         return max(0, int(stock))
 
     def _description(self, product: ProductRow) -> str:
@@ -118,7 +119,8 @@ class FieldParser:
         text = strip_html(text)
         if len(text) > DESCRIPTION_CHARACTERS_MAX:
             self._note_adjustment(
-                f"Descriptions were cut after {DESCRIPTION_CHARACTERS_MAX} characters",
+                f"Descriptions were shortened to {DESCRIPTION_CHARACTERS_MAX} "
+                "characters",
                 product,
             )
             text = f"{text[: DESCRIPTION_CHARACTERS_MAX - 1].rstrip()}\u2026"
@@ -145,7 +147,7 @@ class FieldParser:
         url = "" if match is None else quote(match[0], safe="%/:=&?~#+!$,;'@()*[]")
         if not 0 < len(url) <= PICTURE_CHARACTERS_MAX:
             self._note_adjustment(
-                "Pictures were left out that have no address beginning with https://",
+                "Pictures without a valid https:// address were left out",
                 product,
             )
             return ""

@@ -62,12 +62,13 @@ def read_workbook(data: bytes) -> Iterator[tuple[str, Iterator[tuple[int, list[A
                     yield name, _rows(sheet)
     except python_calamine.PasswordError:
         raise UnreadableFile(
-            "it is protected by a password: save it without one"
+            "the workbook is password-protected: save it without a password"
         ) from None
     except python_calamine.CalamineError as error:
         raise UnreadableFile(
-            f"it is no workbook of Excel or LibreOffice that can be read ({error});"
-            " it may be damaged or span too many cells: save its table as CSV"
+            "the file is not a readable Excel or LibreOffice workbook "
+            f"({error}); it may be damaged or span too many cells: save the "
+            "table as CSV"
         ) from None
 
 
@@ -105,13 +106,14 @@ def _check_size(data: bytes) -> None:
                 IMPORT_UNZIPPED_BYTES_MAX
             ):
                 raise UnreadableFile(
-                    f"it unfolds to more than {IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB"
+                    "the workbook is larger than "
+                    f"{IMPORT_UNZIPPED_BYTES_MAX // _MIB} MiB when uncompressed"
                 )
             for name in parts.namelist():
                 if name.startswith("xl/worksheets/") and name.endswith(".xml"):
                     _check_span(parts.read(name))
     except _DAMAGED:
-        raise UnreadableFile("it is a damaged workbook: save it again") from None
+        raise UnreadableFile("the workbook is damaged: save it again") from None
 
 
 def _check_span(sheet: bytes) -> None:
@@ -126,8 +128,8 @@ def _check_span(sheet: bytes) -> None:
 def _check_cells(rows: int, columns: int) -> None:
     if rows * columns > IMPORT_WORKBOOK_CELLS_MAX:
         raise UnreadableFile(
-            f"a sheet reaches over {rows} rows and {columns} columns: delete what"
-            " stands far from its table, or save the table as CSV"
+            f"a sheet spans {rows} rows and {columns} columns: delete any "
+            "stray cells far from the table, or save the table as CSV"
         )
 
 

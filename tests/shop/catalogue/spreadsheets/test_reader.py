@@ -136,7 +136,7 @@ class ReadFileTests(SynchronousTestCase):
         )
         self.assertEqual(found.header.left_out, ("stock", "id"))
         for wrong, message in (
-            ("name=Wares", '"Wares"; there are'),
+            ("name=Wares", '"Wares"; the file.s columns are'),
             ("x=y", "name="),
         ):
             with self.assertRaisesRegex(UnreadableFile, message):
@@ -159,8 +159,8 @@ class ReadFileTests(SynchronousTestCase):
         self.assertEqual(notice.options, {"prices": "whole"})
         self.assertEqual(
             notice.text,
-            "i0 will cost 1.80, and i2, the dearest, 9.00."
-            " Should it be 180.00 and 900.00?",
+            "i0 will cost 1.80, and i2, the most expensive item, 9.00."
+            " Did you mean 180.00 and 900.00?",
         )
         self.assertEqual(prices("180", prices="whole"), [18_000])
         self.assertEqual(self.found.notices, [])
@@ -192,27 +192,27 @@ class ReadFileTests(SynchronousTestCase):
         errors = [(each.row, each.column, each.reason) for each in found.errors.first]
         for row in (5, 9):
             (wrong,) = (each for each in errors if each[0] == row)
-            self.assertIn("separator within a cell needs quotation marks", wrong[2])
+            self.assertIn("put quotation marks around any cell", wrong[2])
             errors.remove(wrong)
         self.assertEqual(
             errors,
             [
-                (2, "price", '"cheap" is no number'),
+                (2, "price", '"cheap" is not a number'),
                 (
                     3,
                     "Name",
                     "it must be 1 to 100 characters without control characters, not"
                     f' "{"ü" * 60}..."',
                 ),
-                (4, "stock", '"1.5" is no whole number'),
-                (7, "id", "E is in row 6, too"),
+                (4, "stock", '"1.5" is not a whole number'),
+                (7, "id", "E is already used in row 6"),
                 (
                     8,
                     "Name",
                     "it must be 1 to 100 characters without control characters, not"
                     ' "\\u001b[31mred"',
                 ),
-                (10, "price", '"-1" is below zero'),
+                (10, "price", '"-1" is negative'),
                 (11, "price", '"900000.01" is more than 900000.00'),
             ],
         )
@@ -235,13 +235,16 @@ class ReadFileTests(SynchronousTestCase):
         for data, message in (
             ("", "empty"),
             ("\0" * 512, "empty"),
-            ("mug,Mug\n", "expected the columns id,name,price,stock.* not mug,Mug;"),
+            (
+                "mug,Mug\n",
+                "expected a header row such as id,name,price,stock, not mug,Mug;",
+            ),
             ("id,name,price\n", "no items below"),
             ('id,name,price\nA,"B,1\nC,D,2\n', "row 2: a quotation mark"),
             ('id,name,price\nA,"B" C,1\n', "row 2: a quotation mark"),
             ("<html><table>", "web page"),
-            (b"PK\x03\x04 no zip", "damaged workbook"),
-            (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + b"\0" * 600, "no workbook"),
+            (b"PK\x03\x04 no zip", "workbook is damaged"),
+            (b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1" + b"\0" * 600, "not a readable Excel"),
             (b"x" * (IMPORT_FILE_BYTES_MAX + 1), "at most 16 MiB"),
         ):
             self.assertRegex(self.refusal(data), message)
@@ -253,7 +256,7 @@ class ReadFileTests(SynchronousTestCase):
 
         self.assertEqual(len(items(excel(rows, more=far.format("/>")))), 1)
         refused = self.refusal(excel(rows, more=far.format("><v>1</v></c>")))
-        self.assertIn("reaches over 1000000 rows and 16384 columns", refused)
+        self.assertIn("spans 1000000 rows and 16384 columns", refused)
 
     def test_item_limit(self) -> None:
         """A catalogue of the maximum size is read, and a larger one is rejected."""
