@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.storage import journal
 from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
 
+REBUILDS = "discards its database and rebuilds"
 GROUP_OF_TWO = SMALL_CONFIGURATION.replace(" 10.0.2.3:7105", "")
 
 
@@ -86,8 +87,8 @@ class DisputeTests(DisputeCase):
         (line, *_) = [each for each in self.cluster.logs.lines if "stopped:" in each]
         for name in self.names:
             self.assertRegex(line, f"{name} has [0-9a-f]{{16}}")
-        self.assertIn("docs/operations.md", line)
-        self.assertEqual(self.logged_by("begins anew"), [])
+        self.assertIn("docs/repair.md", line)
+        self.assertEqual(self.logged_by(REBUILDS), [])
 
     def test_new_leader(self) -> None:
         """A new leader finds the same dispute, and it is not logged again."""
@@ -110,10 +111,8 @@ class DisputeTests(DisputeCase):
         self.assert_serves_nobody("it0", "it1")
 
         self.cluster.start("it2")
-        self.cluster.run_until(
-            lambda: bool(self.logged_by("begins anew")), seconds_max=5
-        )
-        self.assertEqual(self.logged_by("begins anew"), ["it0"])
+        self.cluster.run_until(lambda: bool(self.logged_by(REBUILDS)), seconds_max=5)
+        self.assertEqual(self.logged_by(REBUILDS), ["it0"])
         self.cluster.run_until(
             lambda: self.logged_by("the new file of it0 is admitted") == [*self.names],
             seconds_max=10,
@@ -126,12 +125,10 @@ class DisputeTests(DisputeCase):
         """If two agree, the group keeps serving and rebuilds the third."""
         self.alter("it0")
         self.cluster.start(*self.names)
-        self.cluster.run_until(
-            lambda: bool(self.logged_by("begins anew")), seconds_max=5
-        )
+        self.cluster.run_until(lambda: bool(self.logged_by(REBUILDS)), seconds_max=5)
         self.cluster.run_until_serving()
 
-        self.assertEqual(self.logged_by("begins anew"), ["it0"])
+        self.assertEqual(self.logged_by(REBUILDS), ["it0"])
         self.assertEqual(self.logged_by("the group has stopped"), [])
 
     def test_copied_tables_decide_nothing(self) -> None:
@@ -148,7 +145,7 @@ class DisputeTests(DisputeCase):
 
         self.assert_serves_nobody("it0", "it1")
         self.assertEqual(self.logged_by("installed a snapshot"), [])
-        self.assertEqual(self.logged_by("begins anew"), [])
+        self.assertEqual(self.logged_by(REBUILDS), [])
 
     def compact(self, name: str) -> None:
         """Remove the applied entries from a replica's log."""
@@ -173,4 +170,4 @@ class GroupOfTwoTests(DisputeCase):
         self.cluster.start(*self.names)
         self.run_until_stopped(*self.names)
         self.assert_serves_nobody(*self.names)
-        self.assertEqual(self.logged_by("begins anew"), [])
+        self.assertEqual(self.logged_by(REBUILDS), [])

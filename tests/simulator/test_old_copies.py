@@ -9,6 +9,7 @@ from cartnet.verification.simulator.faults.links import RAFT_MESSAGE_PREFIX
 from tests.simulator.assertions import assert_reached
 from tests.simulator.shopper import Shopper
 
+REBUILDS = "discards its database and rebuilds"
 NAMES = ("s1r0", "s1r1", "s1r2")
 
 
@@ -40,7 +41,7 @@ class OldCopyTests(SynchronousTestCase):
             lambda: bool(self.log_lines("s1r2", "the new file of s1r2 is admitted")),
             seconds_max=10,
         )
-        (line,) = self.log_lines("s1r2", "begins anew")
+        (line,) = self.log_lines("s1r2", REBUILDS)
         self.assertIn("old copy", line)
 
     def test_all_have_restarted(self) -> None:
@@ -65,7 +66,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.run_for(10)
 
         self.assertIsNone(self.cluster.leader("s1"))
-        self.assertEqual(len(self.log_lines("s1r2", "begins anew")), 1)
+        self.assertEqual(len(self.log_lines("s1r2", REBUILDS)), 1)
         self.cluster.start("s1r0")
         self.assert_rebuilt()
         self.cluster.run_until_complete(shopper.log_in())
@@ -90,7 +91,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.start("s1r0")
         self.cluster.run_for(10)
 
-        (line,) = self.log_lines("s1r2", "begins anew")
+        (line,) = self.log_lines("s1r2", REBUILDS)
         self.assertIn("another file has taken its place", line)
         self.assertEqual(self.log_lines("s1r1", "has stopped"), [])
         self.assertIsNotNone(self.cluster.leader("s1"))
@@ -140,7 +141,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.run_for(2)
 
         for name in NAMES:
-            self.assertEqual(self.log_lines(name, "begins anew"), [])
+            self.assertEqual(self.log_lines(name, REBUILDS), [])
 
     def test_restarts(self) -> None:
         """Repeated restarts and power cuts are not mistaken for an old copy."""
@@ -150,7 +151,7 @@ class OldCopyTests(SynchronousTestCase):
             self.cluster.run_for(number / 10)
 
         self.cluster.run_for(2)
-        self.assertEqual(self.log_lines("s1r2", "begins anew"), [])
+        self.assertEqual(self.log_lines("s1r2", REBUILDS), [])
         role = self.cluster.replicas["s1r2"].status().role
         self.assertEqual(role, "follower")
 

@@ -15,6 +15,7 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from tests.simulator.assertions import assert_reached
 
+REBUILDS = "discards its database and rebuilds"
 NAMES = ("it0", "it1", "it2")
 
 CHECKED_SECONDS = FIRST_SCRUB_DELAY_SECONDS + 2 * FIRST_SCRUB_STAGGER_SECONDS + 1
@@ -51,7 +52,7 @@ class UncheckedTests(SynchronousTestCase):
     def assert_rebuilt(self, name: str, seconds: float) -> None:
         cluster = self.cluster
         cluster.run_until(
-            lambda: self.logged_by("begins anew") == [name], seconds_max=seconds
+            lambda: self.logged_by(REBUILDS) == [name], seconds_max=seconds
         )
         cluster.run_for(5)
         self.assertTrue(cluster.is_fully_joined("it"))

@@ -41,8 +41,8 @@ def log_membership_changes(book: MembershipView, source: str, logger: Logger) ->
             if group.replicas_setting != logged_lines[group.name]:
                 logged_lines[group.name] = group.replicas_setting
                 logger.info(
-                    "the members of {group} are {names} now; in {source} that is"
-                    " [{section}] replicas = {line}",
+                    "the members of {group} are now {names}; the matching "
+                    "line in {source} is [{section}] replicas = {line}",
                     group=group.name,
                     names=" ".join(group.names),
                     source=source,

@@ -126,7 +126,7 @@ class GroupClient:
             ``overloaded`` if too many calls are in flight.
         """
         if self._in_flight_count >= CALLS_PER_GROUP_MAX:
-            too_many = f"too many calls to {self.group.name} are under way"
+            too_many = f"too many calls to {self.group.name} are in flight"
             return fail(ApiError("overloaded", too_many))
         now = self._clock.seconds()
         if deadline is None:
@@ -266,7 +266,7 @@ class GroupClient:
         try:
             reply = await link.send(request_id, line, now, deadline, resend=False)
         except (LinkLostError, UnansweredError):
-            raise ApiError("timeout", f"{name} has not answered") from None
+            raise ApiError("timeout", f"{name} did not reply") from None
         if reply.error is not None:
             raise reply.error
         assert reply.ok is not None

@@ -84,16 +84,16 @@ class CallOutcome:
     def error(self) -> ApiError:
         """Return the error to report when no further attempt will be made."""
         if self.unknown:
-            advice = "; asking again with the same key finds out" if self._keyed else ""
+            advice = "; retry with the same key" if self._keyed else ""
             return ApiError(
                 "timeout",
-                f"{self._group} did not answer in time: it may or may not have been "
-                f"done{advice}",
+                f"{self._group} did not reply in time: the request may or may "
+                f"not have taken effect{advice}",
             )
         if self._last_error is not None:
             return self._last_error
         return ApiError(
             "unavailable",
-            f"{self._group} has no leader that answers: nothing was done, "
-            "try again later",
+            f"{self._group} has no reachable leader: the request had no "
+            "effect, try again later",
         )

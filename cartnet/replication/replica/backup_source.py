@@ -67,7 +67,9 @@ class BackupSource:
         """
         if copy != self._copy_id:
             if self._copy_id:
-                raise ApiError("unavailable", "another copy is being read here")
+                raise ApiError(
+                    "unavailable", "another backup is reading from this replica"
+                )
             self._copy_id = copy
             # Flush first: recent changes are only in memory and in the log.
             copied: Deferred[Snapshot] = self._storage.flush().addCallback(
@@ -96,7 +98,9 @@ class BackupSource:
         """
         snapshot = self._snapshot
         if copy != self._copy_id or snapshot is None or part >= snapshot.parts:
-            raise ApiError("not_found", "there is no such copy here: begin anew")
+            raise ApiError(
+                "not_found", "this replica has no such copy; start a new one"
+            )
         # Keep the copy briefly after the last part, in case that read is retried.
         is_last = part == snapshot.parts - 1
         self._reset_expiry(COPY_DONE_SECONDS if is_last else COPY_IDLE_SECONDS_MAX)

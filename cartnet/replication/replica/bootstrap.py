@@ -193,8 +193,9 @@ class Bootstrap:
             ("files", "are", "them") if len(lost) > 1 else ("file", "is", "it")
         )
         return (
-            f"the {files} of {' and '.join(sorted(lost))} {are} not what the group"
-            f" knows, and without {them} there is no majority that could admit {them}"
+            f"the database {files} of {' and '.join(sorted(lost))} {are} new "
+            f"or outdated, and without {them} there is no majority that could "
+            f"admit {them}"
         )
 
     def unadmitted_file(self, member: str) -> str | None:
@@ -234,16 +235,19 @@ class Bootstrap:
         """A description of what bootstrap is still waiting for."""
         if self._join_epoch is not None:
             return (
-                "its members have changed (a `-` among its replicas, the mark"
-                f" {self._name}.joined or a member says so), so this replica waits for"
-                " one that has the group's data"
+                "its membership has changed (according to a `-` in "
+                f"`replicas`, the file {self._name}.joined or another member), "
+                "so this replica waits for a member that has the group's data"
             )
         silent = [name for name in self._others if name not in self._bootstrap_replies]
         if silent:
             return f"no answer from {' and '.join(silent)}"
         replies = self._bootstrap_replies.items()
         disagreeing = [name for name, reply in replies if self._disagrees(reply)]
-        return f"not all the same files were met by {' and '.join(disagreeing)}"
+        return (
+            f"waiting for {' and '.join(disagreeing)} to see the same database "
+            "files as this replica"
+        )
 
     def decide_founders(self) -> dict[str, str] | None:
         """Decide on the admitted file ids if possible, and return them the first time.

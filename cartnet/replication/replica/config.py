@@ -70,9 +70,10 @@ class ReplicaConfig:
                 names = map(group.name_at, range(roster.places))
                 line = " ".join(roster.members.get(name, VACANT) for name in names)
                 raise StartError(
-                    f"{logged} is {self.name}'s address, and {earlier.name}'s in the"
-                    f" configuration: a removed replica's place keeps a {VACANT}, as in"
-                    f" [{group.section}] replicas = {line}"
+                    f"{logged} is the address of {self.name}, but the "
+                    f"configuration gives it to {earlier.name}: keep a "
+                    f"{VACANT} in the position of each removed replica, as in "
+                    f"[{group.section}] replicas = {line}"
                 )
 
     def initial_membership(self, founders: Collection[str]) -> ClusterConfiguration:

@@ -326,15 +326,17 @@ class Driver:
         """Raise :class:`OutdatedDatabase` if peers show that the file is wrong."""
         if self.raft.has_lost_entries:
             raise OutdatedDatabase(
-                "the database lacks what this replica has acknowledged: it is an old"
-                " copy, or its disk lies about what is synced"
+                "the database lacks entries that this replica has "
+                "acknowledged: it is an old copy, or its disk does not honour "
+                "syncs"
             )
         if (first := self.raft.contradicted_at) is not None:
             raise OutdatedDatabase(
-                f"the entries {first} to {self.raft.commit_index} of its log were"
-                " committed, and the other replicas have lost them: their files are"
-                " older copies. They go on without these; to go on from here instead"
-                " see `Backups` in docs/operations.md"
+                f"the entries {first} to {self.raft.commit_index} of its log "
+                "were committed, but the other replicas run on older copies "
+                "that lack them. The group continues without these entries; "
+                "to continue from this file instead, see `Copying replica "
+                "files` in docs/backups.md"
             )
         if self.raft.has_diverged:
             raise OutdatedDatabase("the tables differ from those of the other replicas")
@@ -532,6 +534,6 @@ class Driver:
 def _dispute_error() -> ApiError:
     return ApiError(
         "unavailable",
-        "the replicas of this group have different tables, and no majority says whose"
-        " are right: an operator must repair it",
+        "the replicas of this group have different tables, and no majority "
+        "agrees: an operator must repair the group",
     )

@@ -42,8 +42,8 @@ def require_chaos(allowed: bool, fault: str) -> None:
     if fault in CHAOS_COMMANDS and not allowed:
         raise ApiError(
             "forbidden",
-            f"{fault} is switched off; to switch it on put `chaos = yes` into [admin]"
-            " of the configuration, and start again",
+            f"{fault} is switched off; to allow it, set `chaos = yes` in "
+            "[admin] of the configuration and restart",
         )
 
 
@@ -90,15 +90,15 @@ class FaultGate:
         match fault:
             case "pause":
                 if self.frozen:
-                    raise ApiError("conflict", f"{name} is paused already")
+                    raise ApiError("conflict", f"{name} is already paused")
                 self._pause()
             case "resume":
                 if not self.frozen:
                     raise ApiError("conflict", f"{name} is not paused")
-                self._resume("goes on")
+                self._resume("is resumed")
             case "isolate":
                 if self.isolated:
-                    raise ApiError("conflict", f"{name} is isolated already")
+                    raise ApiError("conflict", f"{name} is already isolated")
                 self._isolate()
             case "heal":
                 if not self.isolated:
@@ -176,7 +176,9 @@ class FaultGate:
             try:
                 action(*args)
             except Exception:
-                self._logger.failure("what waited for this replica has failed")
+                self._logger.failure(
+                    "an event that was delayed by the pause has failed"
+                )
         self.paused = False
         self.is_closed = self.isolated
 
@@ -198,7 +200,7 @@ class FaultGate:
 
         def expired() -> None:
             del self._expiry_timers[fault]
-            end(f"has been so for {FAULT_SECONDS_MAX:g} s: that ends by itself")
+            end(f"the injected fault has expired after {FAULT_SECONDS_MAX:g} s")
 
         self._expiry_timers[fault] = self._clock.callLater(FAULT_SECONDS_MAX, expired)
 

@@ -138,7 +138,7 @@ class GatedClock:
         return _GatedTimer(self, delay, callable)
 
     def getDelayedCalls(self) -> Sequence[IDelayedCall]:
-        raise NotImplementedError("nobody here asks for other people's timers")
+        raise NotImplementedError("a gated clock does not list its timers")
 
     def _rearm(self) -> None:
         overdue, self.overdue = self.overdue, []
@@ -241,7 +241,7 @@ class _GatedFactory(WrappingFactory):
     @override
     def buildProtocol(self, addr: Any) -> _GatedConnection:
         protocol = self.wrappedFactory.buildProtocol(addr)
-        assert protocol is not None, "who dials wants the connection"
+        assert protocol is not None, "a client factory must build a protocol"
         return _GatedConnection(self, protocol)
 
 

@@ -194,7 +194,7 @@ class InboundConnection(protocol.Protocol):
             )
             if self._bytes_while_paused > bytes_max:
                 self._listener.log_rejection(
-                    self.address, "it does not read its answers"
+                    self.address, "it does not read its replies"
                 )
                 self.abort()
         if self._queued_lines:
@@ -308,7 +308,7 @@ class InboundConnection(protocol.Protocol):
         if self._line_handler is None and not (
             self._splitter.partial_bytes or is_text(data)
         ):
-            self.reject("this port takes lines of JSON, not TLS or the like")
+            self.reject("this port expects lines of JSON, not TLS or other binary data")
             return
         if self.trusted or (self._dispatcher and self._dispatcher.session):
             self._splitter.bytes_max = LINE_BYTES_MAX
@@ -433,16 +433,16 @@ class InboundConnection(protocol.Protocol):
     def _process_line(self, line: bytes) -> None:
         if line is _TOO_LONG:
             bytes_max = self._splitter.bytes_max
-            before = "" if bytes_max == LINE_BYTES_MAX else ", before a login,"
-            self.reject(f"a line may have{before} at most {bytes_max} bytes")
+            before = "" if bytes_max == LINE_BYTES_MAX else " before a login"
+            self.reject(f"a line may have at most {bytes_max} bytes{before}")
         elif is_http(line):
             # A web page must not be able to make a browser post requests here.
-            self.reject("this port takes lines of JSON, not HTTP")
+            self.reject("this port expects lines of JSON, not HTTP")
         elif self._gate.isolated and not self._bypasses_gate(line):
             self._dropped_line = True
             self._dropped_hello |= self._line_handler is None and is_hello(line)
         elif self._line_handler is None and self._lacks_tls:
-            self.reject("this port takes TLS alone from other machines")
+            self.reject("this port requires TLS from other machines")
         elif self._line_handler is None:
             self._handle_first_line(line)
         else:
@@ -523,7 +523,7 @@ class InboundConnection(protocol.Protocol):
         if names is None:
             return None
         if not names:
-            return "it shows no certificate, or one without a DNS subjectAltName"
+            return "it presented no certificate, or one without a DNS subjectAltName"
         as_replica = identity.purpose == "peer" or is_replica_name(identity.replica)
         if as_replica and identity.replica not in names:
             return f"its certificate is for {', '.join(sorted(names))}"

@@ -45,7 +45,7 @@ class LeadershipControl:
         """Return the ``not_leader`` error that redirects a client to the leader."""
         leader = self._driver.raft.leader
         address = self._address_of(leader) if leader is not None else None
-        leader_hint = f"{leader} at {address} leads" if leader else "nobody leads"
+        leader_hint = f"{leader} at {address} leads" if leader else "there is no leader"
         return ApiError(
             "not_leader",
             f"{self._name} does not lead group {self._group.name}; {leader_hint}",
@@ -65,7 +65,7 @@ class LeadershipControl:
             raise ApiError("unavailable", f"{self._name} has no connection to {target}")
         if target not in raft.voters:
             raise ApiError("unavailable", f"{target} does not vote")
-        self._logger.info("hands over to {target}, as it was told to", target=target)
+        self._logger.info("transfers leadership to {target} on request", target=target)
         self._driver.with_raft(lambda raft: raft.transfer_leadership(target))
 
     async def resign(self) -> None:

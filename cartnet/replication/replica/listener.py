@@ -67,8 +67,8 @@ def listen_on(
     reason = outcome[0].value
     cause = getattr(reason, "socketError", reason)
     raise StartError(
-        f"{name} cannot listen on {address}: {cause};"
-        " stop what holds the port, or change the configuration"
+        f"{name} cannot listen on {address}: {cause}; stop the process that "
+        "uses the port, or change the configuration"
     )
 
 
@@ -125,9 +125,12 @@ class Listener:
     def admission_error(self, *, trusted: bool) -> ApiError | None:
         """Return the error with which to reject new requests now, or None."""
         if self.draining and not trusted:
-            return ApiError("unavailable", "this replica is stopping; ask another")
+            return ApiError("unavailable", "this replica is stopping; try another")
         if self.in_flight >= REQUESTS_PER_REPLICA_MAX:
-            message = f"{REQUESTS_PER_REPLICA_MAX} requests are in flight here already"
+            message = (
+                f"this replica already has {REQUESTS_PER_REPLICA_MAX} requests in "
+                "flight"
+            )
             return ApiError("overloaded", message)
         return None
 
@@ -207,7 +210,7 @@ class Listener:
                 ),
                 key=lambda connection: connection.partial_line_bytes,
             )
-            longest.reject("the unfinished lines of its address are too long")
+            longest.reject("its address has sent too much data in incomplete lines")
 
     def on_peer_authenticated(
         self, connection: InboundConnection, identity: Identity

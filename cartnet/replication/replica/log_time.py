@@ -99,7 +99,7 @@ class LogTime:
     def _seconds(self) -> float:
         if not self._agreed:
             self._offset = self._plausible_offset
-            self._warn_if_skewed("what it was")
+            self._warn_if_skewed("its earlier time")
         return self._clock.seconds() + self._offset
 
     def _warn_if_skewed(self, reference: str) -> None:
@@ -108,10 +108,10 @@ class LogTime:
         is_skewed = abs(skew) > SKEW_SECONDS_MAX
         if is_skewed and not self._is_skewed:
             self._logger.warn(
-                "this machine's clock is {seconds} s {where} {than}, and is not"
-                " believed",
+                "this machine's clock is {seconds} s {direction} {reference}, and is"
+                " ignored",
                 seconds=round(abs(skew)),
-                where="ahead of" if skew > 0 else "behind",
-                than=reference,
+                direction="ahead of" if skew > 0 else "behind",
+                reference=reference,
             )
         self._is_skewed = is_skewed

@@ -152,8 +152,8 @@ class PeerSessions:
         known = self.peer_set.address(name) or name in self._bootstrap.founders
         if not (known or (identity.address and config.group.is_replica_name(name))):
             return (
-                f"{name} is no member of group {config.group.name}: add-replica"
-                " makes it one"
+                f"{name} is not a member of group {config.group.name}; add it "
+                "with add-replica"
             )
         return self.mismatch(identity, None)
 
@@ -174,8 +174,9 @@ class PeerSessions:
         difference = peer_mismatch(local, identity, name)
         if name not in (None, identity.replica) and identity.group == local.group:
             return (
-                f"{difference}: names go by the place in `replicas`, so see that no"
-                " host's line lacks the `-` of a removed replica"
+                f"{difference}: names depend on the position in `replicas`, so "
+                "check that every host's line has a `-` for each removed "
+                "replica"
             )
         if (
             local.epoch
@@ -263,8 +264,8 @@ class PeerSessions:
             return False
         if bootstrap.founders and identity.epoch > bootstrap.epoch:
             error = OutdatedDatabase(
-                "the group was recovered from another file, or restored from a backup,"
-                f" as {identity.replica} says"
+                f"{identity.replica} reports that the group was recovered from "
+                "another file, or restored from a backup"
             )
             self._driver.stop()
             marked = self._storage.write_join_marker(identity.epoch)
@@ -275,8 +276,8 @@ class PeerSessions:
     def _record_handshake(self, identity: Identity, *, is_outbound: bool) -> None:
         if self._bootstrap.has_seen_newer_file(identity):
             message = (
-                f"the database is an old copy: {identity.replica} has met this replica"
-                " with a newer one"
+                f"the database is an old copy: {identity.replica} has seen "
+                "this replica with a newer one"
             )
             self._driver.stop()
             self._on_failure(Failure(OutdatedDatabase(message)))
@@ -356,8 +357,9 @@ class PeerSessions:
             self._driver.with_raft(lambda raft: raft.admit())
         else:
             self._logger.warn(
-                "this file is new in an old group: it does not vote or count until the"
-                " others have brought it up to date and admitted it"
+                "this replica has a new database in an existing group: it "
+                "does not vote or count towards a majority until it has "
+                "caught up and is admitted"
             )
 
     # --- admission of new files -----------------------------------------------------

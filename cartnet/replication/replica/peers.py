@@ -273,7 +273,7 @@ class _Peer:
         if reason != self._logged_rejection:
             self._logged_rejection = reason
             log(
-                "{name} at {address} is not met: {reason}",
+                "the handshake with {name} at {address} failed: {reason}",
                 name=self.member.name,
                 address=self.member.address,
                 reason=reason,

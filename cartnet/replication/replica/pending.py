@@ -55,7 +55,8 @@ class PendingProposals:
         if len(self) >= PROPOSALS_WAITING_MAX:
             raise ApiError(
                 "overloaded",
-                f"{PROPOSALS_WAITING_MAX} writes wait already; try again shortly",
+                f"{PROPOSALS_WAITING_MAX} writes are already pending; try "
+                "again shortly",
             )
         deferred: Deferred[Any] = Deferred()
         now = self._clock.seconds()
@@ -109,7 +110,7 @@ class PendingProposals:
                     deferred.callback(entry.answer)
                 else:
                     # Another term's entry took the index, so this one never commits.
-                    message = "the leader changed before it was replicated"
+                    message = "the leader changed before the write was replicated"
                     deferred.errback(Failure(ApiError("unavailable", message)))
 
     def fail_as_unknown(self, last_index: int) -> None:
@@ -126,7 +127,7 @@ class PendingProposals:
     def _outcome_unknown(self) -> ApiError:
         return ApiError(
             "timeout",
-            "whether it was done is not known here; the same key finds out",
+            "the write may or may not have taken effect; retry with the same key",
         )
 
     def fail_queued(self, make_error: Callable[[], ApiError]) -> None:
@@ -217,7 +218,7 @@ class PendingReads:
         if len(self) >= READS_WAITING_MAX:
             raise ApiError(
                 "overloaded",
-                f"{READS_WAITING_MAX} reads wait already; try again shortly",
+                f"{READS_WAITING_MAX} reads are already pending; try again shortly",
             )
         self._ticket += 1
         deferred: Deferred[Any] = Deferred()

@@ -92,9 +92,14 @@ class Reconfiguration:
         if members.get(name) == address:
             return succeed(self.members())
         if roster.places >= HELLO_MEMBERS_MAX:
-            raise ApiError("conflict", f"all {HELLO_MEMBERS_MAX} names have been given")
+            raise ApiError(
+                "conflict",
+                f"the group has used all its {HELLO_MEMBERS_MAX} replica names",
+            )
         if name != (next_name := self._config.group.name_at(roster.places)):
-            raise ApiError("conflict", f"the next replica is {next_name}, not {name}")
+            raise ApiError(
+                "conflict", f"the next replica must be named {next_name}, not {name}"
+            )
         for other, other_address in members.items():
             if other_address and normalise_address(*split(other_address)) == socket:
                 raise ApiError("conflict", f"{address} is the address of {other}")
@@ -117,7 +122,7 @@ class Reconfiguration:
             return succeed(self.members())
         if name not in roster.members:
             group = self._config.group.name
-            raise ApiError("not_found", f"{name} is no member of group {group}")
+            raise ApiError("not_found", f"{name} is not a member of group {group}")
         remaining = [voter for voter in roster.voters if voter != name]
         if not remaining:
             raise ApiError("conflict", f"{name} is the last voter of its group")
@@ -137,13 +142,17 @@ class Reconfiguration:
         if not self._raft.is_leader:
             raise self._not_leader_error()
         if not self._raft.may_change:
-            raise ApiError("unavailable", "the leader or the members are changing")
+            raise ApiError(
+                "unavailable",
+                "an election or another membership change is in progress; try "
+                "again shortly",
+            )
         if self._upgrader.version < versions.V6_MEMBERSHIP:
             raise ApiError(
                 "conflict",
-                f"members change from version {versions.V6_MEMBERSHIP} on, the group "
-                "speaks"
-                f" {self._upgrader.version}: upgrade all its replicas first",
+                "membership changes need format version "
+                f"{versions.V6_MEMBERSHIP}, but the group is at version "
+                f"{self._upgrader.version}: upgrade all its replicas first",
             )
         return self._raft.configurations.latest
 
@@ -157,8 +166,9 @@ class Reconfiguration:
             if not address:
                 raise ApiError(
                     "conflict",
-                    f"{name} is a member, and has no address in the configuration of"
-                    f" {self._raft.name}: put it back, or remove {name} first",
+                    f"{name} is a member, but has no address in the "
+                    f"configuration of {self._raft.name}: put it back, or "
+                    f"remove {name} first",
                 )
         roster = ClusterConfiguration(
             members, learners, places, self._raft.log.last_index + 1

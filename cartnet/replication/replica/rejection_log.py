@@ -33,8 +33,8 @@ class RejectionLog:
         """Log a rejection, unless it repeats the last one from ``source``."""
         if self.should_log(source, reason):
             self._logger.warn(
-                "turned {who} away: {reason}",
-                who=one_line(source),
+                "rejected a connection from {source}: {reason}",
+                source=one_line(source),
                 reason=one_line(reason),
             )
 

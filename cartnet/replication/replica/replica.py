@@ -244,8 +244,8 @@ class Replica:
             quarantined = self._storage.quarantine()
         except OSError as error:
             self._logger.error(
-                "the database could not be moved away ({why}): do so before this"
-                " replica is started",
+                "could not quarantine the database ({why}): move it away "
+                "before starting this replica",
                 why=error.strerror,
             )
         else:
@@ -308,9 +308,7 @@ class Replica:
 
     @property
     def _open_components(self) -> ReplicaComponents:
-        assert self._components is not None, (
-            "nothing asks before its file has been read"
-        )
+        assert self._components is not None, "the database is not open yet"
         return self._components
 
     # --- the Store interface, used by the request handler ---------------------------
@@ -344,7 +342,8 @@ class Replica:
         if len(payload) > PROPOSAL_BYTES_MAX:
             raise ApiError(
                 "too_large",
-                f"a command of {len(payload)} bytes; at most {PROPOSAL_BYTES_MAX}",
+                f"the command has {len(payload)} bytes, but the limit is "
+                f"{PROPOSAL_BYTES_MAX}",
             )
         return self._require_running().driver.propose(msgspec.Raw(payload))
 
@@ -416,7 +415,8 @@ class Replica:
         if self._storage.is_unverified and is_unexplained(reason):
             # Damaged rows may be the cause, and would cause it again at every start.
             self._logger.error(
-                "the tables are checked, after {why!r}", why=reason.value
+                "checking the tables for damage after the error {why!r}",
+                why=reason.value,
             )
             self._cut_off()
             diagnose(reason, self._storage.scrub_after_failure(), self._fail)
@@ -426,19 +426,23 @@ class Replica:
     def _fail(self, reason: Failure) -> None:
         if requires_quarantine(reason):
             self.restart_at_once = self.must_quarantine = True
-            self._logger.error("this replica begins anew: {why}", why=reason.value)
+            self._logger.error(
+                "this replica discards its database and rebuilds: {why}",
+                why=reason.value,
+            )
         elif reason.check(SyncFailed):
             self.must_quarantine = True
             self._logger.error(
-                "this replica stops: {why}; nobody knows what is on its disk, so that"
-                " its file is lost; start it once the disk is mended",
+                "this replica stops: {why}; its database can no longer be "
+                "trusted and is quarantined; start it once the disk is "
+                "repaired",
                 why=reason.value,
             )
         elif is_disk_error(reason):
             self.restart_later = True
             self._logger.error(
-                "this replica stops: its disk says {why}; it opens its file again by"
-                " itself",
+                "this replica stops: disk error: {why}; it will reopen its "
+                "database automatically",
                 why=reason.value,
             )
         else:

@@ -40,7 +40,7 @@ _ROLES: Final[dict[type[Any], Role]] = {
     Leader: "leader",
 }
 
-_REPAIR_HINT: Final = "see `Repairing a stopped group` in docs/operations.md"
+_REPAIR_HINT: Final = "see `Repairing a stopped group` in docs/repair.md"
 _STOPPED_TICKS: Final = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
 
 
@@ -156,7 +156,7 @@ class StatusReporter:
         """Log a change of the term, the role or the known leader."""
         match self._raft.role:
             case PreCandidate():
-                self._logger.info("hears no leader and asks whether it could win")
+                self._logger.info("has no contact with a leader; starting a pre-vote")
             case Candidate():
                 self._logger.info("stands for election")
             case Follower(leader=str(leader)):
@@ -171,19 +171,21 @@ class StatusReporter:
             self._logger.info("leads")
         elif not self._raft.is_leader:
             leader = self._raft.leader
-            where = f"{leader} leads" if leader else "nobody is known to lead yet"
-            self._logger.info("leads no longer; {where}", where=where)
+            successor = f"{leader} leads" if leader else "no new leader is known yet"
+            self._logger.info("leads no longer; {successor}", successor=successor)
 
     def log_dispute(self, dispute: Dispute | None) -> None:
         """Log the start or end of a digest mismatch that no majority resolves (S4)."""
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
-            self._logger.info("a majority has equal tables again: the group goes on")
+            self._logger.info(
+                "a majority has identical tables again; the group resumes"
+            )
         elif not differing <= self._differing:
             # Log it only once, although every new term detects it again.
             self._logger.error(
-                "the group has stopped: {why}; the return of a replica that is away may"
-                " decide it, otherwise {see}",
+                "the group has stopped: {why}; starting a replica that is "
+                "down may resolve this, otherwise {see}",
                 why=_describe_dispute(dispute),
                 see=_REPAIR_HINT,
             )
@@ -221,6 +223,6 @@ def _describe_dispute(dispute: Dispute) -> str:
     digests = abbreviate(*(dispute.digests[voter] for voter in voters))
     holders = ", ".join(map(" has ".join, zip(voters, digests, strict=True)))
     return (
-        f"its replicas hold different tables after index {dispute.index}, and no"
-        f" majority the same: {holders}"
+        f"its replicas have different tables at index {dispute.index}, and no "
+        f"majority agrees: {holders}"
     )

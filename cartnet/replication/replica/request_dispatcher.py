@@ -229,7 +229,9 @@ class RequestDispatcher:
         for pending in list(self.in_flight.values()):
             if pending.started_at > cutoff:
                 break
-            timeout = ApiError("timeout", "no answer in time; it may have been done")
+            timeout = ApiError(
+                "timeout", "the request timed out; it may or may not have taken effect"
+            )
             self._complete(pending, encode_error(pending.request.id, timeout))
 
     def wake(self) -> None:
@@ -260,15 +262,17 @@ class RequestDispatcher:
     def _start_request(self, request: Request) -> None:
         service = self._service
         if self._connection.is_supervisor and request.call != "supervise":
-            raise ApiError("forbidden", "this connection is for supervise alone")
+            raise ApiError(
+                "forbidden", "a supervisor's connection may only call supervise"
+            )
         rejection = service.admission_error(trusted=self._connection.trusted)
         if rejection is not None:
             raise rejection
         if len(self.in_flight) >= self._limits.requests:
             raise ApiError(
                 "overloaded",
-                f"{self._limits.requests} requests of this connection are in flight"
-                " already",
+                f"this connection already has {self._limits.requests} requests "
+                "in flight",
             )
         if request.session is None and self.session is not None:
             request = msgspec.structs.replace(request, session=self.session)
@@ -304,9 +308,9 @@ class RequestDispatcher:
         if isinstance(failure.value, ApiError):
             return failure.value.for_version(self._peer_version)
         self._service.logger.failure(
-            "the call {call} broke", failure, call=quote_value(call)
+            "unexpected error in the call {call}", failure, call=quote_value(call)
         )
-        return ApiError("internal", "something broke; the log here says what")
+        return ApiError("internal", "internal error; see the server's log")
 
     def _send_result(self, value: Any, pending: _InFlight) -> None:
         request = pending.request
@@ -315,7 +319,7 @@ class RequestDispatcher:
             return
         line = encode_ok(request.id, value)
         if len(line) > LINE_BYTES_MAX:
-            raise ApiError("too_large", "the answer would be too large")
+            raise ApiError("too_large", "the response would be too large")
         if request.call in LARGE:
             largest = self._largest_reply.get(request.call, 0)
             self._largest_reply[request.call] = max(largest, len(line))
@@ -342,7 +346,9 @@ class RequestDispatcher:
 
     def _start_watch(self, result: WatchResult, pending: _InFlight) -> None:
         if len(self.watches) >= self._limits.watches:
-            too_many = f"{self._limits.watches} watches are live already"
+            too_many = (
+                f"this connection already has {self._limits.watches} active watches"
+            )
             raise ApiError("overloaded", too_many)
         request = pending.request
         watch = self.watches[request.id] = _ActiveWatch(request, self, self._connection)
@@ -368,5 +374,7 @@ class RequestDispatcher:
             self._complete(pending, None)
         else:
             id_shown = quote_value(arguments.id)
-            raise ApiError("not_found", f"no watch has the id {id_shown} here")
+            raise ApiError(
+                "not_found", f"this connection has no watch with the id {id_shown}"
+            )
         self._connection.write(encode_ok(request.id, {}))

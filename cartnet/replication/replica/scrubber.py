@@ -223,7 +223,8 @@ class Scrubber:
             self._on_failure(reason)
         elif self._scrub_timer is not None:
             self._logger.warn(
-                "the tables cannot be recounted now, but later: {why}", why=reason.value
+                "could not scrub the tables, and will try again later: {why}",
+                why=reason.value,
             )
 
     def _on_scrubbed(self, comparison: ScrubResult) -> None:

@@ -165,7 +165,8 @@ class SnapshotTransfers:
             self._on_failure(reason)
         elif not self._stopped:
             self._logger.warn(
-                "the tables cannot be copied for {voter} now, but later: {why}",
+                "could not make a snapshot for {voter}, and will try again "
+                "later: {why}",
                 voter=voter,
                 why=reason.value,
             )

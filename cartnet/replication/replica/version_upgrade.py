@@ -66,8 +66,8 @@ class VersionUpgrader:
         if blockers and blockers != self._logged_blockers:
             self._logged_blockers = blockers
             self._logger.info(
-                "the group speaks version {version}; for version {next} it waits for"
-                " {members}",
+                "the group is at format version {version}; the upgrade to "
+                "version {next} is waiting for {members}",
                 version=self.version,
                 next=versions.NEWEST,
                 members=describe_blockers(blockers),
@@ -110,7 +110,9 @@ class VersionUpgrader:
         """Record the version that a log entry or a snapshot gave the tables."""
         if version > self.version:
             self.version = version
-            self._logger.info("the group speaks version {version} now", version=version)
+            self._logger.info(
+                "the group is now at format version {version}", version=version
+            )
 
     def too_old_reason(self, identity: Identity) -> str | None:
         """Return why a member's release is too old to take part, or None."""
@@ -119,9 +121,10 @@ class VersionUpgrader:
         if identity.speaks >= version:
             return None
         return (
-            f"group {self._config.group.name} speaks version {version}, the release"
-            f" of {identity.replica} only {identity.speaks}: start {identity.replica}"
-            f" with cartnet {__version__}"
+            f"group {self._config.group.name} is at format version {version}, "
+            f"but the release of {identity.replica} supports only version "
+            f"{identity.speaks}: start {identity.replica} with cartnet "
+            f"{__version__}"
         )
 
     def _unapplied_versions(self) -> Iterator[int]:

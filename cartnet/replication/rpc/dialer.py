@@ -210,7 +210,7 @@ def _parse_rejection(line: bytes) -> HandshakeError | None:
     if rejection is None:
         return None
     kind = PeerNotReady if rejection.code == "unavailable" else HandshakeError
-    return kind(f"it says: {one_line(rejection.message)}")
+    return kind(f"rejected by the other side: {one_line(rejection.message)}")
 
 
 def dial(

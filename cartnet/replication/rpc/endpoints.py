@@ -14,10 +14,10 @@ from cartnet.replication.storage.owner import StartError
 if TYPE_CHECKING:
     from twisted.internet.interfaces import IListeningPort, IProtocolFactory
 
-_PLAIN_HINT: Final = "options that Twisted knows, as in tcp:8080:interface=127.0.0.1"
+_PLAIN_HINT: Final = "a Twisted endpoint, such as tcp:8080:interface=127.0.0.1"
 _TLS_HINT: Final = (
-    "a key and its certificate, PEM files that can be read, as in"
-    " ssl:8443:privateKey=key.pem:certKey=cert.pem"
+    "readable PEM files with a key and its certificate, as in "
+    "ssl:8443:privateKey=key.pem:certKey=cert.pem"
 )
 
 
@@ -46,14 +46,14 @@ def listen(
     error = outcome[0].value
     if isinstance(error, CannotListenError):
         raise StartError(
-            f"the {name} port {text} cannot be had: {error.socketError}; stop what"
-            f" holds it, or give another one or none with --{name}"
+            f"cannot open the {name} port {text}: {error.socketError}; stop "
+            f"the process that uses it, or set --{name} to another port or to "
+            "none"
         )
     hint = _TLS_HINT if parse_endpoint(text).encrypted else _PLAIN_HINT
     raise StartError(
-        f"the {name} port {text} cannot be had: {_describe_error(error)}; expected "
-        f"{hint}, or"
-        f" none with --{name}"
+        f"cannot open the {name} port {text}: {_describe_error(error)}; "
+        f"expected {hint}, or set --{name} to none"
     )
 
 

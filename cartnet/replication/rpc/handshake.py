@@ -216,7 +216,7 @@ class Handshake:
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             expected = "a hello" if self.peer is None else "a proof"
             raise HandshakeError(
-                f"{quote_value(line)} came instead of {expected}"
+                f"expected {expected}, but received {quote_value(line)}"
             ) from None
 
     def _make_hello(self, identity: Identity) -> bytes:
@@ -229,7 +229,9 @@ class Handshake:
         version = _decode_version(line).version
         if version != HANDSHAKE_VERSION:
             raise HandshakeError(
-                f"protocol version {quote_value(version)}, here {HANDSHAKE_VERSION}"
+                "the other side uses handshake version "
+                f"{quote_value(version)}, but this process uses "
+                f"{HANDSHAKE_VERSION}"
             )
         hello = _decode_hello(line)
         prefix = _VERSION_PREFIX.match(hello.challenge)
@@ -239,8 +241,8 @@ class Handshake:
         local = self._identity().for_version(remote.speaks)
         if remote.cluster != local.cluster:
             raise HandshakeError(
-                f"cluster {quote_value(remote.cluster)}, here "
-                f"{quote_value(local.cluster)}"
+                f"the other side is in cluster {quote_value(remote.cluster)}, "
+                f"but this process is in {quote_value(local.cluster)}"
             )
         if self._side == "listener":
             self._accept(remote)
@@ -271,7 +273,7 @@ class Handshake:
                 self._secrets = (secret,)
                 break
         else:
-            raise HandshakeError("the secret differs from the one here")
+            raise HandshakeError("the two sides have different cluster secrets")
         if self._side == "listener":
             self.done = True
             return self._reply_to_proof(self.peer)
@@ -330,17 +332,23 @@ def peer_mismatch(local: Identity, remote: Identity, name: str | None) -> str | 
     """
     remote_name = one_line(remote.replica)
     if remote.group != local.group:
-        return f"group {quote_value(remote.group)}, here {quote_value(local.group)}"
+        return (
+            f"the other side is in group {quote_value(remote.group)}, but this "
+            f"replica is in {quote_value(local.group)}"
+        )
     if name is not None and remote.replica != name:
         return f"{remote_name} answers at the address of {name}"
     if remote.replica == local.replica:
-        return f"{local.replica} runs elsewhere too"
+        return f"another replica named {local.replica} is already running"
     if remote.members != local.members:
         return (
-            f"{remote_name} has other members of group {local.group} configured:"
-            f" their hash is {quote_value(remote.members)}, here "
-            f"{quote_value(local.members)}"
+            f"{remote_name} has other members of group {local.group} "
+            f"configured: its hash is {quote_value(remote.members)}, but the "
+            f"local one is {quote_value(local.members)}"
         )
     if local.group_id and remote.group_id and remote.group_id != local.group_id:
-        return f"group id {quote_value(remote.group_id)}, here {quote_value(local.group_id)}"
+        return (
+            f"the other side has the group id {quote_value(remote.group_id)}, but "
+            f"this replica has {quote_value(local.group_id)}"
+        )
     return None

@@ -52,7 +52,7 @@ def _check_entries(message: AppendEntries) -> None:
     for entry_index, entry_term in map(_index_and_term, message.entries):
         index += 1
         if entry_index != index:
-            raise BadMessage("the entries do not follow each other")
+            raise BadMessage("the entries' indexes are not consecutive")
         if not term <= entry_term <= message.term:
-            raise BadMessage("the entries' terms do not ascend to the leader's")
+            raise BadMessage("the entries' terms decrease, or exceed the leader's term")
         term = entry_term

@@ -87,7 +87,7 @@ def decode_reply(line: bytes) -> Reply:
         return Reply(decoded.id, ok=decoded.ok)
     if decoded.event is not msgspec.UNSET:
         return Reply(decoded.id, event=decoded.event)
-    raise BadReply("neither ok nor error nor event")
+    raise BadReply("a reply must have ok, error or event")
 
 
 def _code(code: str) -> Code:

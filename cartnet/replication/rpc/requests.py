@@ -148,7 +148,7 @@ def _decode_strictly(line: bytes) -> Request:
         raise InvalidRequest(None, f"the request is not JSON: {error}") from None
     if not isinstance(parsed.value, dict):
         raise InvalidRequest(
-            None, f"a request is an object, not {quote_value(parsed.value)}"
+            None, f"a request must be an object, not {quote_value(parsed.value)}"
         )
     request_id = _usable_id(parsed)
     problem = parsed.fault or _find_problem(parsed.value)
@@ -183,7 +183,8 @@ def _find_problem(given: dict[str, Any]) -> str | None:
             return f"{name} is missing: a request has an id and a call"
     for name in given:
         if name not in _FIELDS:
-            return f"a request has no field {quote_value(name)}; it has: {', '.join(_FIELDS)}"
+            fields = ", ".join(_FIELDS)
+            return f"a request has no field {quote_value(name)}; it has: {fields}"
     if not _matches_type(given["id"], RequestId):
         return (
             "id must be an integer within ±2^53 or a string of 1 to 64 characters,"
@@ -199,10 +200,13 @@ def _find_problem(given: dict[str, Any]) -> str | None:
     if session is not None and len(session) > SESSION_CHARACTERS_MAX:
         return f"session must be at most {SESSION_CHARACTERS_MAX} characters"
     if given.get("key") is not None and not _matches_type(given["key"], Key):
-        return f"key must be 1 to 64 printable ASCII characters, not {quote_value(given['key'])}"
+        return (
+            "key must be 1 to 64 printable ASCII characters,"
+            f" not {quote_value(given['key'])}"
+        )
     if not isinstance(given.get("stale", False), bool):
         return f"stale must be true or false, not {quote_value(given['stale'])}"
     if given.get("stale") and given["call"] not in READS:
         reads = sorted(each for each in READS if CALLS[each].access != "replica")
-        return f"stale is for reads: {', '.join(reads)}"
+        return f"stale is allowed only for reads: {', '.join(reads)}"
     return None

@@ -113,7 +113,7 @@ class HostResolver:
     def _cached_addresses(self, host: str) -> Deferred[Sequence[str]]:
         known = self._last_known.get(host)
         if known is None:
-            return fail(DNSLookupError(f"nobody says what address {host} has"))
+            return fail(DNSLookupError(f"cannot resolve {host}"))
         return succeed(known)
 
 

@@ -69,7 +69,7 @@ class ParsedJson:
             self.repeated = frozenset(key for key in read if count[key] > 1)
             first = next(key for key in read if count[key] > 1)
             self.record_fault(
-                f"the key {quote_value(first)} stands twice in one object"
+                f"the key {quote_value(first)} occurs twice in one object"
             )
         return read
 
@@ -78,7 +78,9 @@ class ParsedJson:
             number = int(digits)
             if abs(number) <= INTEGER_MAX:
                 return number
-        self.record_fault(f"an integer is beyond {-INTEGER_MAX} to {INTEGER_MAX}")
+        self.record_fault(
+            f"an integer is outside the range {-INTEGER_MAX} to {INTEGER_MAX}"
+        )
         return INTEGER_MAX + 1
 
     def read_float(self, digits: str) -> float:
@@ -122,7 +124,7 @@ def parse_strictly(line: bytes) -> ParsedJson:
     except json.JSONDecodeError as error:
         raise NotJson(f"{error.msg} at character {error.pos}") from None
     if "\\u" in text and has_invalid_characters(parsed.value):
-        parsed.record_fault("a string holds NUL or half a surrogate pair")
+        parsed.record_fault("a string contains NUL or half a surrogate pair")
     return parsed
 
 

@@ -130,7 +130,10 @@ class BootstrapTests(SynchronousTestCase):
         bootstrap.record_handshake(
             having_seen("c", "c1", a="a1", b="b1"), is_outbound=True
         )
-        self.assertEqual(bootstrap.waiting_for, "not all the same files were met by a")
+        self.assertEqual(
+            bootstrap.waiting_for,
+            "waiting for a to see the same database files as this replica",
+        )
 
     def test_a_lost_file(self) -> None:
         """A member whose file is not among the founders is not admitted."""
@@ -187,7 +190,9 @@ class BootstrapTests(SynchronousTestCase):
         self.assertIsNone(bootstrap.stopped_reason, "the two others can admit it")
 
         bootstrap.record_handshake(identity("a", "a2"), is_outbound=True)
-        self.assertIn("the files of a and c are not", bootstrap.stopped_reason or "")
+        self.assertIn(
+            "files of a and c are new or outdated", bootstrap.stopped_reason or ""
+        )
         bootstrap.record_handshake(identity("a", "a1"), is_outbound=True)
         self.assertIsNone(bootstrap.stopped_reason)
 
@@ -198,7 +203,9 @@ class BootstrapTests(SynchronousTestCase):
 
         bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
 
-        self.assertIn("the files of b and c are not", bootstrap.stopped_reason or "")
+        self.assertIn(
+            "files of b and c are new or outdated", bootstrap.stopped_reason or ""
+        )
         self.assertIsNone(self.make_bootstrap().stopped_reason, "not formed yet")
 
     def test_own_old_copy(self) -> None:

@@ -131,7 +131,7 @@ class GateTests(GateTestCase):
             self.assert_conflict(end, f"s1r0 is not {words}")
             self.gate.inject(begin)
             self.assertEqual(self.gate.state, state)
-            self.assert_conflict(begin, f"s1r0 is {words} already")
+            self.assert_conflict(begin, f"s1r0 is already {words}")
             self.gate.inject(end)
             self.assertEqual(self.gate.state, "alive")
             self.clock.advance(0)

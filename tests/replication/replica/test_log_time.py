@@ -86,6 +86,6 @@ class LogTimeTests(SynchronousTestCase):
         self.assertEqual(alone.time.now(), before)
         alone.time.now()
         (line,) = alone.log_lines()
-        self.assertIn("ahead of what it was, and is not believed", line)
+        self.assertIn("ahead of its earlier time, and is ignored", line)
         alone.wrong_by -= DAY
         self.assertEqual(alone.time.now(), before)

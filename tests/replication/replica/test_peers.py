@@ -354,15 +354,19 @@ class MismatchTests(PeersTestCase):
         self.run_for(5)
 
         self.assertEqual(self.take_events(), [])
-        local_lines = [line for line in self.recorder.logged() if "not met" in line]
+        local_lines = [
+            line for line in self.recorder.logged() if "the handshake with" in line
+        ]
         self.assertEqual(len(local_lines), 1, local_lines)
-        self.assertIn('cluster "demo", here "shop"', local_lines[0])
+        self.assertIn('cluster "demo", but this process is in "shop"', local_lines[0])
         remote = [str(e["log_format"]).format(**e) for e in member.events]
         self.assertEqual(len(remote), 1, remote)
 
         member.fields["cluster"] = "other"
         self.run_for(5)
-        local_lines = [line for line in self.recorder.logged() if "not met" in line]
+        local_lines = [
+            line for line in self.recorder.logged() if "the handshake with" in line
+        ]
         self.assertEqual(len(local_lines), 2, local_lines)
 
     def test_rejection_is_retried(self) -> None:
@@ -415,5 +419,5 @@ class MismatchTests(PeersTestCase):
 
         self.assertEqual(self.take_events(), [])
         logged = "\n".join(self.recorder.logged())
-        self.assertIn("the secret differs", logged)
+        self.assertIn("different cluster secrets", logged)
         self.assertNotIn("quite another", logged)

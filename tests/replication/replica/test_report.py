@@ -160,7 +160,7 @@ class ReportTests(SynchronousTestCase):
             )
             self.report.log_lost_files(PATIENCE - 1)
             self.assertEqual(self.log_lines, [])
-        reason = "the file of b is not what the group knows"
+        reason = "the database file of b is new or outdated"
         self.assertIn(reason, self.report.status().stopped or "")
 
         for _ in range(3):
@@ -184,7 +184,12 @@ class ReportTests(SynchronousTestCase):
             self.report.log_dispute(dispute)
 
         (line,) = self.log_lines
-        for part in ("index 2,", "a has 0123456789abcdef...", "b has ffff", "operat"):
+        for part in (
+            "index 2,",
+            "a has 0123456789abcdef...",
+            "b has ffff",
+            "repair.md",
+        ):
             self.assertIn(part, line)
         stopped = self.report.status().stopped
         self.assertIn("b has ffff", stopped or "")

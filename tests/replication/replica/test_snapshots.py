@@ -367,7 +367,9 @@ class SnapshotTests(SynchronousTestCase):
 
         self.assertEqual(self.parts, [])
         (line,) = self.a.log_lines()
-        self.assertIn("the tables cannot be copied for b now, but later: ", line)
+        self.assertIn(
+            "could not make a snapshot for b, and will try again later: ", line
+        )
         self.assertTrue(self.a.raft.may_serve)
         self.pass_time(PATIENCE)
         self.assert_caught_up()

@@ -91,8 +91,8 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.assertEqual(
             self.log_lines(),
             [
-                "the group speaks version 2; for version 7 it waits for"
-                " b (speaks version 2), c (not connected)"
+                "the group is at format version 2; the upgrade to version 7 is waiting"
+                " for b (speaks version 2), c (not connected)"
             ],
         )
 
@@ -121,7 +121,7 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.upgrader.tick()
 
         self.assertEqual(len(self.leader.proposed), 2)
-        self.assertEqual(self.log_lines()[-1], "the group speaks version 7 now")
+        self.assertEqual(self.log_lines()[-1], "the group is now at format version 7")
         self.assertEqual((self.upgrader.blockers, self.failures), ({}, []))
 
     def test_others_wait(self) -> None:
@@ -145,5 +145,7 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.upgrader.tick()
 
         reason = self.upgrader.too_old_reason(older)
-        self.assertIn("group s1 speaks version 7, the release of b only 2", str(reason))
+        self.assertIn(
+            "version 7, but the release of b supports only version 2", str(reason)
+        )
         self.assertIsNone(self.upgrader.too_old_reason(self.connect("b", NEW)))

@@ -86,7 +86,9 @@ class DialTests(SynchronousTestCase):
         )
 
         failure = self.failureResultOf(self.authenticated, HandshakeError)
-        self.assertEqual(failure.getErrorMessage(), "it says: no\\u001b")
+        self.assertEqual(
+            failure.getErrorMessage(), "rejected by the other side: no\\u001b"
+        )
         self.assertTrue(self.transport.aborted)
 
     def test_nonsense(self) -> None:

@@ -24,8 +24,8 @@ class ListenTests(TestCase):
         with self.assertRaises(StartError) as raised:
             listen(reactor, text, ServerFactory(), "console")
         line = str(raised.exception)
-        self.assertTrue(line.startswith(f"the console port {text} cannot be had: "))
-        self.assertIn("none with --console", line)
+        self.assertTrue(line.startswith(f"cannot open the console port {text}: "))
+        self.assertIn("set --console to", line)
         return line
 
     async def test_port(self) -> None:
@@ -42,7 +42,7 @@ class ListenTests(TestCase):
         with socket.create_server(("127.0.0.1", 0)) as held:
             line = self.error_for(f"tcp:{held.getsockname()[1]}:interface=127.0.0.1")
 
-        self.assertIn("in use; stop what holds it", line)
+        self.assertIn("in use; stop the process that uses it", line)
 
     def test_wrong_options(self) -> None:
         """The error for an invalid option includes a valid example."""
@@ -54,7 +54,7 @@ class ListenTests(TestCase):
         ):
             line = self.error_for(text)
             self.assertIn(words, line)
-            self.assertIn("expected options that Twisted knows, as in tcp:", line)
+            self.assertIn("expected a Twisted endpoint, such as tcp:", line)
 
     def test_no_key(self) -> None:
         """The error for a missing or invalid key includes a valid example."""
@@ -71,4 +71,4 @@ class ListenTests(TestCase):
         ):
             line = self.error_for(text)
             self.assertIn(words, line)
-            self.assertIn("expected a key and its certificate", line)
+            self.assertIn("expected readable PEM files with a key", line)

@@ -218,7 +218,9 @@ class HandshakeTests(SynchronousTestCase):
         listener = side("listener", identity("s1r1"))
         with self.assertRaises(HandshakeError) as raised:
             run_handshake(dialer, listener)
-        self.assertEqual(str(raised.exception), "the secret differs from the one here")
+        self.assertEqual(
+            str(raised.exception), "the two sides have different cluster secrets"
+        )
         self.assertFalse(listener.done)
 
         # A listener that skips the check is still rejected by the dialer.
@@ -300,14 +302,20 @@ class MismatchTests(SynchronousTestCase):
     def test_each_difference_is_reported(self) -> None:
         """The message names the field that differs, and both values."""
         for fields, expected in [
-            ({"cluster": "shop"}, 'cluster "shop", here "demo"'),
-            ({"group": "s2"}, 'group "s2", here "s1"'),
+            (
+                {"cluster": "shop"},
+                'the other side is in cluster "shop", but this process is in "demo"',
+            ),
+            (
+                {"group": "s2"},
+                'the other side is in group "s2", but this replica is in "s1"',
+            ),
             (
                 {"members": "def"},
                 "s1r0 has other members of group s1 configured:"
-                ' their hash is "def", here "abc"',
+                ' its hash is "def", but the local one is "abc"',
             ),
-            ({"replica": "s1r1"}, "s1r1 runs elsewhere too"),
+            ({"replica": "s1r1"}, "another replica named s1r1 is already running"),
         ]:
             self.assertEqual(
                 self.refusal(identity(**{"replica": "s1r0", **fields})), expected
@@ -323,7 +331,7 @@ class MismatchTests(SynchronousTestCase):
         self.assertIsNone(peer_mismatch(local, identity(), None))
         self.assertEqual(
             peer_mismatch(local, identity(group_id="g2"), None),
-            'group id "g2", here "g1"',
+            'the other side has the group id "g2", but this replica has "g1"',
         )
         # The founders may differ, because they change whenever a file is replaced.
         other = identity(founders={"s1r1": "f2"})
@@ -335,12 +343,15 @@ class MismatchTests(SynchronousTestCase):
         hello = b'{"hello":{"new":1},"version":2,"more":[]}'
         with self.assertRaises(HandshakeError) as raised:
             listener.receive(hello)
-        self.assertEqual(str(raised.exception), "protocol version 2, here 1")
+        self.assertEqual(
+            str(raised.exception),
+            "the other side uses handshake version 2, but this process uses 1",
+        )
 
     def test_long_hello(self) -> None:
         """A hello with an overlong string is rejected."""
         long = identity("x" * (HELLO_STRING_CHARACTERS_MAX + 1))
-        self.assertIn("came instead of a hello", self.refusal(long))
+        self.assertIn("expected a hello, but received", self.refusal(long))
 
     def test_supervisors_hello(self) -> None:
         """A supervisor's hello is recognised, and garbage never raises."""

@@ -157,9 +157,9 @@ class BadLineTests(SynchronousTestCase):
             (b', "call": 5', "call must be"),
             (b', "call": ""', "call must be"),
             (b', "call": "ping", "more": 1', 'no field "more"'),
-            (b', "call": "ping", "call": "ping"', '"call" stands twice'),
-            (b', "call": "ping", "args": {}, "args": {}', '"args" stands twice'),
-            (b', "call": "ping", "c\\u0061ll": "ping"', '"call" stands twice'),
+            (b', "call": "ping", "call": "ping"', '"call" occurs twice'),
+            (b', "call": "ping", "args": {}, "args": {}', '"args" occurs twice'),
+            (b', "call": "ping", "c\\u0061ll": "ping"', '"call" occurs twice'),
             (b', "call": "ping", "session": 5', "session must be"),
             (b', "call": "ping", "session": "' + b"x" * 257 + b'"', "session must be"),
             (b', "call": "ping", "key": ""', "key must be"),
@@ -170,8 +170,8 @@ class BadLineTests(SynchronousTestCase):
             (b', "call": "ping", "stale": 1', "stale must be"),
             (
                 b', "call": "add_to_cart", "stale": true',
-                "stale is for reads: get_cart, get_inventory, get_item, get_order,"
-                " list_orders, whoami",
+                "stale is allowed only for reads: get_cart, get_inventory, get_item,"
+                " get_order, list_orders, whoami",
             ),
             (b', "call": "ping", "args": "\\ud800"', "half a surrogate pair"),
             (b', "call": "ping", "args": {"\\u0000": 1}', "NUL"),
@@ -179,8 +179,8 @@ class BadLineTests(SynchronousTestCase):
             (b', "args": ' + b"[" * deep + b"]" * deep, "32 levels deep"),
             (b', "args": ' + b"[" * 900 + b"]" * 900, "32 levels deep"),
             (b', "x": ' + b'{"a":' * deep + b"1" + b"}" * deep, "32 levels deep"),
-            (b', "more": ' + b"9" * 30, "beyond"),
-            (b', "more": ' + b"9" * 5_000, "beyond"),
+            (b', "more": ' + b"9" * 30, "outside the range"),
+            (b', "more": ' + b"9" * 5_000, "outside the range"),
             (b', "more": 1e999', "too large"),
         ]:
             self.assert_bad(b'{"id": 7' + rest + b"}", 7, expected)

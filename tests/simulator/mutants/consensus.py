@@ -100,7 +100,7 @@ def _(replace: Replace) -> None:
         replace(module, "majority", lambda voters: (voters + 1) // 2)
 
 
-@mutant("M17", "a vote is message before it is on disk")
+@mutant("M17", "a vote is sent before it is on disk")
 def _(replace: Replace) -> None:
     def send(self: Any, voter: str, message: Any) -> None:
         if isinstance(message, RequestVoteReply) and voter != self.name:

@@ -133,7 +133,7 @@ class _ConnectionCreator:
         self._dialled = dialled
 
     def clientConnectionForTLS(self, tlsProtocol: Any) -> SSL.Connection:  # noqa: N802, N803 # Twisted's names
-        assert self._dialled is not None, "a client knows whom it dials"
+        assert self._dialled is not None, "a client needs the server's name"
         connection = SSL.Connection(self._context)
         connection.set_tlsext_host_name(self._dialled.encode())
         return connection
@@ -146,7 +146,7 @@ def _check_key_permissions(key: Path) -> None:
     """Reject a key that other users can read. Root may grant its group access."""
     found = key.stat()
     if found.st_mode & (0o037 if found.st_uid == 0 else 0o077):
-        raise ValueError(f"others may read {key}: chmod 600 {key}")
+        raise ValueError(f"other users can read {key}: run chmod 600 {key}")
 
 
 class SecureNetwork:
@@ -243,7 +243,7 @@ class _FallbackFactory(WrappingFactory):
     @override
     def buildProtocol(self, addr: Any) -> Any:
         protocol = self.wrappedFactory.buildProtocol(addr)
-        assert protocol is not None, "who dials wants the connection"
+        assert protocol is not None, "a client factory must build a protocol"
         return _FallbackConnection(cast(Any, self), protocol)
 
 

@@ -142,5 +142,5 @@ def _warn_of_unusable_files(plan: ProcessPlan, logger: Logger) -> None:
             Credentials(tls, name)
         except (OSError, TypeError, ValueError) as error:
             logger.warn(
-                "the certificate of {name} is of no use: {why}", name=name, why=error
+                "the certificate of {name} is unusable: {why}", name=name, why=error
             )

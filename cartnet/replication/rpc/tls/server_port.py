@@ -87,7 +87,8 @@ class ReloadingTlsFactory(WrappingFactory):
             await serverFromString(self, self._text).listen(self.wrappedFactory)
         except Exception as error:
             self._logger.warn(
-                "{text} goes on with its former certificate: {error}",
+                "could not reload the certificate of {text}, so the old one "
+                "stays in use: {error}",
                 text=self._text,
                 error=error,
             )

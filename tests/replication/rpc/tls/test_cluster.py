@@ -260,7 +260,9 @@ class TlsTests(ReplicaPortCase):
         """A key that other users can read is rejected."""
         key = self.folder / "s1r0-key.pem"
         key.chmod(0o644)
-        with self.assertRaisesRegex(ValueError, f"others may read {key}: chmod 600"):
+        with self.assertRaisesRegex(
+            ValueError, f"other users can read {key}: run chmod 600"
+        ):
             self.credentials("s1r0", "required")
 
         key.chmod(0o600)
