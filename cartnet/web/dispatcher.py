@@ -143,11 +143,12 @@ class ConsoleDispatcher:
             return await method(RequestContext(request, caller, args, deadline))
         if request.call in _REPLICA_ONLY_CALLS:
             raise ApiError(
-                "bad_request", f"{request.call} is for replica ports, not for a console"
+                "bad_request",
+                f"{request.call} is available only on replica ports, not on a console",
             )
         result = await self._router.call(request, caller)
         if request.call == "logout":
-            assert request.session is not None, "it was just logged out"
+            assert request.session is not None, "a successful logout has a session"
             self._authorizer.forget(request.session)
             for listener in self._logout_listeners:
                 listener(request.session)
@@ -173,16 +174,14 @@ class ConsoleDispatcher:
         if failure.check(ApiError):
             return failure
         self._logger.failure("{call} failed", failure, call=call)
-        return Failure(
-            ApiError("internal", "that failed for a reason that the log has")
-        )
+        return Failure(ApiError("internal", "internal error; see the console's log"))
 
     # --- Cluster calls ---
 
     async def _authorize(self, context: RequestContext) -> str:
         session = context.request.session
         user = await self._authorizer.confirm(session, context.deadline)
-        assert session is not None, "it has been confirmed"
+        assert session is not None, "an authorised request has a session"
         self._users.put(session, user)
         return user
 
@@ -243,4 +242,6 @@ class ConsoleDispatcher:
 
 
 def _timeout_error() -> ApiError:
-    return ApiError("timeout", "no answer in time; it may have been done")
+    return ApiError(
+        "timeout", "the request timed out; it may or may not have taken effect"
+    )

@@ -60,7 +60,7 @@ class CatalogueFileHandlers:
         check, replace = (_parse_flag(query, each) for each in ("check", "replace"))
         existing_items = await self._list_items(request)
         shop = await self._get_shop(request)
-        assert request.content is not None, "it has arrived"
+        assert request.content is not None, "the body has been received"
         try:
             import_plan: ImportPlan = await self._environment.in_thread(
                 _plan_import,

@@ -96,7 +96,9 @@ class OrderExport:
                 page = await self._read_page_with_retry(request, search)
                 await stream.write(csv_format.rows(page.orders))
         except Exception:
-            self._logger.failure("request {id}: its file is cut off", id=request.id)
+            self._logger.failure(
+                "request {id}: the order export failed and was aborted", id=request.id
+            )
             request.channel.forceAbortClient()
         finally:
             stream.close()

@@ -73,7 +73,7 @@ class PictureStore:
         await require_catalogue_permission(
             self._calls, self._environment.clock, request
         )
-        assert request.content is not None, "it has arrived"
+        assert request.content is not None, "the body has been received"
         data = request.content.read()
         kind = next(
             (each for each, signature in _SIGNATURES.items() if signature.match(data)),
@@ -89,7 +89,7 @@ class PictureStore:
         except OSError as error:
             raise ApiError(
                 "unavailable",
-                f"the picture cannot be kept: {error.strerror or 'the disk fails'}",
+                f"the picture cannot be stored: {error.strerror or 'disk error'}",
             ) from None
         return respond(request, msgspec.json.encode(Uploaded(name)), 201)
 

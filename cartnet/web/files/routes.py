@@ -46,30 +46,37 @@ FILE_ROUTES: Final = (
         "post",
         uploads.CATALOGUE,
         "import_catalogue",
-        "Have a CSV file or a workbook count as the catalogue, whole or not at all",
+        "Import a CSV file or workbook into the catalogue, atomically",
         Report,
         query={
-            "name": {"type": "string", "description": "the file's"},
+            "name": {
+                "type": "string",
+                "description": "the file's name, for use in messages",
+            },
             "check": {
                 **_FLAG,
-                "description": "changes nothing, and tells what would",
+                "description": "report what would change, without importing",
             },
-            "replace": {**_FLAG, "description": "removes items that it does not have"},
+            "replace": {
+                **_FLAG,
+                "description": "remove the items that are not in the file",
+            },
             "columns": {
                 "type": "string",
-                "description": "which column is which, such as name=Titel,price=VK",
+                "description": "the column of each field, as in name=Title,price=Net",
                 "pattern": f"^({'|'.join(FIELDS)})=[^,=]*$",
             },
             "stock": {
                 "type": "integer",
                 "minimum": 0,
                 "maximum": STOCK_MAX,
-                "description": "of new items for which the file has none",
+                "description": "the stock of new items for which the file gives none",
             },
             "prices": {
                 "type": "string",
                 "enum": ["whole", "cents"],
-                "description": "what a whole number in a column of prices means",
+                "description": "whether a price without decimals is in whole"
+                " currency units or in cents",
             },
         },
         content_types=("text/csv", _WORKBOOK, "application/octet-stream"),
@@ -79,7 +86,7 @@ FILE_ROUTES: Final = (
         "get",
         f"{uploads.CATALOGUE}.csv",
         "export_catalogue",
-        "The catalogue as a file for spreadsheets, which can come in again",
+        "Export the catalogue as a CSV file that can be imported again",
         query={
             "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
             "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
@@ -89,7 +96,7 @@ FILE_ROUTES: Final = (
         "post",
         uploads.PICTURES,
         "upload_picture",
-        "Keep a picture for an item, told by its first bytes",
+        "Upload a picture for an item; its format is detected from its content",
         Uploaded,
         201,
         content_types=tuple(TYPES.values()),

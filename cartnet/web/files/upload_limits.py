@@ -56,7 +56,9 @@ class UploadLimiter:
         if allowed is None:
             return HTTP_BODY_BYTES_MAX
         if session_of(request) is None:
-            raise ApiError("unauthenticated", "log in first: files are for the staff")
+            raise ApiError(
+                "unauthenticated", "log in first: only staff may upload files"
+            )
         return allowed
 
     async def acquire_upload_slot(self, request: Request) -> None:
@@ -77,7 +79,9 @@ class UploadLimiter:
             at_address_limit and not is_loopback(address)
         ):
             raise ApiError(
-                "overloaded", f"{HTTP_UPLOADS_MAX} files are being read here already"
+                "overloaded",
+                "too many uploads in progress (the limit is "
+                f"{HTTP_UPLOADS_MAX}); try again later",
             )
         self._uploads_by_address[address] += 1
         ended.addCallback(lambda _: self._release(address))

@@ -208,14 +208,15 @@ class HttpApp:
         error = failure.value
         if not isinstance(error, ApiError):
             self._logger.failure(
-                "request {id} broke: {method} {route}",
+                "request {id} failed: {method} {route}",
                 failure,
                 id=request.id,
                 method=quote_value(request.method),
                 route=request.route,
             )
             error = ApiError(
-                "internal", "something broke; the log has it by the request's id"
+                "internal",
+                "internal error; search the console's log for the request id",
             )
         elif error.code == "internal":
             self._logger.error(
@@ -237,7 +238,10 @@ class HttpApp:
 
         async def handle(request: HttpRequest, path_params: Mapping[str, str]) -> bytes:
             if len(self._in_flight) >= HTTP_REQUESTS_MAX:
-                message = f"{HTTP_REQUESTS_MAX} requests are in hand here already"
+                message = (
+                    "too many requests in flight (the limit is "
+                    f"{HTTP_REQUESTS_MAX}); try again later"
+                )
                 raise ApiError("overloaded", message)
             call_request = read_call(route, request, path_params)
             if special is not None:
@@ -287,9 +291,9 @@ class HttpApp:
             )
         except ApiError as error:
             self._logger.info(
-                "request {id}: the session before this login was not ended: {why}",
+                "request {id}: could not log out the previous session: {reason}",
                 id=request.id,
-                why=error.message,
+                reason=error.message,
             )
 
     async def _logout(self, request: HttpRequest, call_request: Request) -> bytes:
@@ -390,7 +394,7 @@ class HttpApp:
 
 
 def _timeout_error() -> ApiError:
-    return ApiError("timeout", "it takes too long")
+    return ApiError("timeout", "the logout timed out")
 
 
 def _respond_with_error(request: HttpRequest, error: ApiError) -> bytes:

@@ -162,7 +162,7 @@ class HttpRequest(server.Request):
     def _internal_error(self, reason: Failure) -> ApiError:
         self._services.log_failure(self.id, reason)
         return ApiError(
-            "internal", "something broke; the log has it by the request's id"
+            "internal", "internal error; search the console's log for the request id"
         )
 
     @override
@@ -175,7 +175,10 @@ class HttpRequest(server.Request):
 
     def _reject_large_body(self) -> None:
         self.channel.reject(
-            ApiError("too_large", f"a body may have {self._body_bytes_max} bytes")
+            ApiError(
+                "too_large",
+                f"the request body exceeds the limit of {self._body_bytes_max} bytes",
+            )
         )
 
     @override
@@ -199,16 +202,16 @@ class HttpRequest(server.Request):
         """Return why Klein could not route this request, or None if it is valid."""
         hosts = self.requestHeaders.getRawHeaders(b"Host") or []
         if len(hosts) > 1 or (not hosts and self.clientproto == b"HTTP/1.1"):
-            return "a request has one Host header"
+            return "a request must have exactly one Host header"
         try:
             for host in hosts:
                 host.decode("ascii").encode("idna")
         except UnicodeError:
-            return "the Host header names no host"
+            return "the Host header is not a valid host name"
         if not _METHOD.fullmatch(self.method):
-            return "the method is no word"
+            return "the request method is invalid"
         if not self.path.startswith(b"/"):
-            return "a request's target is a path"
+            return "the request target must be a path that starts with /"
         return None
 
     @override
@@ -273,7 +276,9 @@ class HttpChannel(http.HTTPChannel):
             return
         if self._timer is None and not self._handlingRequest:
             if data.startswith(_TLS):
-                problem = "TLS is not spoken here: the address is http://..."
+                problem = (
+                    "this port does not use TLS: connect with http://, not https://"
+                )
                 self.reject(ApiError("bad_request", problem))
                 return
             self._set_timer(HTTP_REQUEST_SECONDS_MAX)
@@ -319,15 +324,19 @@ class HttpChannel(http.HTTPChannel):
     def _parse_error(self) -> str:
         """Explain why Twisted could not parse the request."""
         if not self.line_mode:
-            return "the body's chunks are not as Transfer-Encoding: chunked has them"
+            return "the body's chunks are malformed (Transfer-Encoding: chunked)"
         if self._receivedHeaderSize > self.totalHeadersSize:
-            return f"a request's head may have {HTTP_HEAD_BYTES_MAX} bytes"
+            return (
+                f"the request headers exceed the limit of {HTTP_HEAD_BYTES_MAX} bytes"
+            )
         if self._receivedHeaderCount > self.maxHeaders:
-            return f"a request may have {HTTP_HEADERS_MAX} headers"
+            return f"a request may have at most {HTTP_HEADERS_MAX} headers"
         found = _FIRST_LINE.fullmatch(self._line)
         if found is not None and found[1] not in (b"HTTP/1.1", b"HTTP/1.0"):
-            return f"HTTP/1.1 is spoken here, and HTTP/1.0, not {found[1].decode()}"
-        return "that is no HTTP request: its first line or a header is malformed"
+            return (
+                f"this server supports HTTP/1.1 and HTTP/1.0, not {found[1].decode()}"
+            )
+        return "invalid HTTP request: its first line or a header is malformed"
 
     @override
     def _maybeChooseTransferDecoder(self, header: bytes, data: bytes) -> bool:
@@ -336,11 +345,11 @@ class HttpChannel(http.HTTPChannel):
             if header == b"Content-Length" and not data.isdigit():
                 problem = f"Content-Length must be a number, not {quote_value(data)}"
             elif header != b"Content-Length" and data.lower() not in _ENCODINGS:
-                problem = f"Transfer-Encoding may be chunked, not {quote_value(data)}"
+                problem = f"Transfer-Encoding must be chunked, not {quote_value(data)}"
             elif self._transferDecoder is not None:
                 problem = (
-                    "a request has one Content-Length, or Transfer-Encoding: chunked"
-                    " instead, not two of them"
+                    "a request may have only one Content-Length or "
+                    "Transfer-Encoding header"
                 )
         if problem is not None:
             self.reject(ApiError("bad_request", problem))
@@ -352,7 +361,7 @@ class HttpChannel(http.HTTPChannel):
         self.reject(
             ApiError(
                 "bad_request",
-                f"a URL or a header may have {HTTP_LINE_BYTES_MAX} bytes",
+                f"a URL or header exceeds the limit of {HTTP_LINE_BYTES_MAX} bytes",
             )
         )
 

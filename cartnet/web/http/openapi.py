@@ -58,8 +58,8 @@ they permit is accepted.
 _KEY: Final = {
     "name": "Idempotency-Key",
     "in": "header",
-    "description": "the same key, call and arguments have one effect, however often"
-    f" sent: 1 to {KEY_CHARACTERS_MAX} printable ASCII characters",
+    "description": "Repeating a request with the same key and arguments has no further "
+    f"effect. 1 to {KEY_CHARACTERS_MAX} printable ASCII characters.",
     "schema": {
         "type": "string",
         "pattern": rf"^[!-~](?:[ -~]{{0,{KEY_CHARACTERS_MAX - 2}}}[!-~])?$",
@@ -68,12 +68,13 @@ _KEY: Final = {
 _STALE: Final = {
     "name": "stale",
     "in": "query",
-    "description": "permits an answer without a majority, marked `stale: true`",
+    "description": "allow a possibly outdated response, marked `stale: true`,"
+    " that needs no majority",
     "schema": {"type": "boolean", "default": False},
 }
 _REQUEST_ID: Final = {
     "X-Request-Id": {
-        "description": "what the log calls this request",
+        "description": "the id of this request in the server's log",
         "schema": {"type": "string"},
     }
 }
@@ -151,8 +152,9 @@ def document(*, secure: bool) -> dict[str, Any]:
         "info": {
             "title": "cartnet",
             "version": cartnet.__version__,
-            "description": "A replicated shop. Prices are integer minor units (cents),"
-            " instants Unix seconds. Every error has the form of `Error`.",
+            "description": "A replicated shop. Prices are integers in minor units"
+            " (cents), and times are Unix seconds. Every error response has the"
+            " schema `Error`.",
         },
         "paths": paths,
         "components": {
@@ -219,7 +221,7 @@ def _order_export_operation() -> dict[str, Any]:
     day = {"type": "string", "format": "date"}
     extra_parameters = {
         "since": {**day, "description": "the first day, in the shop's time zone"},
-        "until": {**day, "description": "the last day"},
+        "until": {**day, "description": "the last day, inclusive"},
         "separator": {"type": "string", "enum": list(SEPARATORS), "default": ","},
         "decimal": {"type": "string", "enum": list(DECIMALS), "default": "."},
     }
@@ -227,7 +229,7 @@ def _order_export_operation() -> dict[str, Any]:
     text = {"text/csv": {"schema": {"type": "string"}}}
     return {
         "operationId": "export_orders",
-        "summary": "Orders as a file for spreadsheets, newest first",
+        "summary": "Export orders as a CSV file, newest first",
         "tags": ["orders"],
         "parameters": [
             *(_parameter(name, "query", fields, name) for name in FILTERS),
@@ -378,7 +380,7 @@ def _json(schema: str) -> dict[str, Any]:
 def _openapi_operation() -> dict[str, Any]:
     return {
         "operationId": "describe",
-        "summary": "This description",
+        "summary": "Return this OpenAPI document",
         "tags": ["openapi.json"],
         "responses": {
             "200": {

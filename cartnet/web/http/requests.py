@@ -112,7 +112,7 @@ def read_call(
     stale = query.pop("stale", False)
     for name, value in (*query.items(), *_read_body(route, request).items()):
         if name in args:
-            raise ApiError("bad_request", f"{name} stands in the path already")
+            raise ApiError("bad_request", f"{name} is already given in the path")
         args[name] = value
     return Request(
         id=0,
@@ -144,11 +144,11 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
             allowed = ", ".join(known) or "none"
             raise ApiError(
                 "bad_request",
-                f"there is no query parameter {quote_value(name)} here; it takes: "
-                f"{allowed}",
+                f"unknown query parameter {quote_value(name)}; allowed "
+                f"parameters: {allowed}",
             )
         if name in parameters:
-            raise ApiError("bad_request", f"{name} stands twice in the query")
+            raise ApiError("bad_request", f"{name} appears twice in the query")
         parameters[name] = value
     return parameters
 
@@ -171,7 +171,7 @@ def _read_query(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
 
 
 def _read_body(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
-    assert request.content is not None, "it has arrived"
+    assert request.content is not None, "the body has been received"
     body: bytes = request.content.read()
     if not body:
         return {}
@@ -193,7 +193,7 @@ def _read_body(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
             "bad_request", f"the body must be an object, not {quote_value(exact.value)}"
         )
     if not route.is_write and exact.value:
-        raise ApiError("bad_request", "a GET has no body")
+        raise ApiError("bad_request", "a GET request must not have a body")
     return {name: _floats_to_ints(value) for name, value in exact.value.items()}
 
 
@@ -221,7 +221,7 @@ def _read_key(request: HttpRequest) -> str | None:
     except msgspec.ValidationError:
         raise ApiError(
             "bad_request",
-            "Idempotency-Key must be 1 to 64 printable ASCII characters, once, not"
-            f" {quote_value(key)}",
+            "Idempotency-Key must be sent once and be 1 to 64 printable ASCII "
+            f"characters, not {quote_value(key)}",
         ) from None
     return key

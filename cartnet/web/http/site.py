@@ -85,7 +85,7 @@ class _TwistedSite(server.Site):
         return new_request_id(self._token_bytes)
 
     def log_failure(self, request_id: str, failure: Failure) -> None:
-        self._logger.failure("request {id} broke", failure, id=request_id)
+        self._logger.failure("request {id} failed", failure, id=request_id)
 
     @override
     def startFactory(self) -> None:
@@ -98,7 +98,7 @@ class _TwistedSite(server.Site):
     @override
     def log(self, request: http.Request) -> None:
         """Record a finished request in the metrics instead of an access log."""
-        assert isinstance(request, HttpRequest), "they are all made here"
+        assert isinstance(request, HttpRequest), "this site creates only HttpRequests"
         method = request.method.decode("latin-1")
         seconds = self.seconds() - request.started_at
         self.record_request(request.route, method, request.code, seconds)
@@ -277,4 +277,4 @@ class ConsoleSite(WrappingFactory):
 
 
 def _timeout_error() -> ApiError:
-    return ApiError("timeout", "it took too long")
+    return ApiError("timeout", "timed out waiting for connections to finish")

@@ -23,9 +23,9 @@ if TYPE_CHECKING:
 
 
 _OUTAGE_TEXTS: Final[dict[OutageCause, str]] = {
-    "no leader": "without a leader",
-    "out of reach": "with a leader that cannot be reached from here",
-    "stopped": "stopped until an operator has repaired them",
+    "no leader": "groups without a leader",
+    "out of reach": "groups whose leader this console cannot reach",
+    "stopped": "groups that have stopped and need repair",
 }
 
 
@@ -87,9 +87,9 @@ class MonitoringEndpoints:
             if token is None or not compare_digest(given.encode(), token.encode()):
                 raise ApiError(
                     "unauthenticated",
-                    "metrics are for this machine, asked by a Host of 127.0.0.1 or"
-                    " localhost and through no proxy; else they need the"
-                    " configuration's metrics_token, as Authorization: Bearer",
+                    "/metrics needs the header Authorization: Bearer with the "
+                    "configured metrics_token, unless it is requested "
+                    "directly from this machine as 127.0.0.1 or localhost",
                 )
         body = self._metrics.exposition(await self._reporter.report())
         return respond(request, body, 200, {"Content-Type": CONTENT_TYPE})

@@ -47,33 +47,33 @@ class ConsoleMetrics:
         ProcessCollector(registry=registry)
         self._requests = Counter(
             "cartnet_http_requests",
-            "HTTP requests answered.",
+            "HTTP requests handled.",
             ("route", "method", "status"),
             registry=registry,
         )
         self._request_seconds = Histogram(
             "cartnet_http_request_seconds",
-            "From the first byte of an HTTP request to its answer.",
+            "Time from the first byte of an HTTP request to its response.",
             ("route", "method"),
             buckets=_SECONDS,
             registry=registry,
         )
         self._calls = Counter(
             "cartnet_calls",
-            "Calls answered, by HTTP and WebSocket; code is ok or the error's.",
+            "Calls handled over HTTP and WebSocket; code is ok or the error code.",
             ("call", "code"),
             registry=registry,
         )
         self._call_seconds = Histogram(
             "cartnet_call_seconds",
-            "From a call to its answer.",
+            "Time taken to handle a call.",
             ("call",),
             buckets=_SECONDS,
             registry=registry,
         )
         self._elections = Counter(
             "cartnet_elections",
-            "New leaders that this console has seen.",
+            "Leader changes observed by this console.",
             ("group",),
             registry=registry,
         )
@@ -123,11 +123,15 @@ class _ReportCollector:
     def _group_gauges(self) -> Iterable[Metric]:
         groups = self._report.groups
         for name, text, field in (
-            ("commit_index", "The highest index committed.", "commit"),
-            ("term", "The term.", "term"),
-            ("alive", "Members alive.", "alive"),
-            ("writes_per_second", "Entries committed lately.", "writes_per_second"),
-            ("version", "The version that it speaks.", "version"),
+            ("commit_index", "The group's highest committed log index.", "commit"),
+            ("term", "The group's Raft term.", "term"),
+            ("alive", "The number of live voting members.", "alive"),
+            (
+                "writes_per_second",
+                "The recent rate of committed log entries.",
+                "writes_per_second",
+            ),
+            ("version", "The group's format version.", "version"),
         ):
             gauge = GaugeMetricFamily(f"cartnet_group_{name}", text, labels=["group"])
             for group in groups:
@@ -136,14 +140,14 @@ class _ReportCollector:
                     gauge.add_metric([group.name], value)
             yield gauge
         leads = GaugeMetricFamily(
-            "cartnet_group_has_leader", "1: it can decide.", labels=["group"]
+            "cartnet_group_has_leader", "1 if the group has a leader.", labels=["group"]
         )
         for group in groups:
             leads.add_metric([group.name], group.leader is not None)
         yield leads
         silent = GaugeMetricFamily(
             "cartnet_group_silent",
-            "1: calls to it are not answered here, for this cause.",
+            "1 if the group cannot serve this console's calls for this cause.",
             labels=["group", "cause"],
         )
         for group in groups:
@@ -154,14 +158,18 @@ class _ReportCollector:
     def _replica_gauges(self) -> Iterable[Metric]:
         replicas = self._report.replicas
         up = GaugeMetricFamily(
-            "cartnet_replica_alive", "1: it answers.", labels=["group", "replica"]
+            "cartnet_replica_alive",
+            "1 if the replica responds.",
+            labels=["group", "replica"],
         )
         leads = GaugeMetricFamily(
-            "cartnet_replica_leads", "1: it leads.", labels=["group", "replica"]
+            "cartnet_replica_leads",
+            "1 if the replica is its group's leader.",
+            labels=["group", "replica"],
         )
         ready = GaugeMetricFamily(
             "cartnet_replica_ready",
-            "1: it answers and reports no reason for not being ready.",
+            "1 if the replica responds and is ready.",
             labels=["group", "replica"],
         )
         for replica in replicas:
@@ -173,13 +181,25 @@ class _ReportCollector:
         yield ready
         yield leads
         for name, text, field in (
-            ("term", "Its term.", "term"),
-            ("commit_index", "Its commit index.", "commit"),
-            ("applied_index", "The last index that it has applied.", "applied"),
-            ("lag_entries", "Committed entries that it has yet to apply.", "lag"),
-            ("queue_depth", "Reads and proposals that wait.", "queue_depth"),
-            ("connections", "Its connections.", "connections"),
-            ("database_bytes", "The size of its database.", "database_bytes"),
+            ("term", "The replica's Raft term.", "term"),
+            ("commit_index", "The replica's commit index.", "commit"),
+            (
+                "applied_index",
+                "The last log index that the replica has applied.",
+                "applied",
+            ),
+            (
+                "lag_entries",
+                "Committed entries that the replica has not applied yet.",
+                "lag",
+            ),
+            (
+                "queue_depth",
+                "Reads and proposals waiting at the replica.",
+                "queue_depth",
+            ),
+            ("connections", "The replica's open connections.", "connections"),
+            ("database_bytes", "The size of the replica's database.", "database_bytes"),
         ):
             gauge = GaugeMetricFamily(
                 f"cartnet_replica_{name}", text, labels=["group", "replica"]
@@ -193,15 +213,15 @@ class _ReportCollector:
     def _console_gauges(self) -> Iterable[Metric]:
         load = self._report.load
         yield GaugeMetricFamily(
-            "cartnet_websockets", "WebSockets open.", value=load.websockets
+            "cartnet_websockets", "Open WebSockets.", value=load.websockets
         )
         yield GaugeMetricFamily(
             "cartnet_event_loop_delay_seconds",
-            "The longest that a due timer has waited lately.",
+            "The longest recent delay of the event loop.",
             value=load.loop_delay_ms / 1000,
         )
         conserved = GaugeMetricFamily(
-            "cartnet_stock_conserved", "1: the stock of every item adds up."
+            "cartnet_stock_conserved", "1 if the stock of every item adds up."
         )
         if self._report.conservation.conserved is not None:
             conserved.add_metric([], self._report.conservation.conserved)
@@ -217,8 +237,12 @@ class _ReportCollector:
                 "The age of the newest good scheduled backup; +Inf if there is none.",
                 float("inf") if backups.age_seconds is None else backups.age_seconds,
             ),
-            ("overdue", "1: no good backup exists, or one is late.", backups.overdue),
-            ("failing", "1: the last attempt failed.", bool(backups.failures)),
+            (
+                "overdue",
+                "1 if there is no good backup, or the next one is late.",
+                backups.overdue,
+            ),
+            ("failing", "1 if the last backup attempt failed.", bool(backups.failures)),
             (
                 "warnings",
                 "Warnings about damaged, future-dated or other shops' backups.",
@@ -235,7 +259,7 @@ class _ReportCollector:
         )
         expiring = GaugeMetricFamily(
             "cartnet_certificate_expiring",
-            "1: the certificate expires soon, or has expired.",
+            "1 if the certificate expires soon or has expired.",
             labels=["kind", "name"],
         )
         for each in self._report.certificates:

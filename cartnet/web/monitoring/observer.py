@@ -200,7 +200,7 @@ class ClusterObserver:
             self._on_status, self._on_status_failure, errbackArgs=(name,)
         )
         pending.addErrback(
-            lambda failure: self._logger.failure("a look broke", failure)
+            lambda failure: self._logger.failure("polling the cluster failed", failure)
         )
 
     def _on_status(self, statuses: list[Status]) -> None:
@@ -209,7 +209,7 @@ class ClusterObserver:
         self._on_request_done(status.name)
 
     def _on_status_failure(self, failure: Failure, name: str) -> None:
-        self._logger.failure("{name} could not be looked at", failure, name=name)
+        self._logger.failure("could not get the status of {name}", failure, name=name)
         self._on_request_done(name)
 
     def _on_request_done(self, name: str) -> None:
@@ -274,7 +274,7 @@ class ClusterObserver:
 
     def _report_since(self, position: int) -> ClusterReport:
         """Return the latest report with only the timeline events after ``position``."""
-        assert self._report is not None, "there was a look"
+        assert self._report is not None, "a poll has finished"
         inventory = self._cluster.topology.inventory.name
         leaders = {group.name: group.leader for group in self._report.groups}
         return msgspec.structs.replace(

@@ -47,7 +47,9 @@ class ConservationPoller:
         self._in_flight = True
         pending = defer.Deferred.fromCoroutine(self._fetch())
         pending.addErrback(
-            lambda failure: self._logger.failure("no word of the stock", failure)
+            lambda failure: self._logger.failure(
+                "could not check stock conservation", failure
+            )
         )
         pending.addCallback(self._on_fetched)
 

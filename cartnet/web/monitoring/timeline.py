@@ -42,7 +42,7 @@ _DOWN_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
 }
 _RECOVERY_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
     "dead": ("started", "was started"),
-    "paused": ("resumed", "goes on"),
+    "paused": ("resumed", "was resumed"),
     "unreachable": ("recovered", "can be reached again"),
 }
 """The event kind and text for a replica that comes back to life, by its previous state.
@@ -123,16 +123,16 @@ class Timeline:
             if is_new := name not in before.members:
                 self._add("members", group, name, 0, f"{name} was added to {group}")
             if (is_new or name in before.learners) and name not in now.learners:
-                self._add("members", group, name, 0, f"{name} votes in {group} now")
+                self._add(
+                    "members", group, name, 0, f"{name} is now a voter in {group}"
+                )
 
     def _compare(self, before: Status, now: Status) -> None:
         if now.state == before.state:
             # It may have died and restarted between two polls.
             restarted = now.uptime_seconds < before.uptime_seconds
             if now.state == "alive" and restarted:
-                self._add_observed(
-                    "started", now.group, now.name, "was started again", 0
-                )
+                self._add_observed("started", now.group, now.name, "was restarted", 0)
             return
         kind, text = _DOWN_EVENTS.get(now.state) or _RECOVERY_EVENTS[before.state]
         self._add_observed(kind, now.group, now.name, text, before.term or now.term)
@@ -167,7 +167,7 @@ class Timeline:
         before = self._versions.get(group.name, group.version)
         self._versions[group.name] = max(before, group.version)
         if group.version > before:
-            text = f"{group.name} speaks version {group.version} now"
+            text = f"{group.name} was upgraded to format version {group.version}"
             self._add("upgraded", group.name, None, group.term, text)
 
     def _add_observed(

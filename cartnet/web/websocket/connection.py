@@ -172,7 +172,9 @@ class WebSocketConnection(WebSocketServerProtocol):
             self.unread_bytes += len(line)
             self._server.unread_bytes += len(line)
             if self._server.exceeds_buffer_limit(self.unread_bytes):
-                self._server.log_rejection(self.address, "it does not read its answers")
+                self._server.log_rejection(
+                    self.address, "the client is not reading its responses"
+                )
                 self.abort()
 
     def on_idle(self) -> None:
@@ -278,7 +280,9 @@ class WebSocketConnection(WebSocketServerProtocol):
         self._dispatcher.expire(now)
         silent_seconds = now - self._last_data_at
         if silent_seconds > WEBSOCKET_PING_SECONDS + WEBSOCKET_PONG_SECONDS_MAX:
-            self._server.log_rejection(self.address, "it gives no sign of life")
+            self._server.log_rejection(
+                self.address, "the client did not respond to a ping"
+            )
             self.abort()
         elif silent_seconds > WEBSOCKET_PING_SECONDS and not self._pinged:
             self._pinged = True
@@ -287,13 +291,15 @@ class WebSocketConnection(WebSocketServerProtocol):
             now - self._message_started_at > UNFINISHED_LINE_SECONDS_MAX
             and not self._reading_paused
         ):
-            self._server.log_rejection(self.address, "its message does not end")
+            self._server.log_rejection(
+                self.address, "the client did not finish its message in time"
+            )
             self.abort()
         elif (
             now - self._last_request_at > IDLE_SECONDS_MAX
             and not self._dispatcher.is_busy
         ):
-            self.close(IDLE, "nothing was asked for a long time")
+            self.close(IDLE, "idle for too long")
 
     # --- Input ---
 
@@ -322,7 +328,7 @@ class WebSocketConnection(WebSocketServerProtocol):
         if not self.is_connected:
             return
         if isBinary:
-            self.close(UNSUPPORTED_DATA, "messages are text")
+            self.close(UNSUPPORTED_DATA, "only text messages are supported")
         else:
             self._last_request_at = self._last_data_at
             self._queued.append(payload)

@@ -65,7 +65,7 @@ class LiveCarts:
         """
         session = context.request.session
         shard = self._router.shard_of(context.request)
-        assert session is not None, "a shard's is one"
+        assert session is not None, "a request with a shard has a session"
         live = _LiveCart(self, self._router.price_cart, shard, session)
         self._live[live] = None
         if self._unlisten is None:
@@ -75,7 +75,9 @@ class LiveCarts:
             await live.first.addTimeout(seconds, self._clock)
         except defer.TimeoutError:
             live.cancel()
-            raise ApiError("unavailable", "the cart is not to be had now") from None
+            raise ApiError(
+                "unavailable", "the cart is temporarily unavailable"
+            ) from None
         except BaseException:
             live.cancel()
             raise

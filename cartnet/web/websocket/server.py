@@ -113,7 +113,7 @@ class WebSocketServer:
             self._in_flight > 0, self._drain_waiters, DRAIN_SECONDS_MAX
         )
         for socket in list(self._sockets):
-            socket.close(GOING_AWAY, "the console stops")
+            socket.close(GOING_AWAY, "the console is stopping")
         timeout = CLOSE_SECONDS_MAX
         await self._wait_with_timeout(bool(self._sockets), self._close_waiters, timeout)
         for socket in list(self._sockets):
@@ -137,7 +137,8 @@ class WebSocketServer:
             return ApiError("unavailable", "this console is stopping")
         if self._in_flight >= WEBSOCKET_REQUESTS_TOTAL_MAX:
             message = (
-                f"{WEBSOCKET_REQUESTS_TOTAL_MAX} requests are in flight here already"
+                "too many requests in flight (the limit is "
+                f"{WEBSOCKET_REQUESTS_TOTAL_MAX}); try again later"
             )
             return ApiError("overloaded", message)
         return None
@@ -165,15 +166,20 @@ class WebSocketServer:
         if self._stopping:
             return ApiError("unavailable", "this console is stopping")
         if len(self._sockets) >= WEBSOCKETS_MAX:
-            return ApiError("overloaded", "there are too many WebSockets already")
+            return ApiError("overloaded", "too many open WebSockets")
         if session is not None:
             count = sum(each.session == session for each in self._sockets)
             if count >= WEBSOCKETS_PER_SESSION_MAX:
-                message = f"a session may have {WEBSOCKETS_PER_SESSION_MAX} WebSockets"
+                message = (
+                    f"a session may have at most {WEBSOCKETS_PER_SESSION_MAX} "
+                    "WebSockets"
+                )
                 return ApiError("rate_limited", message)
         count = sum(each.address == address for each in self._sockets)
         if count >= WEBSOCKETS_PER_ADDRESS_MAX and not is_loopback(address):
-            return ApiError("rate_limited", "there are too many WebSockets from there")
+            return ApiError(
+                "rate_limited", "too many open WebSockets from this address"
+            )
         return None
 
     def new_id(self) -> str:
@@ -244,14 +250,14 @@ class _UpgradeResource(WebSocketResource):
         secure = request.isSecure()
         origin, host = header(request, "Origin"), header(request, "Host")
         if is_cross_origin(origin, host, secure=secure):
-            return ApiError("forbidden", "this page is not the console's own")
+            return ApiError("forbidden", "this request comes from another site's page")
         if request.postpath:
             return ApiError("not_found", "there is nothing below /ws")
         if request.method != b"GET":
             message = f"/ws takes GET, not {quote_value(request.method)}"
             return HttpStatusError(405, message, {"Allow": "GET"})
         if header(request, "Upgrade") is None:
-            message = "a WebSocket is asked for by an Upgrade header"
+            message = "/ws needs the header Upgrade: websocket"
             return HttpStatusError(426, message, {"Upgrade": "websocket"})
         session = session_from_cookies(header(request, "Cookie"), secure=secure)
         return self._sockets.handshake_error(address, session)

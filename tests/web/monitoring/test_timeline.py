@@ -113,7 +113,7 @@ class TimelineTests(SynchronousTestCase):
         """Each state change of a replica, and each recovery, produces an event."""
         for state, became, again in (
             ("dead", "s1r1 died", "s1r1 was started"),
-            ("paused", "s1r1 is paused", "s1r1 goes on"),
+            ("paused", "s1r1 is paused", "s1r1 was resumed"),
             (
                 "unreachable",
                 "s1r1 cannot be reached",
@@ -132,7 +132,7 @@ class TimelineTests(SynchronousTestCase):
         self.become("s1r1", "alive", uptime_seconds=0.4)
 
         self.assertEqual(
-            self.new_event_summaries(), [("started", "s1r1 was started again", None)]
+            self.new_event_summaries(), [("started", "s1r1 was restarted", None)]
         )
 
     def test_re_election(self) -> None:
@@ -172,7 +172,7 @@ class TimelineTests(SynchronousTestCase):
 
         self.assertEqual(
             [(e.text, e.group, e.replica, e.term) for e in upgraded],
-            [(f"s1 speaks version {NEWEST} now", "s1", None, 3)],
+            [(f"s1 was upgraded to format version {NEWEST}", "s1", None, 3)],
         )
 
     def test_members(self) -> None:
@@ -188,10 +188,10 @@ class TimelineTests(SynchronousTestCase):
             [event.text for event in self.new_events()],
             [
                 "b was added to s1",
-                "b votes in s1 now",
+                "b is now a voter in s1",
                 "a was removed from s1",
                 "c was added to s1",
-                "c votes in s1 now",
+                "c is now a voter in s1",
             ],
         )
 

@@ -490,7 +490,7 @@ class BackpressureTests(SocketTestCase):
         self.calls.waiting[-1].callback(large)
 
         self.assertTrue(client.transport.aborted)
-        self.assertIn("does not read its answers", self.visiting.warnings()[0])
+        self.assertIn("is not reading its responses", self.visiting.warnings()[0])
         self.assertEqual(self.visiting.sockets.unread_bytes, 0)
         other.request(1, "whoami")
         self.assertEqual(other.codes(), [(1, "ok")])
