@@ -101,7 +101,10 @@ async function keptFor(user) {
     return user; // Whatever this passes by, the login was a success.
   }
   if (kept !== null) return user;
-  throw new ApiError("bad_request", "Your browser keeps no cookies for this page. Allow them, then try again.");
+  throw new ApiError(
+    "bad_request",
+    "Your browser keeps no cookies for this page. Allow them, then try again.",
+  );
 }
 
 const heard = [];

@@ -6,13 +6,19 @@ const SAID_MS = 2000;
 
 /** A button that copies `text`; `label` says what that is. */
 export function copyButton(text, label, properties = {}) {
-  const button = h("button", {
-    type: "button", class: "button small", ...properties,
-    onclick: async () => {
-      setText(button, await copied(text) ? "Copied" : "Select it, and copy it yourself");
-      setTimeout(() => setText(button, label), SAID_MS);
+  const button = h(
+    "button",
+    {
+      type: "button",
+      class: "button small",
+      ...properties,
+      onclick: async () => {
+        setText(button, (await copied(text)) ? "Copied" : "Select it, and copy it yourself");
+        setTimeout(() => setText(button, label), SAID_MS);
+      },
     },
-  }, label);
+    label,
+  );
   return button;
 }
 

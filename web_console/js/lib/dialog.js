@@ -6,11 +6,15 @@ import { h } from "./dom.js";
 let count = 0;
 
 // Before the page hears of its new address: behind a dialog nothing can get the focus.
-addEventListener("popstate", () => {
-  for (const dialog of document.querySelectorAll("dialog[open]")) {
-    if (dialog.dispatchEvent(new Event("cancel", { cancelable: true }))) dialog.close();
-  }
-}, { capture: true });
+addEventListener(
+  "popstate",
+  () => {
+    for (const dialog of document.querySelectorAll("dialog[open]")) {
+      if (dialog.dispatchEvent(new Event("cancel", { cancelable: true }))) dialog.close();
+    }
+  },
+  { capture: true },
+);
 
 /**
  * Open a dialog.
@@ -49,7 +53,14 @@ export function openDialog({ title, body = [], actions = [], onclose = null }) {
  * @param decline what the button says that leaves things as they are
  * @param typed where given, the word that has to be typed before the button works
  */
-export function confirmDialog({ title, text, confirm, decline = "Cancel", danger = false, typed = null }) {
+export function confirmDialog({
+  title,
+  text,
+  confirm,
+  decline = "Cancel",
+  danger = false,
+  typed = null,
+}) {
   return new Promise((resolve) => {
     const yes = h(
       "button",
@@ -86,7 +97,13 @@ export function confirmDialog({ title, text, confirm, decline = "Cancel", danger
         h(
           "div",
           { class: "field" },
-          h("label", { for: "dialog-typed" }, "Type ", h("strong", { class: "mono" }, typed), " to confirm"),
+          h(
+            "label",
+            { for: "dialog-typed" },
+            "Type ",
+            h("strong", { class: "mono" }, typed),
+            " to confirm",
+          ),
           input,
         ),
       );

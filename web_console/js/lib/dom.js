@@ -52,7 +52,9 @@ function dress(element, properties, children) {
       element.setAttribute(name, value === true ? "" : value);
     }
   }
-  element.append(...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false));
+  element.append(
+    ...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false),
+  );
   return element;
 }
 
@@ -83,7 +85,9 @@ export function setAttribute(element, name, value) {
 
 /** Replace what an element holds. */
 export function fill(element, ...children) {
-  element.replaceChildren(...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false));
+  element.replaceChildren(
+    ...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false),
+  );
 }
 
 /**
@@ -110,9 +114,7 @@ export class KeyedList {
 
   /** Show exactly `items`, in this order. */
   show(items) {
-    const focused = this.parent.contains(document.activeElement)
-      ? document.activeElement
-      : null;
+    const focused = this.parent.contains(document.activeElement) ? document.activeElement : null;
     const gone = new Set(this.rows.keys());
     let after = null;
     for (const item of items) {

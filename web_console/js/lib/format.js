@@ -7,8 +7,19 @@ const RETRY_MS = 1000;
 
 const group = new Intl.NumberFormat("en-US");
 const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
-const zoned = new Intl.DateTimeFormat(undefined, { year: "numeric", month: "short", day: "numeric", hour: "numeric", minute: "2-digit", timeZoneName: "short" });
-const hourMinute = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const zoned = new Intl.DateTimeFormat(undefined, {
+  year: "numeric",
+  month: "short",
+  day: "numeric",
+  hour: "numeric",
+  minute: "2-digit",
+  timeZoneName: "short",
+});
+const hourMinute = new Intl.DateTimeFormat(undefined, {
+  hour: "2-digit",
+  minute: "2-digit",
+  hourCycle: "h23",
+});
 
 // The page comes with how the shop writes its prices.
 const { currency = null, decimals: given } = document.documentElement.dataset;
@@ -43,9 +54,18 @@ const signs = new Map([[null, ""]]);
 /** What stands before an amount: CHF and a blank, or a sign alone. */
 function signOf(code) {
   if (!signs.has(code)) {
-    const parts = new Intl.NumberFormat("en-US", { style: "currency", currency: code }).formatToParts(0);
+    const parts = new Intl.NumberFormat("en-US", {
+      style: "currency",
+      currency: code,
+    }).formatToParts(0);
     const first = parts.findIndex(({ type }) => type === "integer");
-    signs.set(code, parts.slice(0, first).map(({ value }) => value).join(""));
+    signs.set(
+      code,
+      parts
+        .slice(0, first)
+        .map(({ value }) => value)
+        .join(""),
+    );
   }
   return signs.get(code);
 }
@@ -56,7 +76,8 @@ function signOf(code) {
  * @param order if the amount is an order's, which keeps the currency that it was placed in
  */
 export function money(amount, order = {}) {
-  const [code, digits] = order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
+  const [code, digits] =
+    order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
   if (amount === null || amount === undefined || digits === null) return "–";
   return `${amount < 0 ? "−" : ""}${signOf(code)}${number(Math.abs(amount), digits, true)}`;
 }

@@ -87,7 +87,19 @@ export class Socket extends EventTarget {
    * @returns what stops it
    */
   watch(call, argsFn, onEvent, onEnd = () => {}, { aside = false } = {}) {
-    const watch = { call, argsFn, onEvent, onEnd, aside, id: null, events: 0, stale: false, held: false, timer: 0, failures: 0 };
+    const watch = {
+      call,
+      argsFn,
+      onEvent,
+      onEnd,
+      aside,
+      id: null,
+      events: 0,
+      stale: false,
+      held: false,
+      timer: 0,
+      failures: 0,
+    };
     this.watches.add(watch);
     if (this.open) this.start(watch);
     return () => {
@@ -200,7 +212,8 @@ export class Socket extends EventTarget {
     const wait = BACKOFF_MS_MIN + Math.random() * (ceiling - BACKOFF_MS_MIN);
     this.retryAt = performance.now() + wait;
     setTimeout(() => {
-      if (this.web === null && this.retryAt && performance.now() >= this.retryAt - 20) this.connect();
+      if (this.web === null && this.retryAt && performance.now() >= this.retryAt - 20)
+        this.connect();
     }, wait);
     this.judge();
   }
@@ -302,7 +315,9 @@ export class Socket extends EventTarget {
     else if (!this.open) state = this.state === "connecting" ? "connecting" : "reconnecting";
     else if (this.doubts.size > 0 || watches.some((watch) => watch.held)) state = "unavailable";
     else if (watches.some((watch) => watch.stale)) state = "stale";
-    this.seconds = this.retryAt ? Math.max(0, Math.ceil((this.retryAt - performance.now()) / 1000)) : 0;
+    this.seconds = this.retryAt
+      ? Math.max(0, Math.ceil((this.retryAt - performance.now()) / 1000))
+      : 0;
     if (state === this.state && !counting) return;
     if (state === "live" || state === "connecting") this.since = null;
     else this.since ??= new Date();

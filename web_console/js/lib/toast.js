@@ -12,9 +12,7 @@ let shelf = null;
  * where it `stays`, until it is taken away. Returns what does that.
  */
 export function toast(text, action = null, { stays = false } = {}) {
-  shelf ??= document.body.appendChild(
-    h("section", { class: "toasts", "aria-label": "Messages" }),
-  );
+  shelf ??= document.body.appendChild(h("section", { class: "toasts", "aria-label": "Messages" }));
   while (shelf.children.length >= TOASTS_MAX) shelf.firstChild.remove();
   let timer = 0;
   const leave = () => {

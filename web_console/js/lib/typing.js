@@ -7,7 +7,10 @@ const APART = /(?<=\d)[ '’`´_٬](?=\d{3}(?!\d))/g;
 const THOUSANDS = /^\d*$|^[1-9]\d{0,2}([.,'])(\d{2,3}\1)*\d{3}$/; // Also as in India: 1,00,000.
 const WORDS = "[Kk]r|Kč|zł|S?[Ff]r|R[s$]|Ft|lei|лв|руб|円|元|chf|[Ee]uro?|gbp|usd";
 const CURRENCY = String.raw`(?:${WORDS})\.?|[A-Z]{3}|[A-Z]{0,2}(?!¢)\p{Sc}`;
-const PRICED = new RegExp(String.raw`^(?:${CURRENCY}) ?(?=\d)|^(?!¢)\p{Sc}| ?(?:${CURRENCY})$`, "gu");
+const PRICED = new RegExp(
+  String.raw`^(?:${CURRENCY}) ?(?=\d)|^(?!¢)\p{Sc}| ?(?:${CURRENCY})$`,
+  "gu",
+);
 
 /** A text with single blanks, without full-width forms and without what cannot be seen. */
 export function tidied(text) {
@@ -17,7 +20,13 @@ export function tidied(text) {
 }
 
 /** The attributes of an input for an e-mail address. With `type="email"`, Chromium would turn straße.de into strasse.de. */
-export const EMAIL_INPUT = { type: "text", inputmode: "email", autocapitalize: "none", autocorrect: "off", spellcheck: "false" };
+export const EMAIL_INPUT = {
+  type: "text",
+  inputmode: "email",
+  autocapitalize: "none",
+  autocorrect: "off",
+  spellcheck: "false",
+};
 
 /** An e-mail address, also from a keyboard that is set to Chinese or Japanese. */
 export function emailOf(text) {
@@ -31,7 +40,12 @@ export function wholeOf(text) {
 
 /** Money in the smallest unit of a currency with so many decimals; null where it is unclear. */
 export function amountOf(text, decimals) {
-  return scaled(inAscii(text).replace(PRICED, "").replace(/[.,][-–—]+$/, ""), decimals);
+  return scaled(
+    inAscii(text)
+      .replace(PRICED, "")
+      .replace(/[.,][-–—]+$/, ""),
+    decimals,
+  );
 }
 
 /** A rate below 100 per cent, as the shop takes it: "8.1". Null where it is unclear. */
@@ -45,12 +59,14 @@ export function rateOf(text) {
 }
 
 function inAscii(text) {
-  return tidied(text).replace(/[٫。]/g, ".").replace(/\p{Nd}/gu, (digit) => {
-    // Unicode has each script's digits in a row, from zero on.
-    let before = 0;
-    while (DIGIT.test(String.fromCodePoint(digit.codePointAt(0) - before - 1))) before += 1;
-    return before % 10;
-  });
+  return tidied(text)
+    .replace(/[٫。]/g, ".")
+    .replace(/\p{Nd}/gu, (digit) => {
+      // Unicode has each script's digits in a row, from zero on.
+      let before = 0;
+      while (DIGIT.test(String.fromCodePoint(digit.codePointAt(0) - before - 1))) before += 1;
+      return before % 10;
+    });
 }
 
 /** A figure times 10 ** decimals, if that is whole. Three digits behind a lone sign are thousands. */
@@ -65,20 +81,42 @@ function scaled(text, decimals) {
 }
 
 // Letters that are no other one with a mark, though people type them as if they were.
-const LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ð: "d", þ: "th", ı: "i", ς: "σ" };
+const LETTERS = {
+  ß: "ss",
+  æ: "ae",
+  œ: "oe",
+  ø: "o",
+  ł: "l",
+  đ: "d",
+  ð: "d",
+  þ: "th",
+  ı: "i",
+  ς: "σ",
+};
 const MARKS = /[\u0300-\u036f\u0591-\u05c7\u064b-\u065f]/g;
 
 /** A text without what people leave out when they search: "Café" as "cafe". */
 function folded(text) {
-  return text.replace(UNSEEN, "").replace(/[‘’´`]/g, "'").replace(/\p{Pd}/gu, "-")
-    .normalize("NFKD").replace(MARKS, "").toLowerCase()
+  return text
+    .replace(UNSEEN, "")
+    .replace(/[‘’´`]/g, "'")
+    .replace(/\p{Pd}/gu, "-")
+    .normalize("NFKD")
+    .replace(MARKS, "")
+    .toLowerCase()
     .replace(/[ßæœøłđðþıς]/g, (letter) => LETTERS[letter]);
 }
 
 const texts = new WeakMap(); // What is searched, by item: that of thousands is made once.
 
 function textOf(item) {
-  if (!texts.has(item)) texts.set(item, folded([item.name, item.id, item.group, item.option, item.category].filter(Boolean).join(" ")));
+  if (!texts.has(item))
+    texts.set(
+      item,
+      folded(
+        [item.name, item.id, item.group, item.option, item.category].filter(Boolean).join(" "),
+      ),
+    );
   return texts.get(item);
 }
 

@@ -15,19 +15,33 @@ export class TextField {
    * @param check text -> what else is wrong with it, if anything
    * @param properties of the input besides
    */
-  constructor(name, label, {
-    hint = null, missing = null, check = () => null, lines = 1, value = "", ...properties
-  } = {}) {
+  constructor(
+    name,
+    label,
+    { hint = null, missing = null, check = () => null, lines = 1, value = "", ...properties } = {},
+  ) {
     const id = `ask-${name}-${(count += 1)}`;
     Object.assign(this, { name, missing, check });
     this.input = h(lines > 1 ? "textarea" : "input", {
-      class: "input", id, name, autocomplete: "off", dir: "auto", rows: lines > 1 ? lines : null,
-      "aria-describedby": `${id}-hint ${id}-error`, ...properties,
+      class: "input",
+      id,
+      name,
+      autocomplete: "off",
+      dir: "auto",
+      rows: lines > 1 ? lines : null,
+      "aria-describedby": `${id}-hint ${id}-error`,
+      ...properties,
     });
     this.input.value = value;
     this.error = h("p", { class: "field-error", id: `${id}-error` });
-    this.element = h("div", { class: "field" }, h("label", { for: id }, label), this.input,
-      h("p", { class: "hint", id: `${id}-hint` }, hint), this.error);
+    this.element = h(
+      "div",
+      { class: "field" },
+      h("label", { for: id }, label),
+      this.input,
+      h("p", { class: "hint", id: `${id}-hint` }, hint),
+      this.error,
+    );
   }
 
   /** What is typed, undefined for nothing; null where that is wrong, which is said. */
@@ -47,10 +61,17 @@ export class TickField {
     const id = `ask-${name}-${(count += 1)}`;
     this.name = name;
     this.input = h("input", {
-      type: "checkbox", id, checked: ticked, "aria-describedby": hint ? `${id}-hint` : null,
+      type: "checkbox",
+      id,
+      checked: ticked,
+      "aria-describedby": hint ? `${id}-hint` : null,
     });
-    this.element = h("div", {}, h("label", { class: "check" }, this.input, label),
-      hint && h("p", { class: "hint", id: `${id}-hint` }, hint));
+    this.element = h(
+      "div",
+      {},
+      h("label", { class: "check" }, this.input, label),
+      hint && h("p", { class: "hint", id: `${id}-hint` }, hint),
+    );
   }
 
   read() {
@@ -69,17 +90,36 @@ export class TickField {
  * @param done called with the answer, once the dialog is closed
  */
 export function ask({
-  title, says = null, fields = [], shown = fields.map(({ element }) => element), confirm,
-  danger = false, refuse = "Cancel", send, done,
+  title,
+  says = null,
+  fields = [],
+  shown = fields.map(({ element }) => element),
+  confirm,
+  danger = false,
+  refuse = "Cancel",
+  send,
+  done,
 }) {
   const id = `ask-${(count += 1)}`;
   const problem = h("div", { role: "alert" });
-  const yes = h("button", {
-    type: "submit", form: id, class: `button ${danger ? "danger" : "primary"}`,
-  }, confirm);
-  const no = h("button", {
-    type: "button", class: "button", onclick: () => dialog.close(),
-  }, refuse);
+  const yes = h(
+    "button",
+    {
+      type: "submit",
+      form: id,
+      class: `button ${danger ? "danger" : "primary"}`,
+    },
+    confirm,
+  );
+  const no = h(
+    "button",
+    {
+      type: "button",
+      class: "button",
+      onclick: () => dialog.close(),
+    },
+    refuse,
+  );
   const once = new Once();
   let busy = false;
   const submit = async () => {
@@ -103,13 +143,21 @@ export function ask({
       yes.removeAttribute("aria-busy");
     }
   };
-  const form = h("form", {
-    class: "stack", id, novalidate: true,
-    onsubmit: (event) => {
-      event.preventDefault();
-      submit();
+  const form = h(
+    "form",
+    {
+      class: "stack",
+      id,
+      novalidate: true,
+      onsubmit: (event) => {
+        event.preventDefault();
+        submit();
+      },
     },
-  }, says && h("p", { class: "muted" }, says), shown, problem);
+    says && h("p", { class: "muted" }, says),
+    shown,
+    problem,
+  );
   const dialog = openDialog({ title, body: [form], actions: [no, yes] });
   (fields.find(({ input }) => input.type !== "checkbox")?.input ?? (danger ? no : yes)).focus();
 }

@@ -10,7 +10,10 @@ const DAY_SECONDS = 86400;
 const TABLE_ROWS = 20;
 
 const clock = new Intl.DateTimeFormat(undefined, {
-  hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23",
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hourCycle: "h23",
 });
 
 /** A time of the server as this machine's clock shows it. */
@@ -47,33 +50,65 @@ export class Chart {
     this.legend = h("ul", { class: "legend" });
     this.svg = svg("svg", { class: "plot-svg", "aria-hidden": "true" });
     this.tip = h("div", { class: "plot-tip", hidden: true, "aria-hidden": "true" });
-    this.plot = h("div", {
-      class: "plot",
-      hidden: true,
-      tabindex: "0",
-      role: "slider",
-      "aria-label": `${title}: a moment in the chart, arrow keys move`,
-      "aria-orientation": "horizontal",
-    }, this.svg, this.tip);
+    this.plot = h(
+      "div",
+      {
+        class: "plot",
+        hidden: true,
+        tabindex: "0",
+        role: "slider",
+        "aria-label": `${title}: a moment in the chart, arrow keys move`,
+        "aria-orientation": "horizontal",
+      },
+      this.svg,
+      this.tip,
+    );
     this.empty = h("p", { class: "plot-empty muted" }, "Nothing measured yet.");
     this.body = h("tbody");
     this.head = h("tr");
-    this.table = h("div", {
-      class: "chart-table", hidden: true, tabindex: "0", role: "region",
-      "aria-label": `${title} as a table`,
-    }, h("table", { class: "table" },
-      h("caption", { class: "visually-hidden" }, title),
-      h("thead", {}, this.head), this.body));
-    this.toggle = h("button", {
-      type: "button", class: "button small quiet", "aria-pressed": "false",
-      "aria-label": `${title} as a table`,
-    }, "Table");
+    this.table = h(
+      "div",
+      {
+        class: "chart-table",
+        hidden: true,
+        tabindex: "0",
+        role: "region",
+        "aria-label": `${title} as a table`,
+      },
+      h(
+        "table",
+        { class: "table" },
+        h("caption", { class: "visually-hidden" }, title),
+        h("thead", {}, this.head),
+        this.body,
+      ),
+    );
+    this.toggle = h(
+      "button",
+      {
+        type: "button",
+        class: "button small quiet",
+        "aria-pressed": "false",
+        "aria-label": `${title} as a table`,
+      },
+      "Table",
+    );
     this.toggle.addEventListener("click", () => this.#showTable(!this.#tableShown));
-    this.element = h("section", { class: "card chart", "aria-labelledby": `${name}-title` },
-      h("header", { class: "chart-head" },
+    this.element = h(
+      "section",
+      { class: "card chart", "aria-labelledby": `${name}-title` },
+      h(
+        "header",
+        { class: "chart-head" },
         h("h2", { id: `${name}-title`, class: "card-title" }, title),
-        options.tools ?? null, this.toggle),
-      this.legend, this.plot, this.empty, this.table);
+        options.tools ?? null,
+        this.toggle,
+      ),
+      this.legend,
+      this.plot,
+      this.empty,
+      this.table,
+    );
     this.#listen();
   }
 
@@ -83,9 +118,13 @@ export class Chart {
     this.#drawn = { now, seconds, series, from: now - seconds };
     if (!this.element.isConnected) return;
     this.#width = this.plot.clientWidth;
-    const any = series.some(({ key }) => this.#options.points(key)
-      .some((point) => point.value !== null && point.at >= now - seconds - GAP_SECONDS)
-      || (this.#options.steps && this.#options.points(key).length > 0));
+    const any = series.some(
+      ({ key }) =>
+        this.#options
+          .points(key)
+          .some((point) => point.value !== null && point.at >= now - seconds - GAP_SECONDS) ||
+        (this.#options.steps && this.#options.points(key).length > 0),
+    );
     this.empty.hidden = any;
     this.plot.hidden = !any || this.#tableShown;
     this.table.hidden = !any || !this.#tableShown;
@@ -109,10 +148,17 @@ export class Chart {
     series.forEach(({ key, label, slot }, index) => {
       let item = this.legend.children[index];
       if (!item) {
-        item = h("li", { class: "legend-item" },
-          svg("svg", { class: "swatch", viewBox: "0 0 22 8", "aria-hidden": "true" },
-            svg("path", { d: "M1 4H21" })),
-          h("span", { class: "legend-label" }), h("span", { class: "legend-value" }));
+        item = h(
+          "li",
+          { class: "legend-item" },
+          svg(
+            "svg",
+            { class: "swatch", viewBox: "0 0 22 8", "aria-hidden": "true" },
+            svg("path", { d: "M1 4H21" }),
+          ),
+          h("span", { class: "legend-label" }),
+          h("span", { class: "legend-value" }),
+        );
         this.legend.append(item);
       }
       const [swatch, name, value] = item.children;
@@ -138,26 +184,37 @@ export class Chart {
     for (let value = 0; value <= top + step / 2; value += step) {
       grid.append(
         svg("line", { x1: MARGIN.left, x2: right, y1: y(value), y2: y(value) }),
-        svg("text", {
-          x: MARGIN.left - 8, y: y(value) + 4, "text-anchor": "end",
-        }, axis(value)));
+        svg(
+          "text",
+          {
+            x: MARGIN.left - 8,
+            y: y(value) + 4,
+            "text-anchor": "end",
+          },
+          axis(value),
+        ),
+      );
     }
     const every = timeStep(seconds, Math.max(2, Math.floor(width / 110)));
     const zone = new Date(now * 1000).getTimezoneOffset() * 60;
     for (let at = Math.ceil((from - zone) / every) * every + zone; at <= now; at += every) {
       if (x(at) < MARGIN.left + 24 || x(at) > right - 24) continue;
-      const label = every < DAY_SECONDS
-        ? clockTime(at).slice(0, every < 60 ? 8 : 5)
-        : date.format((at + DAY_SECONDS / 2) * 1000);
+      const label =
+        every < DAY_SECONDS
+          ? clockTime(at).slice(0, every < 60 ? 8 : 5)
+          : date.format((at + DAY_SECONDS / 2) * 1000);
       grid.append(
         svg("line", { class: "tick", x1: x(at), x2: x(at), y1: bottom, y2: bottom + 4 }),
-        svg("text", { x: x(at), y: HEIGHT - 6, "text-anchor": "middle" }, label));
+        svg("text", { x: x(at), y: HEIGHT - 6, "text-anchor": "middle" }, label),
+      );
     }
     const gap = steps ? Infinity : GAP_SECONDS;
-    const lines = series.map(({ key, slot }) => svg("path", {
-      class: `line series-${slot}`,
-      d: linePath(points(key), { from, to: now, x, y, gap, steps }),
-    }));
+    const lines = series.map(({ key, slot }) =>
+      svg("path", {
+        class: `line series-${slot}`,
+        d: linePath(points(key), { from, to: now, x, y, gap, steps }),
+      }),
+    );
     this.cross = svg("g", { class: "cross" });
     this.svg.setAttribute("viewBox", `0 0 ${width} ${HEIGHT}`);
     this.svg.replaceChildren(grid, ...lines.reverse(), this.cross);
@@ -169,13 +226,20 @@ export class Chart {
     const { now, from, series } = this.#drawn;
     if (this.#cursor !== null && this.#cursor < from) this.#cursor = from;
     const at = this.#cursor ?? now;
-    const shown = series.map(({ key, label, slot }) => (
-      { label, slot, value: this.#value(key, at) }));
+    const shown = series.map(({ key, label, slot }) => ({
+      label,
+      slot,
+      value: this.#value(key, at),
+    }));
     this.plot.setAttribute("aria-valuemin", Math.round(from));
     this.plot.setAttribute("aria-valuemax", Math.round(now));
     this.plot.setAttribute("aria-valuenow", Math.round(at));
-    this.plot.setAttribute("aria-valuetext", [dayAndTime(at),
-      ...shown.map(({ label, value }) => `${label} ${this.#said(value)}`)].join(", "));
+    this.plot.setAttribute(
+      "aria-valuetext",
+      [dayAndTime(at), ...shown.map(({ label, value }) => `${label} ${this.#said(value)}`)].join(
+        ", ",
+      ),
+    );
     this.tip.hidden = this.#cursor === null;
     if (this.#cursor === null) {
       this.cross.replaceChildren();
@@ -185,16 +249,33 @@ export class Chart {
     const left = x(at);
     this.cross.replaceChildren(
       svg("line", { x1: left, x2: left, y1: MARGIN.top, y2: bottom }),
-      ...shown.filter(({ value }) => value !== null && value !== undefined)
-        .map(({ slot, value }) => svg("circle", {
-          class: `dot series-${slot}`, cx: left, cy: y(value), r: 3.5,
-        })));
+      ...shown
+        .filter(({ value }) => value !== null && value !== undefined)
+        .map(({ slot, value }) =>
+          svg("circle", {
+            class: `dot series-${slot}`,
+            cx: left,
+            cy: y(value),
+            r: 3.5,
+          }),
+        ),
+    );
     this.tip.replaceChildren(
       h("div", { class: "plot-tip-time" }, dayAndTime(at)),
-      ...shown.map(({ label, slot, value }) => h("div", { class: "plot-tip-row" },
-        svg("svg", { class: "swatch", viewBox: "0 0 22 8" },
-          svg("path", { class: `line series-${slot}`, d: "M1 4H21" })),
-        h("span", {}, label), h("b", {}, this.#said(value)))));
+      ...shown.map(({ label, slot, value }) =>
+        h(
+          "div",
+          { class: "plot-tip-row" },
+          svg(
+            "svg",
+            { class: "swatch", viewBox: "0 0 22 8" },
+            svg("path", { class: `line series-${slot}`, d: "M1 4H21" }),
+          ),
+          h("span", {}, label),
+          h("b", {}, this.#said(value)),
+        ),
+      ),
+    );
     const room = this.tip.offsetWidth + 12;
     const place = left + room > right ? left - room : left + 12;
     this.tip.style.transform = `translate(${Math.max(0, place)}px, ${MARGIN.top}px)`;
@@ -208,8 +289,10 @@ export class Chart {
     for (let row = 0; row < TABLE_ROWS; row += 1) {
       const at = newest - row * every;
       const line = this.body.children[row] ?? this.body.appendChild(h("tr"));
-      replaceCells(line, "td",
-        [dayAndTime(at), ...series.map(({ key }) => this.#said(this.#value(key, at)))]);
+      replaceCells(line, "td", [
+        dayAndTime(at),
+        ...series.map(({ key }) => this.#said(this.#value(key, at))),
+      ]);
     }
   }
 
@@ -217,8 +300,10 @@ export class Chart {
     this.#tableShown = shown;
     this.toggle.setAttribute("aria-pressed", String(shown));
     this.toggle.textContent = shown ? "Chart" : "Table";
-    this.toggle.setAttribute("aria-label",
-      `${this.#options.title} as a ${shown ? "chart" : "table"}`);
+    this.toggle.setAttribute(
+      "aria-label",
+      `${this.#options.title} as a ${shown ? "chart" : "table"}`,
+    );
     if (this.#drawn) this.draw(this.#drawn.now, this.#drawn.seconds);
   }
 
@@ -239,10 +324,14 @@ export class Chart {
       const at = this.#cursor ?? now;
       const small = seconds / 60;
       const moves = {
-        ArrowLeft: at - small, ArrowDown: at - small,
-        ArrowRight: at + small, ArrowUp: at + small,
-        PageDown: at - seconds / 6, PageUp: at + seconds / 6,
-        Home: from, End: now,
+        ArrowLeft: at - small,
+        ArrowDown: at - small,
+        ArrowRight: at + small,
+        ArrowUp: at + small,
+        PageDown: at - seconds / 6,
+        PageUp: at + seconds / 6,
+        Home: from,
+        End: now,
       };
       if (event.key === "Escape") this.#leave();
       else if (event.key in moves) {
@@ -272,8 +361,7 @@ export class Chart {
 function replaceCells(row, tag, texts, scope) {
   while (row.children.length > texts.length) row.lastChild.remove();
   texts.forEach((text, index) => {
-    const cell = row.children[index]
-      ?? row.appendChild(h(tag, scope ? { scope } : {}));
+    const cell = row.children[index] ?? row.appendChild(h(tag, scope ? { scope } : {}));
     setText(cell, text);
   });
 }

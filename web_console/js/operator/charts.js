@@ -22,42 +22,81 @@ export class Charts {
     this.note = h("p", { class: "muted small" });
     this.model = model;
     this.stockOf = h("select", {
-      class: "select small-select", "aria-label": "Stock of", onchange: () => this.draw(true),
+      class: "select small-select",
+      "aria-label": "Stock of",
+      onchange: () => this.draw(true),
     });
     const points = (key) => this.history.before(model.past(key), ({ values }) => values[key]);
     this.charts = [
       new Chart({
-        name: "operations", title: "Operations a second", format: rate, axis: short,
-        points, series: () => this.#operations(),
+        name: "operations",
+        title: "Operations a second",
+        format: rate,
+        axis: short,
+        points,
+        series: () => this.#operations(),
       }),
       new Chart({
-        name: "latency", title: "Latency of requests", format: milliseconds, axis: ms,
-        points, series: () => [
-          { key: "p99", label: "p99", slot: 1 }, { key: "p50", label: "p50", slot: 0 }],
+        name: "latency",
+        title: "Latency of requests",
+        format: milliseconds,
+        axis: ms,
+        points,
+        series: () => [
+          { key: "p99", label: "p99", slot: 1 },
+          { key: "p50", label: "p50", slot: 0 },
+        ],
       }),
       new Chart({
-        name: "lag", title: "Lag: entries the last replica is behind", whole: true,
-        format: integer, axis: short, points,
+        name: "lag",
+        title: "Lag: entries the last replica is behind",
+        whole: true,
+        format: integer,
+        axis: short,
+        points,
         series: () => this.#groups("lag"),
       }),
       new Chart({
-        name: "stock", title: "Stock", whole: true, steps: true, format: integer,
-        axis: short, tools: this.stockOf,
-        points: (key) => this.history.before(model.stockOf(key), ({ stock }) => (
-          Object.hasOwn(stock, key) ? stock[key] : null)),
+        name: "stock",
+        title: "Stock",
+        whole: true,
+        steps: true,
+        format: integer,
+        axis: short,
+        tools: this.stockOf,
+        points: (key) =>
+          this.history.before(model.stockOf(key), ({ stock }) =>
+            Object.hasOwn(stock, key) ? stock[key] : null,
+          ),
         series: () => this.#stock(),
       }),
     ];
-    this.ranges = RANGES.map((seconds) => h("button", {
-      type: "button", "aria-pressed": String(seconds === this.#seconds),
-      onclick: () => this.#setRange(seconds),
-    }, span(seconds)));
-    this.element = h("div", { class: "stack" },
-      h("div", { class: "row between" },
+    this.ranges = RANGES.map((seconds) =>
+      h(
+        "button",
+        {
+          type: "button",
+          "aria-pressed": String(seconds === this.#seconds),
+          onclick: () => this.#setRange(seconds),
+        },
+        span(seconds),
+      ),
+    );
+    this.element = h(
+      "div",
+      { class: "stack" },
+      h(
+        "div",
+        { class: "row between" },
         this.note,
-        h("div", { class: "segmented", role: "group", "aria-label": "Time range" },
-          this.ranges)),
-      h("div", { class: "charts" }, this.charts.map((chart) => chart.element)));
+        h("div", { class: "segmented", role: "group", "aria-label": "Time range" }, this.ranges),
+      ),
+      h(
+        "div",
+        { class: "charts" },
+        this.charts.map((chart) => chart.element),
+      ),
+    );
   }
 
   draw(now = false) {
@@ -65,9 +104,12 @@ export class Charts {
     if (!report || (!now && performance.now() - this.#drawnAt < REDRAW_MS)) return;
     this.#drawnAt = performance.now();
     this.history.want(this.#seconds);
-    setText(this.note, this.history.failed
-      ? "What was before this page was opened cannot be read at the moment."
-      : "Measured by this console, and kept for a week.");
+    setText(
+      this.note,
+      this.history.failed
+        ? "What was before this page was opened cannot be read at the moment."
+        : "Measured by this console, and kept for a week.",
+    );
     this.#offerItems();
     for (const chart of this.charts) chart.draw(report.at, this.#seconds);
   }
@@ -81,14 +123,20 @@ export class Charts {
     return [
       { key: "requests", label: "requests", slot: 0 },
       { key: "errors", label: "errors", slot: 1 },
-      ...this.#groups("writes").slice(0, LINES_MAX - 2).map((line, index) => ({
-        ...line, label: `writes ${line.label}`, slot: index + 2 })),
+      ...this.#groups("writes")
+        .slice(0, LINES_MAX - 2)
+        .map((line, index) => ({
+          ...line,
+          label: `writes ${line.label}`,
+          slot: index + 2,
+        })),
     ];
   }
 
   #groups(sample) {
-    return this.model.report.groups.slice(0, LINES_MAX).map(({ name }, slot) => (
-      { key: `${sample} ${name}`, label: name, slot }));
+    return this.model.report.groups
+      .slice(0, LINES_MAX)
+      .map(({ name }, slot) => ({ key: `${sample} ${name}`, label: name, slot }));
   }
 
   #stock() {
@@ -115,7 +163,8 @@ export class Charts {
     this.stockOf.replaceChildren(
       h("option", { value: "lowest" }, "the lowest six"),
       h("option", { value: "all" }, "all together"),
-      ...items.map(({ id, name }) => h("option", { value: `item ${id}` }, name)));
+      ...items.map(({ id, name }) => h("option", { value: `item ${id}` }, name)),
+    );
     this.stockOf.value = before;
     if (this.stockOf.selectedIndex < 0) this.stockOf.selectedIndex = 0;
   }

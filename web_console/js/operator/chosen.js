@@ -20,22 +20,51 @@ export class Chosen {
   constructor(slips, reload) {
     Object.assign(this, { slips, reload });
     this.all = h("input", {
-      type: "checkbox", onchange: () => this.choose(this.#orders, this.all.checked),
+      type: "checkbox",
+      onchange: () => this.choose(this.#orders, this.all.checked),
     });
     this.count = h("span", {});
-    this.pack = h("button", {
-      type: "button", class: "button small primary", onclick: () => this.#pack(),
-    }, "Mark as packed");
-    this.ship = h("button", {
-      type: "button", class: "button small", onclick: () => this.#ship(),
-    }, "Ship …");
-    this.tools = h("div", { class: "row-s" },
-      h("button", {
-        type: "button", class: "button small", onclick: () => print(),
-      }, picture("print"), "Print slips"), this.pack, this.ship);
+    this.pack = h(
+      "button",
+      {
+        type: "button",
+        class: "button small primary",
+        onclick: () => this.#pack(),
+      },
+      "Mark as packed",
+    );
+    this.ship = h(
+      "button",
+      {
+        type: "button",
+        class: "button small",
+        onclick: () => this.#ship(),
+      },
+      "Ship …",
+    );
+    this.tools = h(
+      "div",
+      { class: "row-s" },
+      h(
+        "button",
+        {
+          type: "button",
+          class: "button small",
+          onclick: () => print(),
+        },
+        picture("print"),
+        "Print slips",
+      ),
+      this.pack,
+      this.ship,
+    );
     this.refused = h("div", { role: "alert" });
-    this.element = h("div", { class: "orders-bar" },
-      h("label", { class: "check" }, this.all, this.count), this.tools);
+    this.element = h(
+      "div",
+      { class: "orders-bar" },
+      h("label", { class: "check" }, this.all, this.count),
+      this.tools,
+    );
   }
 
   /** The list shows these; `rows` has their rows, `more` says whether there are others. */
@@ -61,8 +90,12 @@ export class Chosen {
     for (const { id } of orders) this.rows.get(id).choose(this.#ids.has(id));
     this.all.checked = chosen.length > 0 && chosen.length === orders.length;
     this.all.indeterminate = chosen.length > 0 && chosen.length < orders.length;
-    setText(this.count, chosen.length ? `${chosen.length} chosen`
-      : `${plural(orders.length, "order")}${this.more ? " and more" : ""}`);
+    setText(
+      this.count,
+      chosen.length
+        ? `${chosen.length} chosen`
+        : `${plural(orders.length, "order")}${this.more ? " and more" : ""}`,
+    );
     this.element.hidden = orders.length === 0;
     this.tools.hidden = chosen.length === 0;
     this.pack.hidden = !chosen.some(is("open"));
@@ -75,8 +108,11 @@ export class Chosen {
     if (this.busy) return;
     const packed = await this.#mark(this.#chosen("open"), "packed");
     if (packed.length) {
-      this.#forget = toast(`${plural(packed.length, "order")} packed.`,
-        ["Undo", () => this.#mark(packed, "open")], { stays: this.element.isConnected });
+      this.#forget = toast(
+        `${plural(packed.length, "order")} packed.`,
+        ["Undo", () => this.#mark(packed, "open")],
+        { stays: this.element.isConnected },
+      );
     }
   }
 
@@ -86,8 +122,9 @@ export class Chosen {
     const count = plural(orders.length, "packed order");
     ask({
       title: `Ship ${count}?`,
-      says: "Customers see that their order is on its way, and get mail if the shop sends any."
-        + " Where there is a tracking number, add it on the order's own page.",
+      says:
+        "Customers see that their order is on its way, and get mail if the shop sends any." +
+        " Where there is a tracking number, add it on the order's own page.",
       confirm: orders.length === 1 ? "It is on its way" : "They are on their way",
       send: () => this.#mark(orders, "shipped"),
       done: (shipped) => {
@@ -125,8 +162,15 @@ export class Chosen {
     this.pack.removeAttribute("aria-busy");
     await this.reload();
     if (refused.length) {
-      fill(this.refused, h("div", { class: "notice bad" }, picture("warning"),
-        h("ul", { class: "wrap-anywhere" }, refused)));
+      fill(
+        this.refused,
+        h(
+          "div",
+          { class: "notice bad" },
+          picture("warning"),
+          h("ul", { class: "wrap-anywhere" }, refused),
+        ),
+      );
     }
     return done;
   }

@@ -27,17 +27,26 @@ export class CommandButtons {
     this.model = model;
     this.name = null;
     this.element = h("div", { class: "commands" });
-    this.list = new KeyedList(this.element, ([command]) => command, ([command, label]) => {
-      const button = h("button", {
-        type: "button",
-        class: `button ${small ? "small" : ""} ${command === "kill" ? "kill" : ""}`,
-        onclick: () => {
-          onask();
-          new Question(model, command, this.name).open();
-        },
-      }, picture(VERBS[command].icon), label);
-      return { element: button, update() {} };
-    });
+    this.list = new KeyedList(
+      this.element,
+      ([command]) => command,
+      ([command, label]) => {
+        const button = h(
+          "button",
+          {
+            type: "button",
+            class: `button ${small ? "small" : ""} ${command === "kill" ? "kill" : ""}`,
+            onclick: () => {
+              onask();
+              new Question(model, command, this.name).open();
+            },
+          },
+          picture(VERBS[command].icon),
+          label,
+        );
+        return { element: button, update() {} };
+      },
+    );
   }
 
   show(name) {
@@ -58,9 +67,20 @@ export class CommandMenu {
     this.reason = h("p", { class: "faint small" }, NO_CHAOS);
     this.more = h("a", { class: "menu-more" }, "Details and log", picture("arrow"));
     addEventListener("hashchange", () => this.element.hidePopover());
-    this.element = h("div", {
-      class: "menu", popover: "auto", role: "dialog", id: "command-menu",
-    }, this.title, this.said, this.buttons.element, this.reason, this.more);
+    this.element = h(
+      "div",
+      {
+        class: "menu",
+        popover: "auto",
+        role: "dialog",
+        id: "command-menu",
+      },
+      this.title,
+      this.said,
+      this.buttons.element,
+      this.reason,
+      this.more,
+    );
     this.element.addEventListener("toggle", (event) => {
       if (event.newState === "closed") this.#of?.setAttribute("aria-expanded", "false");
     });
@@ -81,8 +101,9 @@ export class CommandMenu {
     const height = this.element.offsetHeight;
     // Beside the anchor, so that what is acted on stays in sight; below it where the
     // window is narrow.
-    const beside = [box.right + 8, box.left - width - 8]
-      .find((x) => x >= 8 && x + width <= innerWidth - 8);
+    const beside = [box.right + 8, box.left - width - 8].find(
+      (x) => x >= 8 && x + width <= innerWidth - 8,
+    );
     const left = beside ?? Math.min(Math.max(8, box.left), innerWidth - width - 8);
     const wanted = beside === undefined ? box.bottom + 6 : box.top - 8;
     const top = Math.max(8, Math.min(wanted, innerHeight - height - 8));
@@ -100,8 +121,12 @@ export class CommandMenu {
     }
     const word = stateLook(replica, this.model.isIsolated(replica.name))[2];
     setText(this.title, replica.name);
-    setText(this.said, replica.state === "alive"
-      ? `${replica.role} of ${replica.group}, term ${replica.term}` : word);
+    setText(
+      this.said,
+      replica.state === "alive"
+        ? `${replica.role} of ${replica.group}, term ${replica.term}`
+        : word,
+    );
     this.buttons.show(replica.name);
     this.reason.hidden = this.model.report.chaos;
     this.more.href = `#replicas/${encodeURIComponent(replica.name)}`;

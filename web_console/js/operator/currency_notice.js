@@ -22,9 +22,32 @@ export async function showCurrencyNotice(shop, element) {
     accept();
     return;
   }
-  fill(element, h("div", { class: "notice warn", role: "status" }, picture("warning"), h("div", { class: "stack-s" },
-    h("p", { class: "title" }, "The currency has changed, and prices are not converted"),
-    h("p", {}, `What cost ${money(EXAMPLE_PRICE, before)} now costs ${money(EXAMPLE_PRICE, now)}.`
-      + " Check all prices and shipping. Existing orders keep their currency."),
-    h("div", {}, h("button", { type: "button", class: "button small", onclick: accept }, "I have checked them")))));
+  fill(
+    element,
+    h(
+      "div",
+      { class: "notice warn", role: "status" },
+      picture("warning"),
+      h(
+        "div",
+        { class: "stack-s" },
+        h("p", { class: "title" }, "The currency has changed, and prices are not converted"),
+        h(
+          "p",
+          {},
+          `What cost ${money(EXAMPLE_PRICE, before)} now costs ${money(EXAMPLE_PRICE, now)}.` +
+            " Check all prices and shipping. Existing orders keep their currency.",
+        ),
+        h(
+          "div",
+          {},
+          h(
+            "button",
+            { type: "button", class: "button small", onclick: accept },
+            "I have checked them",
+          ),
+        ),
+      ),
+    ),
+  );
 }

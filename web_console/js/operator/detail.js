@@ -29,8 +29,7 @@ const FACTS = [
   ["Connections", (r) => integer(r.connections)],
   ["Queue", (r) => integer(r.queue_depth)],
   ["Writes", (r) => integer(r.writes)],
-  ["Write p50, p99", (r) => (
-    `${milliseconds(r.write_p50_ms)}, ${milliseconds(r.write_p99_ms)}`)],
+  ["Write p50, p99", (r) => `${milliseconds(r.write_p50_ms)}, ${milliseconds(r.write_p99_ms)}`],
   ["Runs for", (r) => duration(r.uptime_seconds)],
 ];
 
@@ -52,31 +51,58 @@ export class Detail {
       return { write, always, value, element: h("div", {}, h("dt", {}, label), value) };
     });
     this.followers = h("ul", { class: "followers" });
-    this.followersCard = h("section", { class: "card card-pad stack-s" },
-      h("h2", { class: "card-title" }, "Its followers"), this.followers);
+    this.followersCard = h(
+      "section",
+      { class: "card card-pad stack-s" },
+      h("h2", { class: "card-title" }, "Its followers"),
+      this.followers,
+    );
     this.lag = new Chart({
-      name: "replica-lag", title: "Lag in entries", whole: true,
-      format: (value) => integer(value), axis: integer,
+      name: "replica-lag",
+      title: "Lag in entries",
+      whole: true,
+      format: (value) => integer(value),
+      axis: integer,
       series: () => [{ key: `lag ${name}`, label: name, slot: 0 }],
       points: (key) => model.past(key),
     });
     this.log = new Log(socket, name);
-    this.missing = h("div", { class: "card empty", hidden: true },
+    this.missing = h(
+      "div",
+      { class: "card empty", hidden: true },
       h("p", {}, `There is no replica ${name}.`),
-      h("a", { class: "button", href: "#replicas" }, "All replicas"));
-    this.body = h("div", { class: "stack-l" },
+      h("a", { class: "button", href: "#replicas" }, "All replicas"),
+    );
+    this.body = h(
+      "div",
+      { class: "stack-l" },
       h("div", { class: "row" }, this.badge, this.role),
       this.stopped,
-      h("section", { "aria-label": "Actions", class: "stack-s" },
-        this.commands.element, this.reason),
-      h("div", { class: "detail-grid" },
-        h("section", { class: "card card-pad stack-s", "aria-label": "State" },
+      h(
+        "section",
+        { "aria-label": "Actions", class: "stack-s" },
+        this.commands.element,
+        this.reason,
+      ),
+      h(
+        "div",
+        { class: "detail-grid" },
+        h(
+          "section",
+          { class: "card card-pad stack-s", "aria-label": "State" },
           h("h2", { class: "card-title" }, "State"),
-          h("dl", { class: "facts wide" }, this.facts.map((fact) => fact.element))),
-        this.followersCard, this.lag.element),
-      this.log.element);
-    this.lead = h("a", { class: "back-link", href: "#replicas" },
-      picture("back"), "All replicas");
+          h(
+            "dl",
+            { class: "facts wide" },
+            this.facts.map((fact) => fact.element),
+          ),
+        ),
+        this.followersCard,
+        this.lag.element,
+      ),
+      this.log.element,
+    );
+    this.lead = h("a", { class: "back-link", href: "#replicas" }, picture("back"), "All replicas");
     this.element = h("div", {}, this.missing, this.body);
     this.drawnAt = 0;
   }
@@ -95,9 +121,12 @@ export class Detail {
     }
     const group = this.model.group(replica.group);
     const alive = replica.state === "alive";
-    setText(this.role, alive
-      ? `${replica.role} of ${group.name}, term ${replica.term}`
-      : `${group.name} has ${group.alive} of ${voters(group)} without it`);
+    setText(
+      this.role,
+      alive
+        ? `${replica.role} of ${group.name}, term ${replica.term}`
+        : `${group.name} has ${group.alive} of ${voters(group)} without it`,
+    );
     const problem = replica.stopped ?? replica.not_ready;
     this.stopped.hidden = !problem;
     setText(this.stopped, problem ? `${sentence(problem)}.` : "");
@@ -121,10 +150,21 @@ export class Detail {
     const said = JSON.stringify(peers);
     if (this.followers.dataset.said === said) return;
     this.followers.dataset.said = said;
-    fill(this.followers, peers.map(({ name, match, lag }) => h("li", {},
-      h("a", { class: "mono", href: `#replicas/${encodeURIComponent(name)}` }, name),
-      h("span", { class: "muted small" }, `holds ${integer(match)}, ${
-        lag ? `${integer(lag)} behind` : "up to date"}`))));
+    fill(
+      this.followers,
+      peers.map(({ name, match, lag }) =>
+        h(
+          "li",
+          {},
+          h("a", { class: "mono", href: `#replicas/${encodeURIComponent(name)}` }, name),
+          h(
+            "span",
+            { class: "muted small" },
+            `holds ${integer(match)}, ${lag ? `${integer(lag)} behind` : "up to date"}`,
+          ),
+        ),
+      ),
+    );
   }
 
   stop() {

@@ -11,31 +11,48 @@ export class DropZone {
   constructor({ accept, label, taken, children = [], ...properties }) {
     this.taken = taken;
     this.input = h("input", {
-      type: "file", accept, class: "visually-hidden", tabindex: "-1", "aria-hidden": "true",
+      type: "file",
+      accept,
+      class: "visually-hidden",
+      tabindex: "-1",
+      "aria-hidden": "true",
       onchange: () => {
         this.#take(this.input.files);
         this.input.value = ""; // So that the same file can be chosen again.
       },
     });
-    this.button = h("button", {
-      type: "button", class: "button", onclick: () => this.input.click(),
-    }, label);
-    this.element = h("div", {
-      class: "drop-zone", ...properties,
-      ondragover: (event) => {
-        if (!event.dataTransfer.types.includes("Files")) return;
-        event.preventDefault();
-        this.element.classList.add("over");
+    this.button = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        onclick: () => this.input.click(),
       },
-      ondragleave: (event) => {
-        if (!this.element.contains(event.relatedTarget)) this.element.classList.remove("over");
+      label,
+    );
+    this.element = h(
+      "div",
+      {
+        class: "drop-zone",
+        ...properties,
+        ondragover: (event) => {
+          if (!event.dataTransfer.types.includes("Files")) return;
+          event.preventDefault();
+          this.element.classList.add("over");
+        },
+        ondragleave: (event) => {
+          if (!this.element.contains(event.relatedTarget)) this.element.classList.remove("over");
+        },
+        ondrop: (event) => {
+          event.preventDefault();
+          this.element.classList.remove("over");
+          this.#take(event.dataTransfer.files);
+        },
       },
-      ondrop: (event) => {
-        event.preventDefault();
-        this.element.classList.remove("over");
-        this.#take(event.dataTransfer.files);
-      },
-    }, children, this.button, this.input);
+      children,
+      this.button,
+      this.input,
+    );
   }
 
   /** Take what is pasted anywhere on the page, while this is shown. */

@@ -18,32 +18,64 @@ export function exportOrders(shop, show) {
     "This month": [`${today.slice(0, 8)}01`, today],
     "This year": [`${today.slice(0, 5)}01-01`, today],
   };
-  const [since, until] = ["From", "To"].map((label, index) => (
-    new TextField(["since", "until"][index], label, {
-      type: "date", value: today, max: today, missing: "Choose a day.",
-      check: (day) => dayProblem([since, until][index].input)
-        ?? (day && day < since.input.value ? "It is before the first day." : null),
-    })));
-  const presets = h("div", { class: "chips" }, Object.entries(days).map(([label, [from, to]]) => (
-    h("button", {
-      type: "button", class: "chip", onclick: () => {
-        since.input.value = from;
-        until.input.value = to;
-      },
-    }, label))));
+  const [since, until] = ["From", "To"].map(
+    (label, index) =>
+      new TextField(["since", "until"][index], label, {
+        type: "date",
+        value: today,
+        max: today,
+        missing: "Choose a day.",
+        check: (day) =>
+          dayProblem([since, until][index].input) ??
+          (day && day < since.input.value ? "It is before the first day." : null),
+      }),
+  );
+  const presets = h(
+    "div",
+    { class: "chips" },
+    Object.entries(days).map(([label, [from, to]]) =>
+      h(
+        "button",
+        {
+          type: "button",
+          class: "chip",
+          onclick: () => {
+            since.input.value = from;
+            until.input.value = to;
+          },
+        },
+        label,
+      ),
+    ),
+  );
   const { decimal, separator } = local();
-  const which = choice("show", "Orders", Object.entries(FILTERS).map(([name, [label]]) => (
-    [name, label])), show === "to-pack" ? "all" : show);
-  const between = choice("separator", "Between columns", Object.entries(SEPARATORS), separator,
-    "If all stands in one column, take the other one.");
+  const which = choice(
+    "show",
+    "Orders",
+    Object.entries(FILTERS).map(([name, [label]]) => [name, label]),
+    show === "to-pack" ? "all" : show,
+  );
+  const between = choice(
+    "separator",
+    "Between columns",
+    Object.entries(SEPARATORS),
+    separator,
+    "If all stands in one column, take the other one.",
+  );
   ask({
     title: "Download orders",
     fields: [since, until, which, between],
-    shown: [presets, h("div", { class: "two-fields" }, since.element, until.element),
-      which.element, between.element],
+    shown: [
+      presets,
+      h("div", { class: "two-fields" }, since.element, until.element),
+      which.element,
+      between.element,
+    ],
     confirm: "Download",
-    send: ({ show: chosen, ...query }) => downloadFile(
-      `/orders.csv?${new URLSearchParams({ ...query, decimal, ...FILTERS[chosen][1] })}`),
+    send: ({ show: chosen, ...query }) =>
+      downloadFile(
+        `/orders.csv?${new URLSearchParams({ ...query, decimal, ...FILTERS[chosen][1] })}`,
+      ),
     done: (name) => toast(`${name} is in your downloads.`),
   });
 }
@@ -64,11 +96,21 @@ function local() {
 }
 
 function choice(name, label, options, chosen, hint = null) {
-  const input = h("select", { class: "select", id: `export-${name}` },
-    options.map(([value, text]) => h("option", { value, selected: value === chosen }, text)));
+  const input = h(
+    "select",
+    { class: "select", id: `export-${name}` },
+    options.map(([value, text]) => h("option", { value, selected: value === chosen }, text)),
+  );
   return {
-    name, input, read: () => input.value,
-    element: h("div", { class: "field" }, h("label", { for: input.id }, label), input,
-      hint && h("p", { class: "hint" }, hint)),
+    name,
+    input,
+    read: () => input.value,
+    element: h(
+      "div",
+      { class: "field" },
+      h("label", { for: input.id }, label),
+      input,
+      hint && h("p", { class: "hint" }, hint),
+    ),
   };
 }

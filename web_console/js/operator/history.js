@@ -33,11 +33,16 @@ export class History {
   /** The `live` points, behind those that `valueOf(sample)` gives of the time before. */
   before(live, valueOf) {
     const end = live[0]?.at ?? Infinity;
-    const kept = this.#samples.filter(({ at }) => at < end).flatMap((sample) => {
-      const value = valueOf(sample) ?? null;
-      const until = Math.min(sample.until, end);
-      return [{ at: sample.at, value, until }, { at: until, value }];
-    });
+    const kept = this.#samples
+      .filter(({ at }) => at < end)
+      .flatMap((sample) => {
+        const value = valueOf(sample) ?? null;
+        const until = Math.min(sample.until, end);
+        return [
+          { at: sample.at, value, until },
+          { at: until, value },
+        ];
+      });
     return [...kept, ...live];
   }
 }

@@ -7,9 +7,7 @@ import { integer, plural } from "../lib/format.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
 import { FILES, importFile, takeBrought } from "./import_file.js";
-import {
-  columnsOf, itemsTable, leftOut, noticesOf, stockKept, troubles,
-} from "./import_report.js";
+import { columnsOf, itemsTable, leftOut, noticesOf, stockKept, troubles } from "./import_report.js";
 import { ItemField } from "./item_fields.js";
 import { Once } from "./once.js";
 import { picture } from "./pictures.js";
@@ -29,11 +27,20 @@ export class ImportPage {
     this.lead = h("a", { class: "back-link", href: "#items" }, picture("back"), "Items");
     this.said = h("div", {});
     this.zone = new DropZone({
-      accept: FILES, label: "Choose a file", taken: (file) => this.#take(file), children: [this.said],
+      accept: FILES,
+      label: "Choose a file",
+      taken: (file) => this.#take(file),
+      children: [this.said],
     });
     this.problem = h("div", { role: "alert" });
     this.report = h("div", { class: "stack" });
-    this.element = h("div", { class: "stack import" }, this.zone.element, this.problem, this.report);
+    this.element = h(
+      "div",
+      { class: "stack import" },
+      this.zone.element,
+      this.problem,
+      this.report,
+    );
     this.#describe();
   }
 
@@ -57,16 +64,32 @@ export class ImportPage {
     const { name } = this.#file ?? {};
     this.zone.element.classList.toggle("slim", Boolean(name));
     setText(this.zone.button, name ? "Choose another" : "Choose a file");
-    fill(this.said, name ? [
-      h("p", { class: "wrap-anywhere" }, h("strong", {}, name)),
-      h("p", { class: "muted small" }, report
-        ? [report.source && `from ${report.source}`, report.format, report.encoding].filter(Boolean).join(" · ")
-        : "Reading it …"),
-    ] : [
-      picture("up"), h("h2", {}, "Drop your catalogue here"),
-      h("p", { class: "muted" }, "A spreadsheet (CSV, Excel), or what Shopify, WooCommerce or another shop has"
-        + " exported. Nothing changes before you have seen what would come of it."),
-    ]);
+    fill(
+      this.said,
+      name
+        ? [
+            h("p", { class: "wrap-anywhere" }, h("strong", {}, name)),
+            h(
+              "p",
+              { class: "muted small" },
+              report
+                ? [report.source && `from ${report.source}`, report.format, report.encoding]
+                    .filter(Boolean)
+                    .join(" · ")
+                : "Reading it …",
+            ),
+          ]
+        : [
+            picture("up"),
+            h("h2", {}, "Drop your catalogue here"),
+            h(
+              "p",
+              { class: "muted" },
+              "A spreadsheet (CSV, Excel), or what Shopify, WooCommerce or another shop has" +
+                " exported. Nothing changes before you have seen what would come of it.",
+            ),
+          ],
+    );
   }
 
   #take(file) {
@@ -93,9 +116,20 @@ export class ImportPage {
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (turn !== this.#turn) return;
-      fill(this.problem, errorNotice(error), error.passing && h("button", {
-        type: "button", class: "button", onclick: () => this.#check(),
-      }, "Try again"));
+      fill(
+        this.problem,
+        errorNotice(error),
+        error.passing &&
+          h(
+            "button",
+            {
+              type: "button",
+              class: "button",
+              onclick: () => this.#check(),
+            },
+            "Try again",
+          ),
+      );
     } finally {
       if (turn === this.#turn) this.report.removeAttribute("aria-busy");
     }
@@ -105,26 +139,66 @@ export class ImportPage {
     const { added, changed, unchanged, removed, errors_count: wrong } = report;
     const count = added + changed;
     const words = [
-      [added, "new"], [changed, "changed"], [unchanged, "as they are"], [removed, "removed"],
+      [added, "new"],
+      [changed, "changed"],
+      [unchanged, "as they are"],
+      [removed, "removed"],
       [report.rows_left_out_count, "left out"],
     ].filter(([number]) => number > 0);
     const check = (options) => this.#check(options);
     const focused = document.activeElement?.id;
-    this.go = h("button", {
-      type: "button", class: "button primary block", onclick: () => this.#import(),
-    }, count || !removed ? `Import ${plural(count, "item")}` : `Remove ${plural(removed, "item")}`);
-    fill(this.report, wrong > 0 && troubles(report), noticesOf(report, check),
-      h("div", { class: "two-columns side-first" },
-        h("section", { class: "card card-pad stack", "aria-label": "What would come of it" },
-          h("ul", { class: "import-counts" }, words.map(([number, what]) => (
-            h("li", {}, h("strong", {}, integer(number)), what)))),
-          this.#stockField(report), stockKept(report, this.#options, check), this.#replaceField(removed),
-          wrong > 0 ? h("p", { class: "muted" }, "Mend the file, or say which column is which. Then it can come in.")
-            : count + removed > 0 ? this.go : h("p", {}, "The shop has all of this already.")),
-        h("div", {}, itemsTable(report, this.model.items), columnsOf(report, this.#options, check), leftOut(report))));
+    this.go = h(
+      "button",
+      {
+        type: "button",
+        class: "button primary block",
+        onclick: () => this.#import(),
+      },
+      count || !removed ? `Import ${plural(count, "item")}` : `Remove ${plural(removed, "item")}`,
+    );
+    fill(
+      this.report,
+      wrong > 0 && troubles(report),
+      noticesOf(report, check),
+      h(
+        "div",
+        { class: "two-columns side-first" },
+        h(
+          "section",
+          { class: "card card-pad stack", "aria-label": "What would come of it" },
+          h(
+            "ul",
+            { class: "import-counts" },
+            words.map(([number, what]) => h("li", {}, h("strong", {}, integer(number)), what)),
+          ),
+          this.#stockField(report),
+          stockKept(report, this.#options, check),
+          this.#replaceField(removed),
+          wrong > 0
+            ? h(
+                "p",
+                { class: "muted" },
+                "Mend the file, or say which column is which. Then it can come in.",
+              )
+            : count + removed > 0
+              ? this.go
+              : h("p", {}, "The shop has all of this already."),
+        ),
+        h(
+          "div",
+          {},
+          itemsTable(report, this.model.items),
+          columnsOf(report, this.#options, check),
+          leftOut(report),
+        ),
+      ),
+    );
     if (focused) document.getElementById(focused)?.focus();
-    announce(wrong ? `${plural(wrong, "row")} cannot be read.`
-      : `${words.map(([number, what]) => `${integer(number)} ${what}`).join(", ")}.`);
+    announce(
+      wrong
+        ? `${plural(wrong, "row")} cannot be read.`
+        : `${words.map(([number, what]) => `${integer(number)} ${what}`).join(", ")}.`,
+    );
   }
 
   /** Where the file names none for some new items. */
@@ -147,12 +221,24 @@ export class ImportPage {
 
   #replaceField(removed) {
     const replace = h("input", {
-      type: "checkbox", id: "import-replace", checked: this.#options.replace === "true",
+      type: "checkbox",
+      id: "import-replace",
+      checked: this.#options.replace === "true",
       onchange: () => this.#check({ replace: String(replace.checked) }),
     });
-    return h("div", {}, h("label", { class: "check" }, replace, "Remove what is not in the file"),
-      removed > 0 && (replace.checked ? h("p", { class: "field-error" }, `${plural(removed, "item")} will go.`)
-        : h("p", { class: "hint" }, "A, B and C, which were there to try the shop, go by themselves.")));
+    return h(
+      "div",
+      {},
+      h("label", { class: "check" }, replace, "Remove what is not in the file"),
+      removed > 0 &&
+        (replace.checked
+          ? h("p", { class: "field-error" }, `${plural(removed, "item")} will go.`)
+          : h(
+              "p",
+              { class: "hint" },
+              "A, B and C, which were there to try the shop, go by themselves.",
+            )),
+    );
   }
 
   async #import() {
@@ -181,12 +267,36 @@ export class ImportPage {
     this.#describe();
     this.zone.element.hidden = true;
     const see = h("a", { class: "button primary", href: "#items" }, "See them");
-    const parts = [`${integer(added)} new`, `${integer(changed)} changed`, removed && `${integer(removed)} removed`];
-    fill(this.report, h("section", { class: "card empty", "aria-label": "Imported" }, picture("check"),
-      h("h2", {}, `${plural(added + changed, "item")} ${added + changed === 1 ? "is" : "are"} in the shop.`),
-      h("p", {}, parts.filter(Boolean).join(", ")),
-      h("div", { class: "row" }, see, h("a", { class: "button", href: "/" }, "To the shop"),
-        h("button", { type: "button", class: "button quiet", onclick: () => this.zone.button.click() }, "Import another"))));
+    const parts = [
+      `${integer(added)} new`,
+      `${integer(changed)} changed`,
+      removed && `${integer(removed)} removed`,
+    ];
+    fill(
+      this.report,
+      h(
+        "section",
+        { class: "card empty", "aria-label": "Imported" },
+        picture("check"),
+        h(
+          "h2",
+          {},
+          `${plural(added + changed, "item")} ${added + changed === 1 ? "is" : "are"} in the shop.`,
+        ),
+        h("p", {}, parts.filter(Boolean).join(", ")),
+        h(
+          "div",
+          { class: "row" },
+          see,
+          h("a", { class: "button", href: "/" }, "To the shop"),
+          h(
+            "button",
+            { type: "button", class: "button quiet", onclick: () => this.zone.button.click() },
+            "Import another",
+          ),
+        ),
+      ),
+    );
     see.focus();
   }
 }

@@ -21,7 +21,11 @@ export function takeBrought() {
 
 /** What would come of a file, or, with a key, what has. @throws ApiError */
 export function importFile(file, options, key) {
-  const query = new URLSearchParams({ name: file.name, ...options, ...(key === undefined && { check: true }) });
+  const query = new URLSearchParams({
+    name: file.name,
+    ...options,
+    ...(key === undefined && { check: true }),
+  });
   // Its own type says nothing: spreadsheets' files come with many.
   return upload(`/catalogue?${query}`, new Blob([file]), { key });
 }

@@ -27,7 +27,9 @@ const FILTERS = {
 
 /** Whether there is nothing but what every new shop has, to try it. */
 export function isDemo(items) {
-  return [...items.values()].every(({ id, name }) => ["A", "B", "C"].includes(id) && name === `Item ${id}`);
+  return [...items.values()].every(
+    ({ id, name }) => ["A", "B", "C"].includes(id) && name === `Item ${id}`,
+  );
 }
 
 /** The view. */
@@ -42,40 +44,101 @@ export class Inventory {
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add an item"),
       h("a", { class: "button", href: "#import" }, "Import"),
-      h("button", { type: "button", class: "button", onclick: (event) => this.#export(event.currentTarget) }, "Export"),
+      h(
+        "button",
+        { type: "button", class: "button", onclick: (event) => this.#export(event.currentTarget) },
+        "Export",
+      ),
     ];
     this.notice = h("div", { class: "notice warn", role: "status", hidden: true });
     this.problem = h("div", { role: "alert" });
-    this.chips = h("div", { class: "chips", role: "group", "aria-label": "Which items" },
-      Object.entries(FILTERS).map(([name, [label]]) => h("button", {
-        type: "button", class: "chip", "data-show": name, "aria-pressed": String(name === this.#show),
-        onclick: () => this.#choose(name),
-      }, label)));
+    this.chips = h(
+      "div",
+      { class: "chips", role: "group", "aria-label": "Which items" },
+      Object.entries(FILTERS).map(([name, [label]]) =>
+        h(
+          "button",
+          {
+            type: "button",
+            class: "chip",
+            "data-show": name,
+            "aria-pressed": String(name === this.#show),
+            onclick: () => this.#choose(name),
+          },
+          label,
+        ),
+      ),
+    );
     this.search = searchField("Name, number or category", () => this.#drawItems());
     this.count = h("p", { class: "muted small", role: "status" });
     this.#makeTable();
     this.welcome = welcome();
-    this.element = h("div", { class: "stack" }, this.notice, this.problem, this.welcome,
-      h("div", { class: "card list" }, h("div", { class: "list-tools" }, this.chips, this.search), this.table, this.none),
-      h("div", { class: "row between" }, this.count, this.more, h("button", {
-        type: "button", class: "link-button small", onclick: () => this.#reset(),
-      }, "Reset to A, B and C …")));
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.notice,
+      this.problem,
+      this.welcome,
+      h(
+        "div",
+        { class: "card list" },
+        h("div", { class: "list-tools" }, this.chips, this.search),
+        this.table,
+        this.none,
+      ),
+      h(
+        "div",
+        { class: "row between" },
+        this.count,
+        this.more,
+        h(
+          "button",
+          {
+            type: "button",
+            class: "link-button small",
+            onclick: () => this.#reset(),
+          },
+          "Reset to A, B and C …",
+        ),
+      ),
+    );
   }
 
   #makeTable() {
     const body = h("tbody", { role: "rowgroup" });
-    this.table = h("table", { class: "table items", role: "table", "aria-label": "Items" },
-      h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, ["Item", "Category", "Price", "In stock"].map(
-        (label, index) => h("th", { scope: "col", role: "columnheader", class: index > 1 ? "num" : null }, label)))),
-      body);
+    this.table = h(
+      "table",
+      { class: "table items", role: "table", "aria-label": "Items" },
+      h(
+        "thead",
+        { role: "rowgroup" },
+        h(
+          "tr",
+          { role: "row" },
+          ["Item", "Category", "Price", "In stock"].map((label, index) =>
+            h("th", { scope: "col", role: "columnheader", class: index > 1 ? "num" : null }, label),
+          ),
+        ),
+      ),
+      body,
+    );
     const restock = async (id, by, key) => {
-      const { items } = await this.socket.call("update_inventory", { item: id, quantity_change: by }, { key });
+      const { items } = await this.socket.call(
+        "update_inventory",
+        { item: id, quantity_change: by },
+        { key },
+      );
       return items.find((item) => item.id === id);
     };
-    this.rows = new KeyedList(body, (row) => (row.of ? `group ${row.group}` : `item ${row.id}`),
-      (row) => (row.of ? new GroupRow() : new ItemRow(row, restock)));
+    this.rows = new KeyedList(
+      body,
+      (row) => (row.of ? `group ${row.group}` : `item ${row.id}`),
+      (row) => (row.of ? new GroupRow() : new ItemRow(row, restock)),
+    );
     this.more = h("button", {
-      type: "button", class: "button", onclick: () => {
+      type: "button",
+      class: "button",
+      onclick: () => {
         this.#shown += SHOWN_STEP;
         this.#drawItems();
       },
@@ -100,9 +163,15 @@ export class Inventory {
       const [title, until] = inDatabase(this.model.report)
         ? ["The database does not answer.", "it does"]
         : ["The inventory has no leader.", "it has one"];
-      this.notice.append(picture("warning"), h("div", {},
-        h("p", { class: "title" }, title),
-        h("p", {}, `What you see may be old, and changes are refused until ${until}.`)));
+      this.notice.append(
+        picture("warning"),
+        h(
+          "div",
+          {},
+          h("p", { class: "title" }, title),
+          h("p", {}, `What you see may be old, and changes are refused until ${until}.`),
+        ),
+      );
     }
   }
 
@@ -138,10 +207,15 @@ export class Inventory {
   #drawNone(none, text) {
     this.table.hidden = none;
     this.none.hidden = !none;
-    const words = !this.model.inventory.received ? "Waiting for the inventory …"
-      : text ? "No item has that in its name, number or category."
-        : this.#show === "low" ? "There is enough of everything."
-          : this.#show === "hidden" ? "Everything is for sale." : "There is nothing in the shop.";
+    const words = !this.model.inventory.received
+      ? "Waiting for the inventory …"
+      : text
+        ? "No item has that in its name, number or category."
+        : this.#show === "low"
+          ? "There is enough of everything."
+          : this.#show === "hidden"
+            ? "Everything is for sale."
+            : "There is nothing in the shop.";
     if (none && this.none.textContent !== words) fill(this.none, h("p", {}, words));
   }
 
@@ -161,9 +235,12 @@ export class Inventory {
   async #reset() {
     const sure = await confirmDialog({
       title: "Reset the inventory?",
-      text: `A, B and C, which a new shop has, come back with 100 each, at ${money(100)}, ${money(250)}`
-        + ` and ${money(999)}. All other items go.`,
-      confirm: "Reset", danger: true, typed: "reset",
+      text:
+        `A, B and C, which a new shop has, come back with 100 each, at ${money(100)}, ${money(250)}` +
+        ` and ${money(999)}. All other items go.`,
+      confirm: "Reset",
+      danger: true,
+      typed: "reset",
     });
     if (!sure) return;
     this.problem.replaceChildren();
@@ -179,7 +256,10 @@ export class Inventory {
 
 /** Put a heading before the items of each group of which more than one is shown. */
 function withHeads(items) {
-  const groups = Map.groupBy(items.filter(({ group }) => group), ({ group }) => group);
+  const groups = Map.groupBy(
+    items.filter(({ group }) => group),
+    ({ group }) => group,
+  );
   const rows = [];
   let before = null;
   for (const item of items) {
@@ -194,11 +274,24 @@ function withHeads(items) {
 /** What an owner sees first who has no items yet. */
 function welcome() {
   const zone = new DropZone({
-    accept: FILES, label: "Choose a file", taken: bring,
-    children: [picture("up"), h("h2", {}, "Bring your catalogue"),
-      h("p", { class: "muted" }, "Drop a spreadsheet here, or what another shop has exported. You see"
-        + " what would come of it before anything changes. A, B and C are there to try the shop, and"
-        + " can go then.")],
+    accept: FILES,
+    label: "Choose a file",
+    taken: bring,
+    children: [
+      picture("up"),
+      h("h2", {}, "Bring your catalogue"),
+      h(
+        "p",
+        { class: "muted" },
+        "Drop a spreadsheet here, or what another shop has exported. You see" +
+          " what would come of it before anything changes. A, B and C are there to try the shop, and" +
+          " can go then.",
+      ),
+    ],
   });
-  return h("section", { class: "card welcome", "aria-label": "Bring your catalogue", hidden: true }, zone.element);
+  return h(
+    "section",
+    { class: "card welcome", "aria-label": "Bring your catalogue", hidden: true },
+    zone.element,
+  );
 }

@@ -12,23 +12,28 @@ const DESCRIPTION_MAX = 5_000;
 
 /** Of a text: `[value]`, or `[null, what would be right]`. */
 const CHECKS = {
-  id: (text) => (text !== "" && fits(text, ID_MAX)
-    ? [text] : [null, `1 to ${ID_MAX} characters, as on your labels`]),
-  name: (text) => (text !== "" && fits(text, TEXT_MAX)
-    ? [text] : [null, `1 to ${TEXT_MAX} characters`]),
+  id: (text) =>
+    text !== "" && fits(text, ID_MAX)
+      ? [text]
+      : [null, `1 to ${ID_MAX} characters, as on your labels`],
+  name: (text) =>
+    text !== "" && fits(text, TEXT_MAX) ? [text] : [null, `1 to ${TEXT_MAX} characters`],
   label: (text) => (fits(text, TEXT_MAX) ? [text] : [null, `at most ${TEXT_MAX} characters`]),
-  description: (text) => ([...text].length <= DESCRIPTION_MAX
-    ? [text.replace(/\r\n?/g, "\n").replace(/\t/g, " ")]
-    : [null, `at most ${DESCRIPTION_MAX} characters`]),
+  description: (text) =>
+    [...text].length <= DESCRIPTION_MAX
+      ? [text.replace(/\r\n?/g, "\n").replace(/\t/g, " ")]
+      : [null, `at most ${DESCRIPTION_MAX} characters`],
   price: (text) => {
     const amount = amountOf(text, decimals);
     return amount !== null && amount <= PRICE_MAX
-      ? [amount] : [null, `an amount such as ${typed(1250)}, at most ${money(PRICE_MAX)}`];
+      ? [amount]
+      : [null, `an amount such as ${typed(1250)}, at most ${money(PRICE_MAX)}`];
   },
   stock: (text) => {
     const stock = wholeOf(text);
     return stock !== null && stock <= STOCK_MAX
-      ? [stock] : [null, `a whole number from 0 to ${integer(STOCK_MAX)}`];
+      ? [stock]
+      : [null, `a whole number from 0 to ${integer(STOCK_MAX)}`];
   },
   tax: (text) => [text && rateOf(text), "per cent, such as 8.1; below one with its sign: 0.5 %"],
 };
@@ -49,24 +54,44 @@ const SHOWN = { price: typed, tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %`
 export class ItemField {
   touched = false;
 
-  constructor(name, label, {
-    check = name, hint = null, lines = 1, options = null, missing = null, ...properties
-  } = {}) {
+  constructor(
+    name,
+    label,
+    { check = name, hint = null, lines = 1, options = null, missing = null, ...properties } = {},
+  ) {
     Object.assign(this, { name, check, missing });
     const id = `item-${name}`;
     this.input = h(lines > 1 ? "textarea" : "input", {
-      class: `input${name === "id" ? " mono" : ""}`, id, name, autocomplete: "off",
-      rows: lines > 1 ? lines : null, dir: ["price", "stock", "tax"].includes(name) ? null : "auto",
+      class: `input${name === "id" ? " mono" : ""}`,
+      id,
+      name,
+      autocomplete: "off",
+      rows: lines > 1 ? lines : null,
+      dir: ["price", "stock", "tax"].includes(name) ? null : "auto",
       inputmode: { price: "decimal", stock: "numeric", tax: "decimal" }[name],
-      list: options && `${id}-options`, "aria-describedby": `${id}-hint ${id}-error`,
-      oninput: () => { this.touched = true; }, ...properties,
+      list: options && `${id}-options`,
+      "aria-describedby": `${id}-hint ${id}-error`,
+      oninput: () => {
+        this.touched = true;
+      },
+      ...properties,
     });
     this.hint = h("p", { class: "hint", id: `${id}-hint` }, hint);
     this.error = h("p", { class: "field-error", id: `${id}-error` });
-    this.element = h("div", { class: "field" }, h("label", { for: id }, label), this.input,
-      options && h("datalist", { id: `${id}-options` },
-        options.map((value) => h("option", { value }))),
-      this.hint, this.error);
+    this.element = h(
+      "div",
+      { class: "field" },
+      h("label", { for: id }, label),
+      this.input,
+      options &&
+        h(
+          "datalist",
+          { id: `${id}-options` },
+          options.map((value) => h("option", { value })),
+        ),
+      this.hint,
+      this.error,
+    );
   }
 
   /** Show what the item has, unless somebody is changing that. */
@@ -95,11 +120,19 @@ export class ShownField {
 
   constructor() {
     this.input = h("input", {
-      type: "checkbox", role: "switch", "aria-describedby": "item-shown-hint",
-      onchange: () => { this.touched = true; },
+      type: "checkbox",
+      role: "switch",
+      "aria-describedby": "item-shown-hint",
+      onchange: () => {
+        this.touched = true;
+      },
     });
-    this.element = h("div", {}, h("label", { class: "switch" }, this.input, "For sale"),
-      h("p", { class: "hint", id: "item-shown-hint" }, "Off: only you and your staff see it."));
+    this.element = h(
+      "div",
+      {},
+      h("label", { class: "switch" }, this.input, "For sale"),
+      h("p", { class: "hint", id: "item-shown-hint" }, "Off: only you and your staff see it."),
+    );
   }
 
   follow(hidden) {

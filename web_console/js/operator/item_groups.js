@@ -13,14 +13,19 @@ function plain(text) {
 
 /** The items that share a page with one, itself among them. */
 export function sameGroup(items, { id, group }) {
-  return [...items.values()].filter((each) => (group ? each.group === group : each.id === id))
+  return [...items.values()]
+    .filter((each) => (group ? each.group === group : each.id === id))
     .sort((a, b) => collator.compare(a.id, b.id));
 }
 
 /** Sort items by name, those of a group behind each other under the group's. */
 export function inOrder(items) {
-  return items.sort((a, b) => collator.compare(a.group ?? a.name, b.group ?? b.name)
-    || (a.group === b.group ? 0 : a.group ? -1 : 1) || collator.compare(a.id, b.id));
+  return items.sort(
+    (a, b) =>
+      collator.compare(a.group ?? a.name, b.group ?? b.name) ||
+      (a.group === b.group ? 0 : a.group ? -1 : 1) ||
+      collator.compare(a.id, b.id),
+  );
 }
 
 /** A number for a new item out of what it is called, that no other one has. */

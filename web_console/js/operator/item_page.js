@@ -35,16 +35,40 @@ export class ItemPage {
     this.lead = h("a", { class: "back-link", href: "#items" }, icon("back"), "Items");
     this.#makeFields();
     this.problem = h("div", { role: "alert" });
-    this.save = h("button", { type: "submit", class: "button primary" }, id === null ? "Add it to the shop" : "Save");
-    this.form = h("form", {
-      novalidate: true, hidden: true, "aria-label": "Item",
-      onsubmit: (event) => {
-        event.preventDefault();
-        this.#submit();
+    this.save = h(
+      "button",
+      { type: "submit", class: "button primary" },
+      id === null ? "Add it to the shop" : "Save",
+    );
+    this.form = h(
+      "form",
+      {
+        novalidate: true,
+        hidden: true,
+        "aria-label": "Item",
+        onsubmit: (event) => {
+          event.preventDefault();
+          this.#submit();
+        },
       },
-    }, this.#cards(), h("div", { class: "dock" }, this.problem, this.save, id === null && h("a", {
-      class: "button", href: "#items", onclick: () => this.#saved(),
-    }, "Cancel")));
+      this.#cards(),
+      h(
+        "div",
+        { class: "dock" },
+        this.problem,
+        this.save,
+        id === null &&
+          h(
+            "a",
+            {
+              class: "button",
+              href: "#items",
+              onclick: () => this.#saved(),
+            },
+            "Cancel",
+          ),
+      ),
+    );
     this.actions = h("div", { class: "row-s", hidden: true }, id !== null && this.#others());
     this.wait = h("p", { class: "muted", role: "status" }, "Looking for the item …");
     this.element = h("div", { class: "stack" }, this.wait, this.form);
@@ -54,15 +78,24 @@ export class ItemPage {
     const { items } = this.model;
     const categories = new Set([...items.values()].map(({ category }) => category).filter(Boolean));
     const text = (name, label, options) => new ItemField(name, label, options);
-    this.number = this.id === null && text("id", "Article number", {
-      hint: "As on your labels. It cannot be changed later.", spellcheck: "false", maxlength: 64,
-    });
+    this.number =
+      this.id === null &&
+      text("id", "Article number", {
+        hint: "As on your labels. It cannot be changed later.",
+        spellcheck: "false",
+        maxlength: 64,
+      });
     this.name = text("name", "Name", { maxlength: 200 });
     this.price = text("price", "Price");
     this.stock = text("stock", "In stock");
-    this.description = text("description", "Description", { lines: 5, hint: "What its page in the shop says." });
+    this.description = text("description", "Description", {
+      lines: 5,
+      hint: "What its page in the shop says.",
+    });
     this.category = text("category", "Category", {
-      check: "label", options: [...categories].sort(), hint: "Shoppers find it by that.",
+      check: "label",
+      options: [...categories].sort(),
+      hint: "Shoppers find it by that.",
     });
     this.tax = text("tax", "Tax in %", { hint: "Only where it is not the shop's." });
     this.shown = new ShownField();
@@ -72,36 +105,80 @@ export class ItemPage {
     if (!this.number) return;
     // Until somebody types them, they follow from the rest.
     const suggest = () => this.#suggest();
-    for (const { input } of [this.name, ...this.sizes.fields]) input.addEventListener("input", suggest);
+    for (const { input } of [this.name, ...this.sizes.fields])
+      input.addEventListener("input", suggest);
   }
 
   #listFields() {
-    this.fields = [this.name, this.price, this.stock, this.number, this.description, this.picture,
-      ...this.sizes.fields, this.category, this.tax, this.shown].filter(Boolean);
+    this.fields = [
+      this.name,
+      this.price,
+      this.stock,
+      this.number,
+      this.description,
+      this.picture,
+      ...this.sizes.fields,
+      this.category,
+      this.tax,
+      this.shown,
+    ].filter(Boolean);
   }
 
   #cards() {
-    const card = (title, ...children) => h("section", {
-      class: "card card-pad stack", "aria-label": title,
-    }, children);
-    const basics = card("What it is", this.name.element,
+    const card = (title, ...children) =>
+      h(
+        "section",
+        {
+          class: "card card-pad stack",
+          "aria-label": title,
+        },
+        children,
+      );
+    const basics = card(
+      "What it is",
+      this.name.element,
       h("div", { class: "two-fields" }, this.price.element, this.stock.element),
-      this.number && this.number.element, this.description.element);
+      this.number && this.number.element,
+      this.description.element,
+    );
     // Of another size, what tells it apart comes first.
     const main = [basics, this.sizes.element];
-    return h("div", { class: "two-columns" },
+    return h(
+      "div",
+      { class: "two-columns" },
       h("div", {}, this.id === null && this.like !== null ? main.reverse() : main),
-      h("div", {}, card("Picture", h("h2", { class: "card-title" }, "Picture"), this.picture.element),
-        card("Where it is found", this.shown.element, this.category.element, this.tax.element)));
+      h(
+        "div",
+        {},
+        card("Picture", h("h2", { class: "card-title" }, "Picture"), this.picture.element),
+        card("Where it is found", this.shown.element, this.category.element, this.tax.element),
+      ),
+    );
   }
 
   #others() {
-    this.visit = h("a", {
-      class: "button", href: `/items/${encodeURIComponent(this.id)}`, target: "_blank", rel: "noopener",
-    }, "See it in the shop");
-    return [this.visit, h("button", {
-      type: "button", class: "button quiet away", onclick: () => this.#remove(),
-    }, "Remove it …")];
+    this.visit = h(
+      "a",
+      {
+        class: "button",
+        href: `/items/${encodeURIComponent(this.id)}`,
+        target: "_blank",
+        rel: "noopener",
+      },
+      "See it in the shop",
+    );
+    return [
+      this.visit,
+      h(
+        "button",
+        {
+          type: "button",
+          class: "button quiet away",
+          onclick: () => this.#remove(),
+        },
+        "Remove it …",
+      ),
+    ];
   }
 
   get unsaved() {
@@ -172,8 +249,14 @@ export class ItemPage {
     this.#seen ||= now !== undefined;
     this.gone = this.#seen && now === undefined;
     if (now) this.#known = { ...now, description: this.#known.description };
-    setText(this.stock.hint, this.gone ? "Removed meanwhile: saving adds it again."
-      : this.stock.touched ? `Now ${integer(this.#known.stock)}.` : "Goes down as it is sold, until you type.");
+    setText(
+      this.stock.hint,
+      this.gone
+        ? "Removed meanwhile: saving adds it again."
+        : this.stock.touched
+          ? `Now ${integer(this.#known.stock)}.`
+          : "Goes down as it is sold, until you type.",
+    );
     this.visit.hidden = this.gone || Boolean(this.#known.hidden);
     this.#fill();
   }
@@ -210,12 +293,20 @@ export class ItemPage {
   async #add({ id, "original-option": _, ...values }) {
     const { key, again } = this.once.of({ id, ...values });
     if (!again && this.model.items.has(id)) {
-      throw new ApiError("conflict", `There is an item ${id} already: give this one another number`);
+      throw new ApiError(
+        "conflict",
+        `There is an item ${id} already: give this one another number`,
+      );
     }
     await this.sizes.saveOriginal();
     await putItem(id, said(values), key);
     this.#saved();
-    toast(`“${values.name}” is in the shop.`, ["Add another", () => { location.hash = "#add-item"; }]);
+    toast(`“${values.name}” is in the shop.`, [
+      "Add another",
+      () => {
+        location.hash = "#add-item";
+      },
+    ]);
     location.replace(itemAddress(id));
   }
 
@@ -225,9 +316,13 @@ export class ItemPage {
     if (this.gone) {
       answer = await putItem(this.id, said(values), this.once.of(values).key);
     } else {
-      const changes = Object.fromEntries(this.fields
-        .filter(({ name, touched }) => touched && values[name] !== (this.#known[name] ?? blank(name)))
-        .map(({ name }) => [name, values[name]]));
+      const changes = Object.fromEntries(
+        this.fields
+          .filter(
+            ({ name, touched }) => touched && values[name] !== (this.#known[name] ?? blank(name)),
+          )
+          .map(({ name }) => [name, values[name]]),
+      );
       if (Object.keys(changes).length) {
         answer = await changeItem(this.id, changes, this.once.of(changes).key);
       }
@@ -250,10 +345,14 @@ export class ItemPage {
     const others = sameGroup(this.model.items, this.#known).length - 1;
     const sure = await confirmDialog({
       title: `Remove ${this.id}?`,
-      text: h("p", { class: "muted wrap-anywhere" },
-        `${this.#known.name} leaves the shop${others > 0 ? "; its other sizes and colours stay" : ""}.`
-        + " Carts that hold it cannot check out until it is taken out of them. Past orders keep it."),
-      confirm: "Remove", danger: true,
+      text: h(
+        "p",
+        { class: "muted wrap-anywhere" },
+        `${this.#known.name} leaves the shop${others > 0 ? "; its other sizes and colours stay" : ""}.` +
+          " Carts that hold it cannot check out until it is taken out of them. Past orders keep it.",
+      ),
+      confirm: "Remove",
+      danger: true,
     });
     if (!sure || this.#busy) return;
     try {
@@ -271,8 +370,9 @@ export class ItemPage {
 
 /** A new item's values, without those that say nothing. */
 function said(values) {
-  return Object.fromEntries(Object.entries(values)
-    .filter(([name, value]) => ALWAYS.includes(name) || value));
+  return Object.fromEntries(
+    Object.entries(values).filter(([name, value]) => ALWAYS.includes(name) || value),
+  );
 }
 
 function blank(name) {

@@ -20,13 +20,19 @@ export class GroupRow {
   constructor() {
     this.name = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.count = h("span", { class: "muted small" });
-    this.element = h("tr", { role: "row", class: "group-row" },
-      h("th", { scope: "rowgroup", role: "rowheader", colspan: 4 }, this.name, " ", this.count));
+    this.element = h(
+      "tr",
+      { role: "row", class: "group-row" },
+      h("th", { scope: "rowgroup", role: "rowheader", colspan: 4 }, this.name, " ", this.count),
+    );
   }
 
   update({ group, of }) {
     setText(this.name, group);
-    setText(this.count, `${of.length} sizes or colours, ${integer(of.reduce((sum, { stock }) => sum + stock, 0))} in stock`);
+    setText(
+      this.count,
+      `${of.length} sizes or colours, ${integer(of.reduce((sum, { stock }) => sum + stock, 0))} in stock`,
+    );
   }
 }
 
@@ -39,28 +45,61 @@ export class ItemRow {
     Object.assign(this, { item, restock });
     const { id } = item;
     this.image = h("img", {
-      alt: "", hidden: true, width: 36, height: 36, loading: "lazy", decoding: "async",
-      onerror: () => { this.image.hidden = true; },
+      alt: "",
+      hidden: true,
+      width: 36,
+      height: 36,
+      loading: "lazy",
+      decoding: "async",
+      onerror: () => {
+        this.image.hidden = true;
+      },
     });
     this.name = h("a", { href: itemAddress(id), dir: "auto" });
     this.hidden = h("span", { class: "badge" }, "Hidden");
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.price = h("span", {});
     this.stock = h("input", {
-      class: "input num", inputmode: "numeric", autocomplete: "off", "aria-label": `Stock of ${id}`,
+      class: "input num",
+      inputmode: "numeric",
+      autocomplete: "off",
+      "aria-label": `Stock of ${id}`,
       title: "Type what there is, or +12 for what has come in",
-      oninput: () => { this.#seen ??= this.item.stock; },
+      oninput: () => {
+        this.#seen ??= this.item.stock;
+      },
       onchange: () => this.#typed(),
-      onkeydown: (event) => { if (event.key === "Escape") this.#follow(); },
+      onkeydown: (event) => {
+        if (event.key === "Escape") this.#follow();
+      },
     });
     this.note = h("div", { class: "item-note", hidden: true });
     const cell = (name, ...children) => h("td", { role: "cell", class: `item-${name}` }, children);
-    this.element = h("tr", { "data-item": id, role: "row" },
-      h("th", { scope: "row", role: "rowheader" }, h("div", { class: "item-what" },
-        h("div", { class: "item-thumb" }, icon("box"), this.image),
-        h("div", { class: "wrap-anywhere" }, this.name, " ", this.hidden,
-          h("div", { class: "item-id mono" }, id), this.note))),
-      cell("category", this.category), cell("price num", this.price), cell("stock num", this.stock));
+    this.element = h(
+      "tr",
+      { "data-item": id, role: "row" },
+      h(
+        "th",
+        { scope: "row", role: "rowheader" },
+        h(
+          "div",
+          { class: "item-what" },
+          h("div", { class: "item-thumb" }, icon("box"), this.image),
+          h(
+            "div",
+            { class: "wrap-anywhere" },
+            this.name,
+            " ",
+            this.hidden,
+            h("div", { class: "item-id mono" }, id),
+            this.note,
+          ),
+        ),
+      ),
+      cell("category", this.category),
+      cell("price num", this.price),
+      cell("stock num", this.stock),
+    );
   }
 
   update(item) {
@@ -104,7 +143,8 @@ export class ItemRow {
       this.#say("A whole number, or one such as +12 for what has come in.");
       return;
     }
-    const by = sign === "" ? count - (this.#seen ?? this.item.stock) : sign === "+" ? count : -count;
+    const by =
+      sign === "" ? count - (this.#seen ?? this.item.stock) : sign === "+" ? count : -count;
     this.#say(null);
     if (by !== 0) this.#change(by);
     else this.#follow();
@@ -115,11 +155,13 @@ export class ItemRow {
     this.#attempt(async () => {
       this.item = (await this.restock(this.item.id, by, key)) ?? this.item;
       forget();
-      forget = toast(`${this.item.name}: ${by > 0 ? "+" : "−"}${integer(Math.abs(by))} in stock.`,
-        ["Undo", () => {
+      forget = toast(`${this.item.name}: ${by > 0 ? "+" : "−"}${integer(Math.abs(by))} in stock.`, [
+        "Undo",
+        () => {
           this.stock.focus();
           this.#change(-by);
-        }]);
+        },
+      ]);
     });
   }
 
@@ -133,10 +175,15 @@ export class ItemRow {
     } catch (error) {
       if (error.code === undefined) throw error;
       const words = error.unknown
-        ? "We do not know whether it was done." : sentence(error.message).replace(/\.?$/, ".");
+        ? "We do not know whether it was done."
+        : sentence(error.message).replace(/\.?$/, ".");
       // With the same key it has one effect, however often it is sent.
-      this.#say(words, error.passing
-        ? [error.unknown ? "Find out" : "Try again", () => this.#attempt(write)] : null);
+      this.#say(
+        words,
+        error.passing
+          ? [error.unknown ? "Find out" : "Try again", () => this.#attempt(write)]
+          : null,
+      );
     } finally {
       this.#mark(false);
       this.#follow();
@@ -161,9 +208,17 @@ export class ItemRow {
     announceError(`${this.item.id}: ${words}`);
     this.note.append(icon("warning"), h("span", { class: "wrap-anywhere" }, words));
     if (action) {
-      this.note.append(h("button", {
-        type: "button", class: "link-button", onclick: action[1],
-      }, action[0]));
+      this.note.append(
+        h(
+          "button",
+          {
+            type: "button",
+            class: "link-button",
+            onclick: action[1],
+          },
+          action[0],
+        ),
+      );
     }
   }
 }

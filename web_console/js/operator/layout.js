@@ -14,8 +14,9 @@ function reach(count) {
 
 /** How high a box is that holds `count` replicas. */
 function heightOf(count) {
-  const turns = Array.from({ length: count }, (_, n) => (
-    Math.sin((2 * Math.PI * n) / count - Math.PI / 2)));
+  const turns = Array.from({ length: count }, (_, n) =>
+    Math.sin((2 * Math.PI * n) / count - Math.PI / 2),
+  );
   return Math.round(TOP + reach(count) * (1 + Math.max(0, ...turns)) + FOOT);
 }
 
@@ -80,11 +81,16 @@ function box(group, x, y, width, height) {
   const nodes = new Map();
   group.members.forEach((name, index) => {
     const turn = (2 * Math.PI * index) / count - Math.PI / 2;
-    nodes.set(name, count === 1 ? { ...center, aside: false } : {
-      x: center.x + across * Math.cos(turn),
-      y: center.y + reach(count) * Math.sin(turn),
-      aside: index === 0,
-    });
+    nodes.set(
+      name,
+      count === 1
+        ? { ...center, aside: false }
+        : {
+            x: center.x + across * Math.cos(turn),
+            y: center.y + reach(count) * Math.sin(turn),
+            aside: index === 0,
+          },
+    );
   });
   return { x, y, width, height, nodes };
 }

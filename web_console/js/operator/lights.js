@@ -14,8 +14,12 @@ export class Light {
     this.lamp = h("span", { class: "lamp" });
     this.title = h("p", { class: "light-title" });
     this.text = h("p", { class: "faint small" });
-    this.element = h("div", { class: "light", "data-light": name },
-      this.lamp, h("div", { class: "grow" }, this.title, this.text));
+    this.element = h(
+      "div",
+      { class: "light", "data-light": name },
+      this.lamp,
+      h("div", { class: "grow" }, this.title, this.text),
+    );
   }
 
   show(tone, title, sentence) {
@@ -35,24 +39,36 @@ export function stockLight({ conservation }) {
     return ["unknown", "Stock not checked", "The inventory does not answer just now."];
   }
   return conserved
-    ? ["ok", "Stock is conserved",
-      "What came in is on the shelf or sold, for every item, removed ones too."]
-    : ["bad", "Stock does not add up",
-      "For some item, what came in is neither on the shelf nor sold."];
+    ? [
+        "ok",
+        "Stock is conserved",
+        "What came in is on the shelf or sold, for every item, removed ones too.",
+      ]
+    : [
+        "bad",
+        "Stock does not add up",
+        "For some item, what came in is neither on the shelf nor sold.",
+      ];
 }
 
 /** What the digests' light says of a report. */
 export function digestLight({ groups }) {
-  const names = (digests) => groups.filter((g) => g.digests === digests)
-    .map(groupName).join(", ");
+  const names = (digests) =>
+    groups
+      .filter((g) => g.digests === digests)
+      .map(groupName)
+      .join(", ");
   const differing = names("differ");
   if (differing) {
     return ["bad", "Tables differ", `Replicas of ${differing} do not hold the same.`];
   }
   const unknown = names("unknown");
   if (unknown) {
-    return ["unknown", "Tables not all compared",
-      `Not comparable just now: ${unknown}. All others are equal.`];
+    return [
+      "unknown",
+      "Tables not all compared",
+      `Not comparable just now: ${unknown}. All others are equal.`,
+    ];
   }
   return ["ok", "Tables are equal", "In every group, all replicas hold the same."];
 }

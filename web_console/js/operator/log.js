@@ -20,31 +20,61 @@ export class Log {
     this.socket = socket;
     this.name = name;
     this.filter = h("input", {
-      class: "input", type: "search", id: "log-filter", autocomplete: "off",
-      placeholder: "leads", oninput: () => this.#draw(),
+      class: "input",
+      type: "search",
+      id: "log-filter",
+      autocomplete: "off",
+      placeholder: "leads",
+      oninput: () => this.#draw(),
     });
-    this.count = h("select", {
-      class: "select", id: "log-lines", onchange: () => this.#refresh(),
-    }, [100, 200, 500, 1000].map((n) => h("option", { value: n }, `${n} lines`)));
+    this.count = h(
+      "select",
+      {
+        class: "select",
+        id: "log-lines",
+        onchange: () => this.#refresh(),
+      },
+      [100, 200, 500, 1000].map((n) => h("option", { value: n }, `${n} lines`)),
+    );
     this.count.value = "200";
-    this.pause = h("button", {
-      type: "button", class: "button small", "aria-pressed": "false",
-      onclick: () => this.#setPaused(!this.#paused),
-    }, picture("pause"), "Pause");
+    this.pause = h(
+      "button",
+      {
+        type: "button",
+        class: "button small",
+        "aria-pressed": "false",
+        onclick: () => this.#setPaused(!this.#paused),
+      },
+      picture("pause"),
+      "Pause",
+    );
     this.said = h("p", { class: "faint small" }, "Reading the log …");
     this.problem = h("div", {});
     this.list = h("div", {
-      class: "log", tabindex: "0", role: "region", "aria-label": `Log of ${name}`,
+      class: "log",
+      tabindex: "0",
+      role: "region",
+      "aria-label": `Log of ${name}`,
     });
-    this.element = h("section", { class: "card", "aria-labelledby": "log-title" },
-      h("header", { class: "card-head" },
-        h("h2", { id: "log-title", class: "card-title" }, "Log"), this.pause),
-      h("div", { class: "log-tools" },
-        h("div", { class: "field grow" },
-          h("label", { for: "log-filter" }, "Filter"), this.filter),
-        h("div", { class: "field" },
-          h("label", { for: "log-lines" }, "Newest"), this.count)),
-      this.problem, this.list, h("div", { class: "log-foot" }, this.said));
+    this.element = h(
+      "section",
+      { class: "card", "aria-labelledby": "log-title" },
+      h(
+        "header",
+        { class: "card-head" },
+        h("h2", { id: "log-title", class: "card-title" }, "Log"),
+        this.pause,
+      ),
+      h(
+        "div",
+        { class: "log-tools" },
+        h("div", { class: "field grow" }, h("label", { for: "log-filter" }, "Filter"), this.filter),
+        h("div", { class: "field" }, h("label", { for: "log-lines" }, "Newest"), this.count),
+      ),
+      this.problem,
+      this.list,
+      h("div", { class: "log-foot" }, this.said),
+    );
   }
 
   start() {
@@ -63,7 +93,8 @@ export class Log {
   async #refresh() {
     try {
       const { lines } = await this.socket.call("get_log", {
-        replica: this.name, lines: Number(this.count.value),
+        replica: this.name,
+        lines: Number(this.count.value),
       });
       this.#lines = lines;
       this.problem.replaceChildren();
@@ -78,19 +109,26 @@ export class Log {
   #draw() {
     const wanted = this.filter.value.trim().toLowerCase();
     const lines = wanted
-      ? this.#lines.filter((line) => line.toLowerCase().includes(wanted)) : this.#lines;
-    setText(this.said, wanted
-      ? `${plural(lines.length, "line")} of ${this.#lines.length}`
-      : plural(lines.length, "line"));
+      ? this.#lines.filter((line) => line.toLowerCase().includes(wanted))
+      : this.#lines;
+    setText(
+      this.said,
+      wanted
+        ? `${plural(lines.length, "line")} of ${this.#lines.length}`
+        : plural(lines.length, "line"),
+    );
     const text = lines.join("\n");
     if (text === this.#shown) return;
     this.#shown = text;
     const box = this.list;
     const atEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 8;
-    fill(box, lines.map((line) => {
-      const level = LEVEL.exec(line)?.[1] ?? "";
-      return h("div", { class: `log-line ${level}` }, line);
-    }));
+    fill(
+      box,
+      lines.map((line) => {
+        const level = LEVEL.exec(line)?.[1] ?? "";
+        return h("div", { class: `log-line ${level}` }, line);
+      }),
+    );
     if (atEnd) box.scrollTop = box.scrollHeight;
   }
 

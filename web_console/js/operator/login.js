@@ -20,17 +20,27 @@ export async function logOut() {
 /** The form to log in with; `onlogin()` when that has been done. */
 export function loginView(onlogin, ended = false) {
   const username = h("input", {
-    class: "input", id: "username", name: "username", value: OPERATOR, required: true,
-    autocomplete: "username", autocapitalize: "none", spellcheck: "false",
+    class: "input",
+    id: "username",
+    name: "username",
+    value: OPERATOR,
+    required: true,
+    autocomplete: "username",
+    autocapitalize: "none",
+    spellcheck: "false",
     "aria-describedby": "username-hint",
   });
   const password = h("input", {
-    class: "input", id: "password", name: "password", type: "password",
-    autocomplete: "current-password", required: true, "aria-describedby": "login-error",
+    class: "input",
+    id: "password",
+    name: "password",
+    type: "password",
+    autocomplete: "current-password",
+    required: true,
+    "aria-describedby": "login-error",
   });
   const problem = h("p", { class: "field-error", id: "login-error", role: "alert" });
-  const button = h("button", { type: "submit", class: "button primary large block" },
-    "Log in");
+  const button = h("button", { type: "submit", class: "button primary large block" }, "Log in");
   let busy = false;
   const submit = async (event) => {
     event.preventDefault();
@@ -58,51 +68,97 @@ export function loginView(onlogin, ended = false) {
       button.removeAttribute("aria-busy");
     }
   };
-  const form = h("form", { class: "stack", method: "post", novalidate: true, onsubmit: submit },
-    h("div", { class: "field" },
-      h("label", { for: "username" }, "Username"), username,
-      h("p", { class: "hint", id: "username-hint" },
-        "The owner is ", h("code", {}, OPERATOR), "; staff log in as in the shop.")),
+  const form = h(
+    "form",
+    { class: "stack", method: "post", novalidate: true, onsubmit: submit },
+    h(
+      "div",
+      { class: "field" },
+      h("label", { for: "username" }, "Username"),
+      username,
+      h(
+        "p",
+        { class: "hint", id: "username-hint" },
+        "The owner is ",
+        h("code", {}, OPERATOR),
+        "; staff log in as in the shop.",
+      ),
+    ),
     h("div", { class: "field" }, h("label", { for: "password" }, "Password"), password),
-    problem, button);
-  const element = h("div", { class: "gate" },
-    h("div", { class: "card card-pad stack" },
+    problem,
+    button,
+  );
+  const element = h(
+    "div",
+    { class: "gate" },
+    h(
+      "div",
+      { class: "card card-pad stack" },
       h("div", { class: "gate-mark" }, picture("layers")),
       h("h2", {}, "Log in to run the shop"),
-      ended ? h("p", { class: "notice warn" }, "The session has ended. Log in to go on.")
-        : null,
+      ended ? h("p", { class: "notice warn" }, "The session has ended. Log in to go on.") : null,
       form,
-      h("p", { class: "hint" }, "The operator's first password is in the file ",
-        h("code", {}, "operator-password"), " in the cluster's data folder.")),
-    h("p", { class: "small" }, h("a", { href: "/" }, "To the shop")));
+      h(
+        "p",
+        { class: "hint" },
+        "The operator's first password is in the file ",
+        h("code", {}, "operator-password"),
+        " in the cluster's data folder.",
+      ),
+    ),
+    h("p", { class: "small" }, h("a", { href: "/" }, "To the shop")),
+  );
   return { element, focus: () => password.focus() };
 }
 
 /** What a shopper sees here whom nobody has given any rights. */
 export function notYoursView(user, onlogout) {
   const problem = h("p", { class: "field-error", role: "alert" });
-  return h("div", { class: "gate" },
-    h("div", { class: "card card-pad stack" },
+  return h(
+    "div",
+    { class: "gate" },
+    h(
+      "div",
+      { class: "card card-pad stack" },
       h("div", { class: "gate-mark" }, picture("layers")),
       h("h2", {}, "This page is for those who run the shop"),
-      h("p", { class: "muted wrap-anywhere" }, "You are logged in as ",
-        h("strong", {}, user), ", who can shop, but has no part in running it yet. If you"
-        + " should have one, ask the owner: under People they can give you rights by your"
-        + " username. Then load this page again."),
+      h(
+        "p",
+        { class: "muted wrap-anywhere" },
+        "You are logged in as ",
+        h("strong", {}, user),
+        ", who can shop, but has no part in running it yet. If you" +
+          " should have one, ask the owner: under People they can give you rights by your" +
+          " username. Then load this page again.",
+      ),
       h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
-      h("button", {
-        type: "button", class: "button large block",
-        onclick: async () => {
-          try {
-            await logOut();
-            onlogout();
-          } catch (error) {
-            setText(problem, said(error));
-          }
+      h(
+        "button",
+        {
+          type: "button",
+          class: "button large block",
+          onclick: async () => {
+            try {
+              await logOut();
+              onlogout();
+            } catch (error) {
+              setText(problem, said(error));
+            }
+          },
         },
-      }, "Log out, then log in as somebody else"), problem,
-      h("p", { class: "hint" }, "The pages of one browser share one login. To shop and"
-        + " run the shop side by side, open this page in a private window", secondDoor(), ".")));
+        "Log out, then log in as somebody else",
+      ),
+      problem,
+      h(
+        "p",
+        { class: "hint" },
+        "The pages of one browser share one login. To shop and" +
+          " run the shop side by side, open this page in a private window",
+        secondDoor(),
+        ".",
+      ),
+    ),
+  );
 }
 
 /** On this machine the console has two names, and a browser keeps a login for each. */
@@ -111,13 +167,17 @@ function secondDoor() {
   if (!other) return null;
   const door = new URL("/operator", location.href);
   door.hostname = other;
-  return [", or as ", h("a", { href: door.href, target: "_blank", rel: "noopener" },
-    door.href), ", which has a login of its own"];
+  return [
+    ", or as ",
+    h("a", { href: door.href, target: "_blank", rel: "noopener" }, door.href),
+    ", which has a login of its own",
+  ];
 }
 
 function said(error, user) {
   if (error.code === "unauthenticated") {
-    return user === OPERATOR ? "This is not the operator's password."
+    return user === OPERATOR
+      ? "This is not the operator's password."
       : "There is no such username with this password.";
   }
   if (error.code === "rate_limited") {

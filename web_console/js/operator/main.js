@@ -22,8 +22,16 @@ import { Slips } from "./slips.js";
 import { Views } from "./views.js";
 import { whoIsHere } from "./who.js";
 
-const TOLD = ["leader", "no_leader", "died", "started", "unreachable", "recovered",
-  "upgraded", "members"];
+const TOLD = [
+  "leader",
+  "no_leader",
+  "died",
+  "started",
+  "unreachable",
+  "recovered",
+  "upgraded",
+  "members",
+];
 const STOCKED = ["items", "cluster"]; // The places that show stock.
 const { shop: NAME = "cartnet" } = document.documentElement.dataset;
 const part = (id) => document.getElementById(id);
@@ -68,9 +76,15 @@ class Page {
       event.preventDefault();
       part("main").focus();
     });
-    fill(part("view"), h("p", { class: "muted" },
-      h("span", { class: "spinner", "aria-hidden": "true" }),
-      " Asking the inventory group, which knows the operator, who this is …"));
+    fill(
+      part("view"),
+      h(
+        "p",
+        { class: "muted" },
+        h("span", { class: "spinner", "aria-hidden": "true" }),
+        " Asking the inventory group, which knows the operator, who this is …",
+      ),
+    );
     this.#begin();
   }
 
@@ -90,12 +104,25 @@ class Page {
   #open(person) {
     if (this.#stops.length) return;
     fill(part("pill"), connectionPill(this.socket));
-    fill(part("account"),
-      h("a", { class: "button small quiet", href: "/" },
-        picture("shop"), h("span", { class: "word" }, "Shop")),
-      h("button", {
-        type: "button", class: "button small quiet", onclick: () => this.#leave(),
-      }, picture("exit"), h("span", { class: "word" }, "Log out")));
+    fill(
+      part("account"),
+      h(
+        "a",
+        { class: "button small quiet", href: "/" },
+        picture("shop"),
+        h("span", { class: "word" }, "Shop"),
+      ),
+      h(
+        "button",
+        {
+          type: "button",
+          class: "button small quiet",
+          onclick: () => this.#leave(),
+        },
+        picture("exit"),
+        h("span", { class: "word" }, "Log out"),
+      ),
+    );
     if (person.user !== this.#person?.user) {
       this.#views = new Views(this, person);
       this.setup = person.isOperator ? new Setup(this.model, this.shop) : null;
@@ -113,16 +140,29 @@ class Page {
     // Hidden items are for those who can change them.
     const all = person.may("catalogue") ? { all: true } : {};
     const stops = [
-      socket.watch("watch_inventory", () => {
-        const { revision } = model.inventory;
-        return revision === null ? all : { ...all, from_revision: revision };
-      }, (event) => model.takeInventory(event), undefined, { aside: true }),
+      socket.watch(
+        "watch_inventory",
+        () => {
+          const { revision } = model.inventory;
+          return revision === null ? all : { ...all, from_revision: revision };
+        },
+        (event) => model.takeInventory(event),
+        undefined,
+        { aside: true },
+      ),
     ];
     if (person.may("cluster")) {
-      stops.push(socket.watch("watch_cluster", () => {
-        model.expectWhole();
-        return {};
-      }, (report) => model.takeReport(report), (error) => this.#ended(error)));
+      stops.push(
+        socket.watch(
+          "watch_cluster",
+          () => {
+            model.expectWhole();
+            return {};
+          },
+          (report) => model.takeReport(report),
+          (error) => this.#ended(error),
+        ),
+      );
     }
     return stops;
   }
@@ -154,7 +194,10 @@ class Page {
   #notYours(user) {
     this.#close();
     this.#head("Operator");
-    fill(part("view"), notYoursView(user, () => this.#beginAnew()));
+    fill(
+      part("view"),
+      notYoursView(user, () => this.#beginAnew()),
+    );
   }
 
   async #leave() {
@@ -217,9 +260,12 @@ class Page {
     setText(part("subtitle"), ofCluster ? this.#subtitle() : "");
     setAttribute(part("subtitle"), "class", old ? "badge warn" : "muted small");
     part("connect").hidden = !open || (state !== "reconnecting" && state !== "offline");
-    part("stock-as-of").hidden = !open || old || !stockIsOld || !STOCKED.includes(this.places.current);
-    setText(part("stock-as-of"), inventory.currentAt
-      ? `Stock as of ${clock(inventory.currentAt)}` : "Stock may be old");
+    part("stock-as-of").hidden =
+      !open || old || !stockIsOld || !STOCKED.includes(this.places.current);
+    setText(
+      part("stock-as-of"),
+      inventory.currentAt ? `Stock as of ${clock(inventory.currentAt)}` : "Stock may be old",
+    );
   }
 
   #subtitle() {
@@ -227,7 +273,8 @@ class Page {
     if (!report) return "Waiting for the first report …";
     const { cluster, replicas, groups, at } = report;
     if (isOld) return `No report since ${clockTime(at)}: what you see is old.`;
-    const size = inDatabase(report) ? `a database, ${plural(replicas.length, "balancer")}`
+    const size = inDatabase(report)
+      ? `a database, ${plural(replicas.length, "balancer")}`
       : `${plural(groups.length, "group")} · ${plural(replicas.length, "replica")}`;
     return `Cluster ${cluster} · ${size}`;
   }
@@ -243,7 +290,13 @@ class Page {
     this.#told = newest?.at ?? 0;
     if (before === null) return;
     const news = timeline.filter(({ at, kind }) => at > before && TOLD.includes(kind));
-    if (news.length) announce(news.slice(-3).map(({ text }) => `${text}.`).join(" "));
+    if (news.length)
+      announce(
+        news
+          .slice(-3)
+          .map(({ text }) => `${text}.`)
+          .join(" "),
+      );
   }
 }
 

@@ -82,7 +82,9 @@ export class Model {
     for (const item of event.items) this.items.set(item.id, item);
     const stale = Boolean(event.stale);
     this.inventory = {
-      revision: event.revision, stale, received: true,
+      revision: event.revision,
+      stale,
+      received: true,
       currentAt: stale ? this.inventory.currentAt : new Date(),
     };
     if (!stale) this.#stockAt = performance.now();
@@ -121,8 +123,11 @@ export class Model {
 
   /** Whether somebody cut this replica off on purpose: a report says unreachable. */
   isIsolated(name) {
-    const last = this.timeline.findLast((entry) => entry.replica === name
-      && ["isolated", "healed", "recovered", "died", "started"].includes(entry.kind));
+    const last = this.timeline.findLast(
+      (entry) =>
+        entry.replica === name &&
+        ["isolated", "healed", "recovered", "died", "started"].includes(entry.kind),
+    );
     return last?.kind === "isolated";
   }
 

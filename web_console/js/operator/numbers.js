@@ -3,7 +3,8 @@
 import { integer } from "../lib/format.js";
 
 const one = new Intl.NumberFormat("en-US", {
-  minimumFractionDigits: 1, maximumFractionDigits: 1,
+  minimumFractionDigits: 1,
+  maximumFractionDigits: 1,
 });
 
 /** A rate, with one decimal below 100. */

@@ -37,8 +37,10 @@ export async function handle(order, verb, body, { key, again = false }) {
   if (!again) {
     const news = newsOf(order, await getOrder(order.id));
     if (news !== null) {
-      throw new ApiError("conflict",
-        `This order has changed meanwhile: it ${news}. Nothing more was done.`);
+      throw new ApiError(
+        "conflict",
+        `This order has changed meanwhile: it ${news}. Nothing more was done.`,
+      );
     }
   }
   return api("POST", `/orders/${encodeURIComponent(order.id)}/${verb}`, { body, key });

@@ -11,7 +11,8 @@ export class OrderRow {
   constructor(order, shop, onchoose) {
     this.shop = shop;
     this.box = h("input", {
-      type: "checkbox", "aria-label": `Choose order ${orderName(order)}`,
+      type: "checkbox",
+      "aria-label": `Choose order ${orderName(order)}`,
       onchange: () => onchoose(this.order, this.box.checked),
     });
     this.link = h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order));
@@ -20,12 +21,17 @@ export class OrderRow {
     this.what = h("span", { class: "order-what" });
     this.total = h("span", {});
     const cell = (name, ...children) => h("td", { role: "cell", class: `order-${name}` }, children);
-    this.element = h("tr", { role: "row", "data-order": order.id },
+    this.element = h(
+      "tr",
+      { role: "row", "data-order": order.id },
       cell("box", h("label", { class: "check" }, this.box)),
       h("th", { scope: "row", role: "rowheader", class: "order-number" }, this.link),
       cell("when", this.shop.when(order.placed_at)),
-      cell("who", this.who), cell("items", this.what), cell("total", this.total),
-      cell("state", this.state));
+      cell("who", this.who),
+      cell("items", this.what),
+      cell("total", this.total),
+      cell("state", this.state),
+    );
   }
 
   update(order) {
@@ -36,8 +42,15 @@ export class OrderRow {
     const { contact, lines, total, user } = order;
     setText(this.who, contact?.name ?? userName(user));
     const pieces = lines.reduce((all, { quantity }) => all + quantity, 0);
-    setText(this.what, lines.length === 1 ? `${pieces} × ${lines[0].name}` : plural(pieces, "piece"));
-    setAttribute(this.what, "title", lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"));
+    setText(
+      this.what,
+      lines.length === 1 ? `${pieces} × ${lines[0].name}` : plural(pieces, "piece"),
+    );
+    setAttribute(
+      this.what,
+      "title",
+      lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
+    );
     setText(this.total, money(total, order));
     fill(this.state, badges(order));
   }

@@ -45,8 +45,10 @@ export function newsOf(before, now) {
 /** An order's state as badges. */
 export function badges(order) {
   const [word, tone] = stateOf(order);
-  return [h("span", { class: `badge ${tone}` }, word),
-    owesRefund(order) ? h("span", { class: "badge bad" }, "To pay back") : null];
+  return [
+    h("span", { class: `badge ${tone}` }, word),
+    owesRefund(order) ? h("span", { class: "badge bad" }, "To pay back") : null,
+  ];
 }
 
 /** Who shops without an account has a name that begins so; alone, a deleted account. */

@@ -19,8 +19,9 @@ const NEWS_MS = 1_000; // a new one at once, since it takes stock, which is watc
 const RETRY_MS = 2_000;
 const TYPING_MS = 300;
 const FIRST = "to-pack";
-const AWAY = "Orders cannot be listed while a part of the shop does not answer: some would be missing."
-  + " They appear here once it is back.";
+const AWAY =
+  "Orders cannot be listed while a part of the shop does not answer: some would be missing." +
+  " They appear here once it is back.";
 
 /** The view. */
 export class Orders {
@@ -36,10 +37,21 @@ export class Orders {
     this.show = FIRST;
     this.text = "";
     this.pages = new Pages();
-    this.chips = h("div", { class: "chips", role: "group", "aria-label": "Which orders" },
-      Object.entries(FILTERS).map(([name, [label]]) => h("a", {
-        class: "chip", href: `#orders?show=${name}`, "data-show": name,
-      }, label)));
+    this.chips = h(
+      "div",
+      { class: "chips", role: "group", "aria-label": "Which orders" },
+      Object.entries(FILTERS).map(([name, [label]]) =>
+        h(
+          "a",
+          {
+            class: "chip",
+            href: `#orders?show=${name}`,
+            "data-show": name,
+          },
+          label,
+        ),
+      ),
+    );
     this.search = searchField("Number, name, e-mail or username", () => {
       clearTimeout(this.#typing);
       this.#typing = setTimeout(() => this.#searched(), TYPING_MS);
@@ -47,29 +59,72 @@ export class Orders {
     this.problem = h("div", { role: "alert" });
     this.chosen = new Chosen(slips, () => this.#load());
     this.#makeTable();
-    this.actions = h("button", {
-      type: "button", class: "button", onclick: () => exportOrders(this.shop, this.show),
-    }, "Download …");
-    this.element = h("div", { class: "stack" }, this.problem, this.chosen.refused,
-      h("div", { class: "card list" }, h("div", { class: "list-tools" }, this.chips, this.search),
-        this.chosen.element, this.table, this.none),
-      h("div", { class: "row" }, this.more));
+    this.actions = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        onclick: () => exportOrders(this.shop, this.show),
+      },
+      "Download …",
+    );
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      this.chosen.refused,
+      h(
+        "div",
+        { class: "card list" },
+        h("div", { class: "list-tools" }, this.chips, this.search),
+        this.chosen.element,
+        this.table,
+        this.none,
+      ),
+      h("div", { class: "row" }, this.more),
+    );
   }
 
   #makeTable() {
     const heads = ["Choose", "Order", "Placed", "Customer", "Items", "Total", "State"];
     const body = h("tbody", { role: "rowgroup" });
-    this.table = h("table", { class: "table orders", role: "table", "aria-label": "Orders" },
-      h("thead", { role: "rowgroup" }, h("tr", { role: "row" }, heads.map((title, index) => (
-        h("th", { scope: "col", role: "columnheader", class: title === "Total" ? "num" : null },
-          index ? title : h("span", { class: "visually-hidden" }, title)))))),
-      body);
-    this.rows = new KeyedList(body, ({ id }) => id,
-      (order) => new OrderRow(order, this.shop, (each, ticked) => this.chosen.choose([each], ticked)));
+    this.table = h(
+      "table",
+      { class: "table orders", role: "table", "aria-label": "Orders" },
+      h(
+        "thead",
+        { role: "rowgroup" },
+        h(
+          "tr",
+          { role: "row" },
+          heads.map((title, index) =>
+            h(
+              "th",
+              { scope: "col", role: "columnheader", class: title === "Total" ? "num" : null },
+              index ? title : h("span", { class: "visually-hidden" }, title),
+            ),
+          ),
+        ),
+      ),
+      body,
+    );
+    this.rows = new KeyedList(
+      body,
+      ({ id }) => id,
+      (order) =>
+        new OrderRow(order, this.shop, (each, ticked) => this.chosen.choose([each], ticked)),
+    );
     this.none = h("div", { class: "empty" });
-    this.more = h("button", {
-      type: "button", class: "button", hidden: true, onclick: () => this.#loadMore(),
-    }, "Show more");
+    this.more = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        hidden: true,
+        onclick: () => this.#loadMore(),
+      },
+      "Show more",
+    );
   }
 
   /** Show what the address says; `query` are its parameters. */
@@ -133,7 +188,9 @@ export class Orders {
   #query(before = null) {
     const [, wanted] = FILTERS[this.show];
     return {
-      ...wanted, limit: this.pages.size, ...(this.text && { text: this.text }),
+      ...wanted,
+      limit: this.pages.size,
+      ...(this.text && { text: this.text }),
       ...(before && { before }),
     };
   }
@@ -179,7 +236,11 @@ export class Orders {
       if (!(error instanceof ApiError)) throw error;
       fill(this.problem, errorNotice(error, { read: true }));
       if (!this.pages.known) {
-        fill(this.none, picture("warning"), h("p", {}, error.passing ? AWAY : "Orders cannot be listed."));
+        fill(
+          this.none,
+          picture("warning"),
+          h("p", {}, error.passing ? AWAY : "Orders cannot be listed."),
+        );
       }
       return null;
     }
@@ -188,7 +249,9 @@ export class Orders {
   #draw() {
     const { known, next } = this.pages;
     // Those of one moment come in any order; early ones have no numbers, and stay last.
-    const orders = this.pages.orders.toSorted((one, other) => (other.number ?? 0) - (one.number ?? 0));
+    const orders = this.pages.orders.toSorted(
+      (one, other) => (other.number ?? 0) - (one.number ?? 0),
+    );
     this.rows.show(orders);
     this.more.hidden = next === null;
     this.table.hidden = orders.length === 0;
@@ -200,14 +263,23 @@ export class Orders {
   #drawNone(known) {
     const [label] = FILTERS[this.show];
     const elsewhere = this.text && this.show !== "all";
-    const words = !known ? "Looking for orders …"
-      : this.text ? `No order${elsewhere ? ` in “${label}”` : ""} has that.`
-        : this.show === "all" ? "Nobody has ordered anything yet."
-          : this.show === FIRST ? "Everything is packed." : `No order is in “${label}”.`;
-    fill(this.none, picture(known && this.show === FIRST && !this.text ? "check" : "box"),
+    const words = !known
+      ? "Looking for orders …"
+      : this.text
+        ? `No order${elsewhere ? ` in “${label}”` : ""} has that.`
+        : this.show === "all"
+          ? "Nobody has ordered anything yet."
+          : this.show === FIRST
+            ? "Everything is packed."
+            : `No order is in “${label}”.`;
+    fill(
+      this.none,
+      picture(known && this.show === FIRST && !this.text ? "check" : "box"),
       h("p", {}, words),
       known && elsewhere
-        ? h("a", { class: "button", href: address("all", this.text) }, "Search all orders") : null);
+        ? h("a", { class: "button", href: address("all", this.text) }, "Search all orders")
+        : null,
+    );
   }
 }
 

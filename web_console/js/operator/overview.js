@@ -40,26 +40,57 @@ export class Overview {
     ];
     this.stock = new Light("stock");
     this.digests = new Light("digests");
-    this.lights = h("section", { class: "card lights", "aria-label": "What must always hold" },
-      this.stock.element, this.digests.element);
+    this.lights = h(
+      "section",
+      { class: "card lights", "aria-label": "What must always hold" },
+      this.stock.element,
+      this.digests.element,
+    );
     this.topology = new Topology(model, (name, element) => menu.open(name, element));
     this.entries = h("ol", { class: "entries" });
     this.entryList = new KeyedList(this.entries, entryKey, () => new Entry());
     this.cards = h("div", { class: "group-cards" });
-    this.cardList = new KeyedList(this.cards, (g) => g.name, (g) => new GroupCard(g));
-    this.element = h("div", { class: "stack-l" },
-      this.health, this.upkeep.notice, this.upgrade.element, this.clocks.element,
-      h("div", { class: "tiles" }, this.tiles.map((tile) => tile.element)),
-      h("div", { class: "overview-main" },
+    this.cardList = new KeyedList(
+      this.cards,
+      (g) => g.name,
+      (g) => new GroupCard(g),
+    );
+    this.element = h(
+      "div",
+      { class: "stack-l" },
+      this.health,
+      this.upkeep.notice,
+      this.upgrade.element,
+      this.clocks.element,
+      h(
+        "div",
+        { class: "tiles" },
+        this.tiles.map((tile) => tile.element),
+      ),
+      h(
+        "div",
+        { class: "overview-main" },
         this.topology.element,
-        h("div", { class: "overview-side" },
-          this.lights, this.upkeep.element,
-          h("section", { class: "card latest", "aria-labelledby": "latest-title" },
-            h("header", { class: "card-head" },
+        h(
+          "div",
+          { class: "overview-side" },
+          this.lights,
+          this.upkeep.element,
+          h(
+            "section",
+            { class: "card latest", "aria-labelledby": "latest-title" },
+            h(
+              "header",
+              { class: "card-head" },
               h("h2", { id: "latest-title", class: "card-title" }, "Latest"),
-              h("a", { href: "#timeline", class: "small" }, "Whole timeline")),
-            this.entries))),
-      h("section", { "aria-label": "Groups" }, this.cards));
+              h("a", { href: "#timeline", class: "small" }, "Whole timeline"),
+            ),
+            this.entries,
+          ),
+        ),
+      ),
+      h("section", { "aria-label": "Groups" }, this.cards),
+    );
   }
 
   draw() {
@@ -74,10 +105,14 @@ export class Overview {
     this.digests.show(...digestLight(report));
     // Of a database there is nothing to tell but whether it answers.
     this.lights.hidden = inDatabase(report);
-    this.cardList.show(inDatabase(report) ? [] : report.groups.map((group) => ({
-      ...group,
-      states: group.members.map((name) => this.model.replica(name)?.state),
-    })));
+    this.cardList.show(
+      inDatabase(report)
+        ? []
+        : report.groups.map((group) => ({
+            ...group,
+            states: group.members.map((name) => this.model.replica(name)?.state),
+          })),
+    );
     this.entryList.show(timeline.slice(-ENTRIES_SHOWN).reverse());
     this.topology.draw();
   }
@@ -88,9 +123,15 @@ export class Overview {
       : health(report);
     if (this.health.dataset.said === title + text) return;
     this.health.dataset.said = title + text;
-    fill(this.health, h("div", { class: `notice ${tone}` },
-      picture(tone === "ok" ? "check" : "warning"),
-      h("div", {}, h("span", { class: "title" }, title), " ", text)));
+    fill(
+      this.health,
+      h(
+        "div",
+        { class: `notice ${tone}` },
+        picture(tone === "ok" ? "check" : "warning"),
+        h("div", {}, h("span", { class: "title" }, title), " ", text),
+      ),
+    );
   }
 }
 
@@ -103,11 +144,16 @@ export function health(report) {
   const begun = (text) => text.replace(/^the /, "The ");
   const lost = report.groups.filter((g) => g.quorum === "lost");
   if (lost.length) {
-    const text = lost.map((g) => ({
-      shard: `Carts and orders of the users of ${g.name} cannot change.`,
-      inventory: "Nobody can check out, and no stock can change.",
-      balancer: "Nobody can register.",
-    }[g.kind])).join(" ");
+    const text = lost
+      .map(
+        (g) =>
+          ({
+            shard: `Carts and orders of the users of ${g.name} cannot change.`,
+            inventory: "Nobody can check out, and no stock can change.",
+            balancer: "Nobody can register.",
+          })[g.kind],
+      )
+      .join(" ");
     return ["bad", `${begun(named(lost))} ${lost.length > 1 ? "have" : "has"} no majority.`, text];
   }
   const stopped = report.replicas.find((replica) => replica.stopped);
@@ -117,17 +163,22 @@ export function health(report) {
   }
   const leaderless = report.groups.filter((g) => !g.leader);
   if (leaderless.length) {
-    return ["warn", `${begun(named(leaderless))} ${leaderless.length > 1 ? "elect leaders" : "elects a leader"}.`,
-      "What is asked of it waits."];
+    return [
+      "warn",
+      `${begun(named(leaderless))} ${leaderless.length > 1 ? "elect leaders" : "elects a leader"}.`,
+      "What is asked of it waits.",
+    ];
   }
-  const [broken] = [stockLight(report), digestLight(report)]
-    .filter(([tone]) => tone === "bad");
+  const [broken] = [stockLight(report), digestLight(report)].filter(([tone]) => tone === "bad");
   if (broken) return ["bad", `${broken[1]}.`, broken[2]];
   const reduced = report.groups.filter((g) => g.quorum === "reduced");
   if (reduced.length) {
     const gone = report.replicas.filter((r) => r.state !== "alive").map((r) => r.name);
-    return ["warn", `Everything works, with less to spare in ${named(reduced)}.`,
-      `Not there: ${gone.join(", ")}.`];
+    return [
+      "warn",
+      `Everything works, with less to spare in ${named(reduced)}.`,
+      `Not there: ${gone.join(", ")}.`,
+    ];
   }
   return ["ok", "Everything works.", "Every group has a leader and all its replicas."];
 }
@@ -138,8 +189,11 @@ function notReady({ replicas, not_ready: own = [] }) {
   const reasons = new Set([...own, ...unready.map((replica) => replica.not_ready)]);
   if (!reasons.size) return null;
   const names = unready.map(({ name }) => name).join(", ") || "this console";
-  return ["bad", `Not ready: ${names}.`,
-    [...reasons].map((reason) => `${sentence(reason)}.`).join(" ")];
+  return [
+    "bad",
+    `Not ready: ${names}.`,
+    [...reasons].map((reason) => `${sentence(reason)}.`).join(" "),
+  ];
 }
 
 /** The same where a database has the shop: a balancer leads while that answers. */
@@ -163,14 +217,30 @@ class Tile {
     this.number = h("p", { class: "tile-value" });
     this.path = svg("path", { class: "spark-line" });
     this.area = svg("path", { class: "spark-area" });
-    this.spark = sample ? svg("svg", {
-      class: "spark", viewBox: "0 0 120 32", preserveAspectRatio: "none",
-      "aria-hidden": "true",
-    }, this.area, this.path) : null;
-    this.element = h("div", { class: "card tile" },
-      h("p", { class: "tile-label" }, label,
-        unit ? h("span", { class: "faint" }, ` ${unit}`) : null),
-      h("div", { class: "tile-row" }, this.number, this.spark));
+    this.spark = sample
+      ? svg(
+          "svg",
+          {
+            class: "spark",
+            viewBox: "0 0 120 32",
+            preserveAspectRatio: "none",
+            "aria-hidden": "true",
+          },
+          this.area,
+          this.path,
+        )
+      : null;
+    this.element = h(
+      "div",
+      { class: "card tile" },
+      h(
+        "p",
+        { class: "tile-label" },
+        label,
+        unit ? h("span", { class: "faint" }, ` ${unit}`) : null,
+      ),
+      h("div", { class: "tile-row" }, this.number, this.spark),
+    );
   }
 
   show(model) {
@@ -186,8 +256,11 @@ class Tile {
     setAttribute(this.path, "d", line);
     const begin = points.find((point) => point.at >= from);
     const whole = begin && !line.includes("M", 1);
-    setAttribute(this.area, "d", whole && line
-      ? `${line}L${x(points.at(-1).at)} 32L${line.slice(1).split(" ")[0]} 32Z` : "");
+    setAttribute(
+      this.area,
+      "d",
+      whole && line ? `${line}L${x(points.at(-1).at)} 32L${line.slice(1).split(" ")[0]} 32Z` : "",
+    );
   }
 }
 
@@ -206,12 +279,27 @@ class GroupCard {
       const value = h("dd", {});
       return { value, element: h("div", {}, h("dt", {}, label), value) };
     });
-    this.element = h("article", { class: "card group-card", "aria-labelledby": `group-${group.name}`, "data-group": group.name },
-      h("div", { class: "row-s between" },
-        h("div", { class: "group-title" }, this.name, this.kind), this.badge),
+    this.element = h(
+      "article",
+      {
+        class: "card group-card",
+        "aria-labelledby": `group-${group.name}`,
+        "data-group": group.name,
+      },
+      h(
+        "div",
+        { class: "row-s between" },
+        h("div", { class: "group-title" }, this.name, this.kind),
+        this.badge,
+      ),
       h("p", { class: "group-leader" }, this.crown, this.leader, this.none, this.term),
       h("div", { class: "group-quorum" }, this.bar, this.standing),
-      h("dl", { class: "facts" }, this.facts.map((fact) => fact.element)));
+      h(
+        "dl",
+        { class: "facts" },
+        this.facts.map((fact) => fact.element),
+      ),
+    );
   }
 
   update(group) {
@@ -227,8 +315,10 @@ class GroupCard {
       setText(this.leader, group.leader);
       setAttribute(this.leader, "href", `#replicas/${encodeURIComponent(group.leader)}`);
     }
-    setText(this.term, `term ${group.term}${
-      group.version === null ? "" : ` · version ${group.version}`}`);
+    setText(
+      this.term,
+      `term ${group.term}${group.version === null ? "" : ` · version ${group.version}`}`,
+    );
     const bar = `${voters(group)} ${group.alive} ${group.majority}`;
     if (this.bar.dataset.shown !== bar) {
       this.bar.dataset.shown = bar;
@@ -236,8 +326,12 @@ class GroupCard {
     }
     setText(this.standing, standing(group));
     const tables = { equal: "equal", unknown: "not compared", differ: "differ" };
-    const said = [rate(group.writes_per_second), milliseconds(group.write_p99_ms),
-      integer(group.commit), tables[group.digests]];
+    const said = [
+      rate(group.writes_per_second),
+      milliseconds(group.write_p99_ms),
+      integer(group.commit),
+      tables[group.digests],
+    ];
     this.facts.forEach(({ value }, index) => setText(value, said[index]));
     setAttribute(this.facts[3].value, "data-digests", group.digests);
   }

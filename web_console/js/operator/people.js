@@ -25,8 +25,13 @@ export class People {
   constructor(shop, person) {
     Object.assign(this, { shop, person });
     this.problem = h("div", { role: "alert" });
-    this.element = h("div", { class: "stack" }, this.problem, this.#customers(),
-      person.isOperator && [this.#staff(), this.#self()]);
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      this.#customers(),
+      person.isOperator && [this.#staff(), this.#self()],
+    );
   }
 
   draw() {}
@@ -39,16 +44,29 @@ export class People {
   // --- Customers ----------------------------------------------------------------------
 
   #customers() {
-    this.search = searchField(this.person.may("orders") ? "Username, name, e-mail or order" : "Username");
+    this.search = searchField(
+      this.person.may("orders") ? "Username, name, e-mail or order" : "Username",
+    );
     this.find = h("button", { type: "submit", class: "button" }, "Find");
     this.found = h("div", { role: "status" });
-    return section("customers", "Customers", "Their orders, their mail address, and help with a lost password.",
-      this.found, h("form", {
-        role: "search", onsubmit: (event) => {
-          event.preventDefault();
-          this.#find();
+    return section(
+      "customers",
+      "Customers",
+      "Their orders, their mail address, and help with a lost password.",
+      this.found,
+      h(
+        "form",
+        {
+          role: "search",
+          onsubmit: (event) => {
+            event.preventDefault();
+            this.#find();
+          },
         },
-      }, this.search, this.find));
+        this.search,
+        this.find,
+      ),
+    );
   }
 
   /** Look up who is searched for; nobody: show who has ordered last. */
@@ -73,7 +91,8 @@ export class People {
   async #lookUp(text) {
     const found = new Map();
     try {
-      if (text) found.set((await api("GET", `/account?${new URLSearchParams({ user: text })}`)).user, {});
+      if (text)
+        found.set((await api("GET", `/account?${new URLSearchParams({ user: text })}`)).user, {});
     } catch (error) {
       // An address or a whole name is no username.
       if (!["not_found", "bad_request"].includes(error.code)) throw error;
@@ -89,13 +108,38 @@ export class People {
 
   #showFound(found, text) {
     if (!found.size) {
-      fill(this.found, h("p", { class: "card-pad muted" }, !text ? "Nobody with an account has ordered yet."
-        : ["Nobody with an account was found by that. ", this.person.may("orders")
-          && h("a", { href: `#orders?${new URLSearchParams({ show: "all", find: text })}` }, "Search the orders")]));
+      fill(
+        this.found,
+        h(
+          "p",
+          { class: "card-pad muted" },
+          !text
+            ? "Nobody with an account has ordered yet."
+            : [
+                "Nobody with an account was found by that. ",
+                this.person.may("orders") &&
+                  h(
+                    "a",
+                    { href: `#orders?${new URLSearchParams({ show: "all", find: text })}` },
+                    "Search the orders",
+                  ),
+              ],
+        ),
+      );
       return;
     }
-    fill(this.found, table("Customers", ["Username", "Name", "E-mail"], [...found].map(([user, { name, email }]) => [
-      h("a", { href: customerAddress(user), dir: "auto" }, user), h("bdi", {}, name ?? "–"), email ?? "–"])));
+    fill(
+      this.found,
+      table(
+        "Customers",
+        ["Username", "Name", "E-mail"],
+        [...found].map(([user, { name, email }]) => [
+          h("a", { href: customerAddress(user), dir: "auto" }, user),
+          h("bdi", {}, name ?? "–"),
+          email ?? "–",
+        ]),
+      ),
+    );
     if (text) announce(`${found.size} people were found.`);
   }
 
@@ -103,12 +147,22 @@ export class People {
 
   #staff() {
     this.staff = h("div", {}, h("p", { class: "card-pad muted" }, "Looking for the staff …"));
-    this.give = h("button", {
-      type: "button", class: "button primary", onclick: () => this.#change(null, ["orders"]),
-    }, "Add somebody …");
-    return section("staff", "Staff",
+    this.give = h(
+      "button",
+      {
+        type: "button",
+        class: "button primary",
+        onclick: () => this.#change(null, ["orders"]),
+      },
+      "Add somebody …",
+    );
+    return section(
+      "staff",
+      "Staff",
       "They log in here with their own account of the shop, and see only what they are there for.",
-      this.staff, this.give);
+      this.staff,
+      this.give,
+    );
   }
 
   async #loadStaff() {
@@ -122,19 +176,52 @@ export class People {
 
   #showStaff(staff) {
     if (!staff.length) {
-      fill(this.staff, h("p", { class: "card-pad muted" }, "You run the shop alone so far. Who packs parcels needs"
-        + " “Orders”: they have an account in the shop, and you add them by its username."));
+      fill(
+        this.staff,
+        h(
+          "p",
+          { class: "card-pad muted" },
+          "You run the shop alone so far. Who packs parcels needs" +
+            " “Orders”: they have an account in the shop, and you add them by its username.",
+        ),
+      );
       return;
     }
-    fill(this.staff, table("Staff", ["Username", "May", ""], staff.map(({ user, rights }) => [
-      h("span", { class: "wrap-anywhere", dir: "auto" }, user), rightWords(rights),
-      h("div", { class: "row-s" }, h("button", {
-        type: "button", class: "button small", "aria-label": `Change the rights of ${user}`,
-        onclick: () => this.#change(user, rights),
-      }, "Change …"), h("button", {
-        type: "button", class: "button small quiet", "aria-label": `Remove ${user} from the staff`,
-        onclick: () => this.#dismiss(user),
-      }, "Remove …"))])));
+    fill(
+      this.staff,
+      table(
+        "Staff",
+        ["Username", "May", ""],
+        staff.map(({ user, rights }) => [
+          h("span", { class: "wrap-anywhere", dir: "auto" }, user),
+          rightWords(rights),
+          h(
+            "div",
+            { class: "row-s" },
+            h(
+              "button",
+              {
+                type: "button",
+                class: "button small",
+                "aria-label": `Change the rights of ${user}`,
+                onclick: () => this.#change(user, rights),
+              },
+              "Change …",
+            ),
+            h(
+              "button",
+              {
+                type: "button",
+                class: "button small quiet",
+                "aria-label": `Remove ${user} from the staff`,
+                onclick: () => this.#dismiss(user),
+              },
+              "Remove …",
+            ),
+          ),
+        ]),
+      ),
+    );
   }
 
   /** Ask what somebody may do; without a user, also who. */
@@ -142,21 +229,29 @@ export class People {
     const boxes = rightFields(Object.keys(RIGHTS), given);
     const [orders, payments] = boxes;
     // Payments are confirmed where an order is seen.
-    payments.input.addEventListener("change", () => { orders.input.checked ||= payments.input.checked; });
+    payments.input.addEventListener("change", () => {
+      orders.input.checked ||= payments.input.checked;
+    });
     ask({
       title: user === null ? "Add somebody to the staff" : `What may ${user} do?`,
       fields: [
-        user === null && new TextField("user", "Username", {
-          hint: "Of their account in the shop. Who has none creates one there first.",
-          missing: "Say who it is.", spellcheck: "false", autocapitalize: "none",
-        }),
+        user === null &&
+          new TextField("user", "Username", {
+            hint: "Of their account in the shop. Who has none creates one there first.",
+            missing: "Say who it is.",
+            spellcheck: "false",
+            autocapitalize: "none",
+          }),
         ...boxes,
       ].filter(Boolean),
       confirm: user === null ? "Add them" : "Save",
       send: ({ user: typed, ...ticked }, { key }) => {
         const rights = tickedRights(ticked);
         if (!rights.length) throw new ApiError("bad_request", "Tick at least one right.");
-        return api("PUT", `/staff/${encodeURIComponent(user ?? tidied(typed))}`, { body: { rights }, key });
+        return api("PUT", `/staff/${encodeURIComponent(user ?? tidied(typed))}`, {
+          body: { rights },
+          key,
+        });
       },
       done: ({ staff }) => {
         toast("Saved. They have it when they open this page.");
@@ -170,8 +265,10 @@ export class People {
     ask({
       title: `Remove ${user} from the staff?`,
       says: "They can still shop, but see nothing here any more.",
-      confirm: "Remove", danger: true,
-      send: (_, { key }) => api("PUT", `/staff/${encodeURIComponent(user)}`, { body: { rights: [] }, key }),
+      confirm: "Remove",
+      danger: true,
+      send: (_, { key }) =>
+        api("PUT", `/staff/${encodeURIComponent(user)}`, { body: { rights: [] }, key }),
       done: ({ staff }) => {
         toast(`${user} is no longer on the staff.`);
         this.#showStaff(staff);
@@ -183,29 +280,51 @@ export class People {
   // --- Oneself ------------------------------------------------------------------------
 
   #self() {
-    const change = h("button", {
-      type: "button", class: "button", onclick: () => changePassword(),
-    }, "Change your password …");
-    return section("self", "You", "The operator may do everything: keep that password to yourself.",
-      null, change);
+    const change = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        onclick: () => changePassword(),
+      },
+      "Change your password …",
+    );
+    return section(
+      "self",
+      "You",
+      "The operator may do everything: keep that password to yourself.",
+      null,
+      change,
+    );
   }
 }
 
 function changePassword() {
-  const secret = (name, label, options) => new TextField(name, label, {
-    type: "password", dir: null, autocomplete: "new-password", ...options,
-  });
+  const secret = (name, label, options) =>
+    new TextField(name, label, {
+      type: "password",
+      dir: null,
+      autocomplete: "new-password",
+      ...options,
+    });
   const again = secret("again", "The new one again", { missing: "Type it once more." });
   ask({
     title: "Change your password",
     fields: [
-      secret("password", "Your password now", { autocomplete: "current-password", missing: "Type the password that you log in with." }),
-      secret("next", "The new one", { missing: "Type a new password.", hint: "At least 8 characters; a few words are easy to keep in mind." }),
+      secret("password", "Your password now", {
+        autocomplete: "current-password",
+        missing: "Type the password that you log in with.",
+      }),
+      secret("next", "The new one", {
+        missing: "Type a new password.",
+        hint: "At least 8 characters; a few words are easy to keep in mind.",
+      }),
       again,
     ],
     confirm: "Change it",
     send: ({ password, next, again: repeated }, { key }) => {
-      if (next !== repeated) throw new ApiError("bad_request", "The new password is not the same both times.");
+      if (next !== repeated)
+        throw new ApiError("bad_request", "The new password is not the same both times.");
       return api("POST", "/account/password", { body: { password, new_password: next }, key });
     },
     done: () => toast("Your new password holds from now on. You are logged out everywhere else."),

@@ -17,8 +17,10 @@ async function scaled(file) {
   try {
     image = await createImageBitmap(file);
   } catch {
-    throw new ApiError("bad_request",
-      `This browser cannot read “${file.name}” as a picture. JPEG, PNG and WebP are fine`);
+    throw new ApiError(
+      "bad_request",
+      `This browser cannot read “${file.name}” as a picture. JPEG, PNG and WebP are fine`,
+    );
   }
   const clear = file.type !== "image/jpeg" && isClear(drawn(image, 64));
   for (let side = SIDE_MAX; ; side = Math.round(side * 0.7)) {

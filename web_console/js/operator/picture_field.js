@@ -20,34 +20,72 @@ export class PictureField {
 
   constructor() {
     this.image = h("img", {
-      alt: "The item's picture", hidden: true,
-      onerror: () => fill(this.problem, h("p", { class: "hint wrap-anywhere" },
-        `No picture can be seen at ${this.image.src}`)),
+      alt: "The item's picture",
+      hidden: true,
+      onerror: () =>
+        fill(
+          this.problem,
+          h("p", { class: "hint wrap-anywhere" }, `No picture can be seen at ${this.image.src}`),
+        ),
     });
-    this.none = h("p", { class: "photo-none muted small" }, icon("image"), h("span", {}, "Drop or paste a photo here."));
+    this.none = h(
+      "p",
+      { class: "photo-none muted small" },
+      icon("image"),
+      h("span", {}, "Drop or paste a photo here."),
+    );
     this.zone = new DropZone({
-      accept: "image/*", label: "Choose a photo", taken: (file) => this.take(file),
+      accept: "image/*",
+      label: "Choose a photo",
+      taken: (file) => this.take(file),
       children: [this.image, this.none],
     });
-    this.remove = h("button", {
-      type: "button", class: "button quiet", hidden: true, onclick: () => {
-        this.#set("");
-        this.zone.button.focus();
+    this.remove = h(
+      "button",
+      {
+        type: "button",
+        class: "button quiet",
+        hidden: true,
+        onclick: () => {
+          this.#set("");
+          this.zone.button.focus();
+        },
       },
-    }, "Remove it");
+      "Remove it",
+    );
     this.zone.button.after(this.remove);
     this.input = h("input", {
-      class: "input", id: "item-picture", type: "url", inputmode: "url", autocomplete: "off",
-      placeholder: "https://…", "aria-describedby": "item-picture-error", maxlength: URL_MAX,
+      class: "input",
+      id: "item-picture",
+      type: "url",
+      inputmode: "url",
+      autocomplete: "off",
+      placeholder: "https://…",
+      "aria-describedby": "item-picture-error",
+      maxlength: URL_MAX,
       onchange: () => this.#typed(),
     });
     this.error = h("p", { class: "field-error", id: "item-picture-error" });
     this.problem = h("div", { role: "alert" });
-    this.address = h("details", { class: "picture-address" },
+    this.address = h(
+      "details",
+      { class: "picture-address" },
       h("summary", {}, "Or use one from the web"),
-      h("div", { class: "field" }, h("label", { for: "item-picture" }, "Address of the picture"),
-        this.input));
-    this.element = h("div", { class: "stack-s" }, this.zone.element, this.problem, this.address, this.error);
+      h(
+        "div",
+        { class: "field" },
+        h("label", { for: "item-picture" }, "Address of the picture"),
+        this.input,
+      ),
+    );
+    this.element = h(
+      "div",
+      { class: "stack-s" },
+      this.zone.element,
+      this.problem,
+      this.address,
+      this.error,
+    );
   }
 
   follow(value) {

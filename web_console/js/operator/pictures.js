@@ -9,13 +9,14 @@ const PATHS = {
   check: "M4.5 12.5 10 18 19.5 7",
   cross: "M6 6l12 12M18 6 6 18",
   crown: "M3.5 8l4.7 4L12 5l3.8 7 4.7-4-2 11h-13z",
-  cut: "M9 15l-2.5 2.5a3.5 3.5 0 0 1-5-5L4 10M15 9l2.5-2.5a3.5 3.5 0 0 1 5 5L20 14"
-    + "M8 4l1 3M4 8l3 1M16 20l-1-3M20 16l-3-1",
+  cut:
+    "M9 15l-2.5 2.5a3.5 3.5 0 0 1-5-5L4 10M15 9l2.5-2.5a3.5 3.5 0 0 1 5 5L20 14" +
+    "M8 4l1 3M4 8l3 1M16 20l-1-3M20 16l-3-1",
   exit: "M10 4H5v16h5M14 8l4 4-4 4M18 12H9",
   image: "M4 5h16v14H4zM4 16l5-5 4 4 2.5-2.5L20 17M15.5 9v.1",
   layers: "M12 3 3 8l9 5 9-5-9-5ZM3 12.5l9 5 9-5M3 17l9 5 9-5",
-  link: "M9.5 14.5l5-5M8 12l-2.5 2.5a3.5 3.5 0 0 0 5 5L13 17"
-    + "M16 12l2.5-2.5a3.5 3.5 0 0 0-5-5L11 7",
+  link:
+    "M9.5 14.5l5-5M8 12l-2.5 2.5a3.5 3.5 0 0 0 5 5L13 17" + "M16 12l2.5-2.5a3.5 3.5 0 0 0-5-5L11 7",
   more: "M5 11.5v1M12 11.5v1M19 11.5v1",
   pause: "M8.5 5v14M15.5 5v14",
   play: "M7 4.5v15l12-7.5z",
@@ -29,9 +30,16 @@ const PATHS = {
 
 /** An icon; it says nothing to a screen reader. */
 export function picture(name) {
-  return svg("svg", {
-    class: "icon", viewBox: "0 0 24 24", "aria-hidden": "true", focusable: "false",
-  }, svg("path", { d: PATHS[name] }));
+  return svg(
+    "svg",
+    {
+      class: "icon",
+      viewBox: "0 0 24 24",
+      "aria-hidden": "true",
+      focusable: "false",
+    },
+    svg("path", { d: PATHS[name] }),
+  );
 }
 
 /** An icon's path, for a picture that places it itself. */

@@ -13,7 +13,10 @@ const PLACES = {
 
 /** What the cluster's place has; the first is what one sees there first. */
 const CLUSTER = {
-  overview: "Overview", replicas: "Replicas", charts: "Charts", timeline: "Timeline",
+  overview: "Overview",
+  replicas: "Replicas",
+  charts: "Charts",
+  timeline: "Timeline",
 };
 
 /** Views within a place that have an address of their own. */
@@ -27,7 +30,7 @@ const ONE_OF = ["orders", "items", "people", "replicas"];
 
 /** The place that a view is in. */
 function placeOf(name) {
-  return Object.hasOwn(CLUSTER, name) ? "cluster" : WITHIN[name] ?? name;
+  return Object.hasOwn(CLUSTER, name) ? "cluster" : (WITHIN[name] ?? name);
 }
 
 /** What a hash says: the view's name, of what it is (or null), and its parameters. */
@@ -36,7 +39,9 @@ function addressed(hash) {
   const [first, of = ""] = path.split("/", 2);
   const name = FORMER[first] ?? first;
   return {
-    name, of: of && ONE_OF.includes(name) ? decoded(of) : null, query: new URLSearchParams(query),
+    name,
+    of: of && ONE_OF.includes(name) ? decoded(of) : null,
+    query: new URLSearchParams(query),
   };
 }
 
@@ -49,10 +54,14 @@ export class Places {
     Object.assign(this, { nav, inner });
     this.trouble = h("span", { class: "tab-mark", hidden: true });
     this.said = h("span", { id: "cluster-trouble", hidden: true });
-    this.links = new Map(Object.entries(PLACES).map(([name, [title]]) => (
-      [name, link("tab", name, title)])));
+    this.links = new Map(
+      Object.entries(PLACES).map(([name, [title]]) => [name, link("tab", name, title)]),
+    );
     this.links.get("cluster").append(this.trouble);
-    fill(inner, Object.entries(CLUSTER).map(([name, title]) => link("chip", name, title)));
+    fill(
+      inner,
+      Object.entries(CLUSTER).map(([name, title]) => link("chip", name, title)),
+    );
   }
 
   /** Have the places that somebody may see; says whether there are any. */
@@ -61,7 +70,11 @@ export class Places {
       const [, right] = PLACES[name];
       return right === null ? person.isOperator : person.may(right);
     });
-    fill(this.nav, this.#open.map((name) => this.links.get(name)), this.said);
+    fill(
+      this.nav,
+      this.#open.map((name) => this.links.get(name)),
+      this.said,
+    );
     return this.#open.length > 0;
   }
 

@@ -31,16 +31,35 @@ export class Programs {
     this.tokens = h("div", {});
     this.receivers = h("div", {});
     this.mail = new UndeliveredMail(shop);
-    this.create = h("button", {
-      type: "button", class: "button primary", onclick: () => this.#create(),
-    }, "New token …");
-    this.element = h("div", { class: "stack" }, this.problem,
-      section("tokens", "Tokens", "With a token a program has some of your rights, for some days.",
-        this.tokens, this.create),
-      section("receivers", "Who is told of orders",
-        "Webhooks and mail get each order, and each change of one, in their order. Nothing is"
-        + " lost while one of them is away.", this.receivers),
-      this.mail.element);
+    this.create = h(
+      "button",
+      {
+        type: "button",
+        class: "button primary",
+        onclick: () => this.#create(),
+      },
+      "New token …",
+    );
+    this.element = h(
+      "div",
+      { class: "stack" },
+      this.problem,
+      section(
+        "tokens",
+        "Tokens",
+        "With a token a program has some of your rights, for some days.",
+        this.tokens,
+        this.create,
+      ),
+      section(
+        "receivers",
+        "Who is told of orders",
+        "Webhooks and mail get each order, and each change of one, in their order. Nothing is" +
+          " lost while one of them is away.",
+        this.receivers,
+      ),
+      this.mail.element,
+    );
   }
 
   draw() {}
@@ -59,7 +78,9 @@ export class Programs {
     try {
       await this.shop.ready;
       const [{ tokens }, { receivers }] = await Promise.all([
-        api("GET", "/tokens"), api("GET", "/receivers")]);
+        api("GET", "/tokens"),
+        api("GET", "/receivers"),
+      ]);
       this.problem.replaceChildren();
       this.#show("tokens", tokens);
       this.#show("receivers", receivers);
@@ -82,26 +103,42 @@ export class Programs {
 
   #tokenTable(tokens) {
     if (!tokens.length) return h("p", { class: "card-pad muted" }, "No program has one.");
-    return table("Tokens", ["Name", "May", "Since", "Until", ""], tokens.map((token) => [
-      h("span", { class: "mono wrap-anywhere" }, token.name),
-      rightWords(token.rights),
-      this.shop.when(token.created_at), this.shop.when(token.ends_at),
-      h("button", {
-        type: "button", class: "button small", "aria-label": `Remove ${token.name}`,
-        onclick: () => this.#remove(token.name),
-      }, "Remove …")]));
+    return table(
+      "Tokens",
+      ["Name", "May", "Since", "Until", ""],
+      tokens.map((token) => [
+        h("span", { class: "mono wrap-anywhere" }, token.name),
+        rightWords(token.rights),
+        this.shop.when(token.created_at),
+        this.shop.when(token.ends_at),
+        h(
+          "button",
+          {
+            type: "button",
+            class: "button small",
+            "aria-label": `Remove ${token.name}`,
+            onclick: () => this.#remove(token.name),
+          },
+          "Remove …",
+        ),
+      ]),
+    );
   }
 
   #create() {
     const days = new TextField("days", "Days that it lasts", {
-      value: "365", inputmode: "numeric", missing: "A whole number of days.",
+      value: "365",
+      inputmode: "numeric",
+      missing: "A whole number of days.",
     });
     ask({
       title: "New token",
       fields: [
         new TextField("name", "Name of the program", {
-          hint: "Letters, digits and . _ - such as accounting", spellcheck: "false",
-          missing: "Give it a name: orders say by whom they were changed.", maxlength: 64,
+          hint: "Letters, digits and . _ - such as accounting",
+          spellcheck: "false",
+          missing: "Give it a name: orders say by whom they were changed.",
+          maxlength: 64,
         }),
         ...rightFields(GIVEN, ["orders"]),
         days,
@@ -112,7 +149,10 @@ export class Programs {
         const count = wholeOf(text);
         if (!rights.length) throw new ApiError("bad_request", "Tick at least one right.");
         if (count === null || count < 1 || count > DAYS_MAX) {
-          throw new ApiError("bad_request", `It lasts a whole number of days, from 1 to ${integer(DAYS_MAX)}.`);
+          throw new ApiError(
+            "bad_request",
+            `It lasts a whole number of days, from 1 to ${integer(DAYS_MAX)}.`,
+          );
         }
         return api("POST", "/tokens", { body: { name, rights, days: count }, key });
       },
@@ -124,18 +164,30 @@ export class Programs {
   #tell({ name, token }) {
     this.#load();
     const field = h("input", {
-      class: "input mono", readonly: true, value: token, "aria-label": `Token of ${name}`,
+      class: "input mono",
+      readonly: true,
+      value: token,
+      "aria-label": `Token of ${name}`,
       onfocus: () => field.select(),
     });
-    const done = h("button", { type: "button", class: "button", onclick: () => dialog.close() },
-      "I have it");
+    const done = h(
+      "button",
+      { type: "button", class: "button", onclick: () => dialog.close() },
+      "I have it",
+    );
     const copy = copyButton(token, "Copy", { class: "button primary" });
     const dialog = openDialog({
       title: `The token of ${name}`,
       body: [
-        h("p", {}, "Copy it now: it is not shown again."), field,
-        h("p", { class: "hint" }, "Programs send it as ",
-          h("code", {}, "Authorization: Bearer TOKEN"), ". Whoever has it has these rights."),
+        h("p", {}, "Copy it now: it is not shown again."),
+        field,
+        h(
+          "p",
+          { class: "hint" },
+          "Programs send it as ",
+          h("code", {}, "Authorization: Bearer TOKEN"),
+          ". Whoever has it has these rights.",
+        ),
       ],
       actions: [done, copy],
       onclose: () => this.create.focus(),
@@ -164,34 +216,68 @@ export class Programs {
 
   #receiverTable(receivers) {
     if (!receivers.length) {
-      return h("p", { class: "card-pad muted" }, "Nobody. Webhooks and mail are set up in ",
-        h("code", {}, "cartnet.ini"), ".");
+      return h(
+        "p",
+        { class: "card-pad muted" },
+        "Nobody. Webhooks and mail are set up in ",
+        h("code", {}, "cartnet.ini"),
+        ".",
+      );
     }
-    return table("Receivers", ["Name", "Waiting", "State", ""], receivers.map((each) => [
-      h("span", { class: "wrap-anywhere" }, each.name),
-      integer(each.waiting),
-      this.#receiverState(each),
-      each.stopped ? h("button", {
-        type: "button", class: "button small", "aria-label": `Try ${each.name} again`,
-        onclick: (event) => this.#resume(each.name, event.currentTarget),
-      }, "Try again") : ""]));
+    return table(
+      "Receivers",
+      ["Name", "Waiting", "State", ""],
+      receivers.map((each) => [
+        h("span", { class: "wrap-anywhere" }, each.name),
+        integer(each.waiting),
+        this.#receiverState(each),
+        each.stopped
+          ? h(
+              "button",
+              {
+                type: "button",
+                class: "button small",
+                "aria-label": `Try ${each.name} again`,
+                onclick: (event) => this.#resume(each.name, event.currentTarget),
+              },
+              "Try again",
+            )
+          : "",
+      ]),
+    );
   }
 
-  #receiverState({ stopped, failing_since: since, why, blocked = since !== null, deferred = 0, failed = 0 }) {
+  #receiverState({
+    stopped,
+    failing_since: since,
+    why,
+    blocked = since !== null,
+    deferred = 0,
+    failed = 0,
+  }) {
     const badge = (tone, text) => h("span", { class: `badge ${tone}` }, text);
     if (since === null && !failed) return badge("ok", "Works");
-    return h("div", { class: "stack-s wrap-anywhere" },
-      h("div", { class: "row-s" },
+    return h(
+      "div",
+      { class: "stack-s wrap-anywhere" },
+      h(
+        "div",
+        { class: "row-s" },
         blocked && (stopped ? badge("bad", "Stopped") : badge("warn", "Tried again and again")),
         deferred > 0 && badge("warn", `${plural(deferred, "mail")} delayed`),
-        failed > 0 && badge("bad", `${plural(failed, "mail")} failed`)),
-      since !== null && h("span", {}, `Since ${this.shop.when(since)}: `, h("bdi", {}, why ?? "no answer")));
+        failed > 0 && badge("bad", `${plural(failed, "mail")} failed`),
+      ),
+      since !== null &&
+        h("span", {}, `Since ${this.shop.when(since)}: `, h("bdi", {}, why ?? "no answer")),
+    );
   }
 
   async #resume(name, button) {
     button.setAttribute("aria-busy", "true");
     try {
-      const { receivers } = await api("POST", `/receivers/${encodeURIComponent(name)}/resume`, { key: newKey() });
+      const { receivers } = await api("POST", `/receivers/${encodeURIComponent(name)}/resume`, {
+        key: newKey(),
+      });
       this.#show("receivers", receivers);
       toast(`${name} is tried again.`);
     } catch (error) {

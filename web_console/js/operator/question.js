@@ -27,42 +27,83 @@ export class Question {
     this.bar = h("div", { class: "effect-bar" });
     this.quorum = h("p", { class: "effect-text" });
     this.box = h("div", {}, h("div", {}, this.bar, this.quorum));
-    this.back = leading ? h("p", { class: "muted small" },
-      "With prefer = lexical the office goes back to the smallest address a few seconds",
-      " later.") : null;
+    this.back = leading
+      ? h(
+          "p",
+          { class: "muted small" },
+          "With prefer = lexical the office goes back to the smallest address a few seconds",
+          " later.",
+        )
+      : null;
     this.problem = h("div", { role: "alert" });
-    this.yes = h("button", { type: "submit", form: "question", class: "button" },
-      leading ? label : `${label} ${name}`);
-    this.no = h("button", {
-      type: "button", class: "button", onclick: () => this.dialog.close(),
-    }, "Cancel");
+    this.yes = h(
+      "button",
+      { type: "submit", form: "question", class: "button" },
+      leading ? label : `${label} ${name}`,
+    );
+    this.no = h(
+      "button",
+      {
+        type: "button",
+        class: "button",
+        onclick: () => this.dialog.close(),
+      },
+      "Cancel",
+    );
     this.#makeTyping();
   }
 
   #makeTyping() {
     this.typed = h("input", {
-      class: "input mono", id: "typed-name", autocomplete: "off", spellcheck: "false",
-      autocapitalize: "none", "aria-describedby": "typed-error",
+      class: "input mono",
+      id: "typed-name",
+      autocomplete: "off",
+      spellcheck: "false",
+      autocapitalize: "none",
+      "aria-describedby": "typed-error",
     });
     this.typedError = h("p", { class: "field-error", id: "typed-error", role: "alert" });
-    this.typing = h("div", { class: "field" },
-      h("label", { for: "typed-name" }, "Type ",
-        h("strong", { class: "mono" }, this.name), " to confirm"),
-      this.typed, this.typedError);
+    this.typing = h(
+      "div",
+      { class: "field" },
+      h(
+        "label",
+        { for: "typed-name" },
+        "Type ",
+        h("strong", { class: "mono" }, this.name),
+        " to confirm",
+      ),
+      this.typed,
+      this.typedError,
+    );
   }
 
   open() {
     this.#show();
     const stop = this.model.subscribe(() => this.#show());
-    const form = h("form", {
-      class: "stack", id: "question", novalidate: true,
-      onsubmit: (event) => {
-        event.preventDefault();
-        this.#submit();
+    const form = h(
+      "form",
+      {
+        class: "stack",
+        id: "question",
+        novalidate: true,
+        onsubmit: (event) => {
+          event.preventDefault();
+          this.#submit();
+        },
       },
-    }, this.does, this.box, this.election, this.back, this.typing, this.problem);
+      this.does,
+      this.box,
+      this.election,
+      this.back,
+      this.typing,
+      this.problem,
+    );
     this.dialog = openDialog({
-      title: this.title, body: [form], actions: [this.no, this.yes], onclose: stop,
+      title: this.title,
+      body: [form],
+      actions: [this.no, this.yes],
+      onclose: stop,
     });
     const safe = this.command === "kill" ? this.no : this.yes;
     (this.#loses ? this.typed : safe).focus();
@@ -111,8 +152,7 @@ export class Question {
   #isConfirmed() {
     if (!this.#loses || this.typed.value.trim() === this.name) return true;
     this.typed.setAttribute("aria-invalid", "true");
-    setText(this.typedError,
-      `Type ${this.name}: this takes the group's majority away.`);
+    setText(this.typedError, `Type ${this.name}: this takes the group's majority away.`);
     this.typed.focus();
     return false;
   }

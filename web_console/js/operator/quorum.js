@@ -6,8 +6,7 @@ import { VERBS } from "./verbs.js";
 const LOST = {
   shard: "carts and orders of its users cannot change until one is back",
   inventory: "nobody can check out and no stock can change until one is back",
-  balancer: "nobody can register, and names not met before cannot log in, "
-    + "until one is back",
+  balancer: "nobody can register, and names not met before cannot log in, " + "until one is back",
 };
 
 /** What to call a group in a sentence: "it" would be another word. */
@@ -49,10 +48,11 @@ export function effect(command, replica, group) {
     loses: before >= group.majority && after < group.majority,
     does: `${replica.name} ${does}.`,
     quorum: quorum(command, group, before, after),
-    election: lives && takes && group.leader === replica.name && after >= group.majority
-      ? `It leads ${groupName(group)}: another is elected, and what is asked of the group`
-        + " waits that long."
-      : "",
+    election:
+      lives && takes && group.leader === replica.name && after >= group.majority
+        ? `It leads ${groupName(group)}: another is elected, and what is asked of the group` +
+          " waits that long."
+        : "",
   };
 }
 
@@ -62,8 +62,7 @@ function quorum(command, group, before, after) {
   const moment = command === "restart" && after < before;
   // Names of shards stay as they are: s1, not S1.
   const name = kind === "inventory" ? sentence(groupName(group)) : group.name;
-  const counts = `${name} will have ${after} of ${size}`
-    + (moment ? " for a moment" : "");
+  const counts = `${name} will have ${after} of ${size}` + (moment ? " for a moment" : "");
   if (after < majority && before < majority) {
     return `${counts}: it still has no majority, ${LOST[kind]}.`;
   }
@@ -81,6 +80,5 @@ export function standing(group) {
   if (alive === members.length) return `all ${alive} alive`;
   if (alive === size) return `${alive} alive, ${members.length - size} joining`;
   const spare = alive - majority;
-  return `${alive} of ${size} alive, `
-    + (spare ? `${spare} may still fail` : "none may fail now");
+  return `${alive} of ${size} alive, ` + (spare ? `${spare} may still fail` : "none may fail now");
 }

@@ -1,8 +1,17 @@
 // Numbers to pixels: axes with round steps, paths with gaps, values at a time.
 
 const STEPS = [1, 2, 2.5, 5, 10];
-const TIME_STEPS = [5, 10, 15, 30, 60, 120, 180, 300,
-  ...[1, 2, 3, 6, 12, 24, 48, 96].map((hours) => hours * 3600)];
+const TIME_STEPS = [
+  5,
+  10,
+  15,
+  30,
+  60,
+  120,
+  180,
+  300,
+  ...[1, 2, 3, 6, 12, 24, 48, 96].map((hours) => hours * 3600),
+];
 
 /** The smallest round number of which `count` make at least `max`. */
 export function niceStep(max, count, whole = false) {

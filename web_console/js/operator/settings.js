@@ -24,7 +24,7 @@ export function followSettings(socket, shop, unsaved) {
 
 async function compare(shop, unsaved) {
   try {
-    if (!await shop.renew()) return;
+    if (!(await shop.renew())) return;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     await pause(RETRY_MS); // It may still be starting.
@@ -33,7 +33,10 @@ async function compare(shop, unsaved) {
   }
   // How prices are written comes with the page.
   if (!unsaved() && !document.querySelector(BUSY) && !isTyping()) location.reload();
-  else toast("The shop's settings have changed.", ["Reload", () => location.reload()], { stays: true });
+  else
+    toast("The shop's settings have changed.", ["Reload", () => location.reload()], {
+      stays: true,
+    });
 }
 
 function isTyping() {

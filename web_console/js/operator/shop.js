@@ -54,7 +54,13 @@ export class Shop {
 
 function formatter(year, timeZone, timeZoneName) {
   return new Intl.DateTimeFormat(undefined, {
-    day: "numeric", month: "short", year, hour: "2-digit", minute: "2-digit", timeZone, timeZoneName,
+    day: "numeric",
+    month: "short",
+    year,
+    hour: "2-digit",
+    minute: "2-digit",
+    timeZone,
+    timeZoneName,
   });
 }
 

@@ -16,23 +16,50 @@ export class SizesCard {
     Object.assign(this, { model, id, like, original: null, once: new Once() });
     const groups = new Set([...model.items.values()].map(({ group }) => group).filter(Boolean));
     this.option = new ItemField("option", "This one is", {
-      check: "label", placeholder: "M, or blue", missing: like && "Say what tells it from the other one.",
+      check: "label",
+      placeholder: "M, or blue",
+      missing: like && "Say what tells it from the other one.",
     });
     this.group = new ItemField("group", "All of them together are called", {
-      check: "label", options: [...groups].sort(), missing: like && "Shoppers need a heading for them.",
+      check: "label",
+      options: [...groups].sort(),
+      missing: like && "Shoppers need a heading for them.",
       hint: "The heading of their page in the shop. Empty it to sell this one by itself.",
     });
     this.fields = [this.option, this.group];
     this.first = h("div", { hidden: true });
     this.others = h("div", {});
     this.more = h("p", {});
-    this.both = h("div", { class: "stack", hidden: true }, this.option.element, this.first, this.group.element);
-    this.element = h("section", { class: "card card-pad stack", "aria-label": "Sizes and colours" },
-      h("h2", { class: "card-title" }, "Sizes and colours"), this.others, this.both, this.more);
-    fill(this.more, id === null ? like === null && h("span", { class: "muted small" },
-      "Does it come in several? Add one of them first: its page then has a button for the next.")
-      : h("a", { class: "button", href: `#add-item?${new URLSearchParams({ like: id })}` },
-        "Add another size or colour"));
+    this.both = h(
+      "div",
+      { class: "stack", hidden: true },
+      this.option.element,
+      this.first,
+      this.group.element,
+    );
+    this.element = h(
+      "section",
+      { class: "card card-pad stack", "aria-label": "Sizes and colours" },
+      h("h2", { class: "card-title" }, "Sizes and colours"),
+      this.others,
+      this.both,
+      this.more,
+    );
+    fill(
+      this.more,
+      id === null
+        ? like === null &&
+            h(
+              "span",
+              { class: "muted small" },
+              "Does it come in several? Add one of them first: its page then has a button for the next.",
+            )
+        : h(
+            "a",
+            { class: "button", href: `#add-item?${new URLSearchParams({ like: id })}` },
+            "Add another size or colour",
+          ),
+    );
     this.more.hidden = like !== null;
   }
 
@@ -42,7 +69,9 @@ export class SizesCard {
     this.both.hidden = false;
     if (original.option) return;
     this.originalOption = new ItemField("original-option", `${original.name} (${original.id}) is`, {
-      check: "label", placeholder: "S, or red", missing: "Say what tells it from the new one.",
+      check: "label",
+      placeholder: "S, or red",
+      missing: "Say what tells it from the new one.",
     });
     this.fields.push(this.originalOption);
     this.first.hidden = false;
@@ -52,7 +81,9 @@ export class SizesCard {
   /** What orders and packing slips call a size: they have no heading to tell. */
   nameOf(name) {
     if (this.like === null) return name;
-    return [this.group.input.value.trim(), this.option.input.value.trim()].filter(Boolean).join(", ");
+    return [this.group.input.value.trim(), this.option.input.value.trim()]
+      .filter(Boolean)
+      .join(", ");
   }
 
   /** Have the item there was stand on one page with the new one. */
@@ -74,13 +105,32 @@ export class SizesCard {
   draw() {
     const of = this.original ?? this.model.items.get(this.id);
     const items = of?.group ? sameGroup(this.model.items, of) : [];
-    if (this.id !== null) this.both.hidden = !of?.group && !this.fields.some(({ touched }) => touched);
+    if (this.id !== null)
+      this.both.hidden = !of?.group && !this.fields.some(({ touched }) => touched);
     const said = JSON.stringify(items);
     if (said === this.#shown) return;
     this.#shown = said;
-    fill(this.others, items.length > 0 && h("ul", { class: "size-list" }, items.map((item) => h("li", {},
-      item.id === this.id ? h("strong", {}, item.option ?? item.name)
-        : h("a", { href: itemAddress(item.id) }, item.option ?? item.name),
-      h("span", { class: "muted" }, `${money(item.price)} · ${integer(item.stock)} in stock`)))));
+    fill(
+      this.others,
+      items.length > 0 &&
+        h(
+          "ul",
+          { class: "size-list" },
+          items.map((item) =>
+            h(
+              "li",
+              {},
+              item.id === this.id
+                ? h("strong", {}, item.option ?? item.name)
+                : h("a", { href: itemAddress(item.id) }, item.option ?? item.name),
+              h(
+                "span",
+                { class: "muted" },
+                `${money(item.price)} · ${integer(item.stock)} in stock`,
+              ),
+            ),
+          ),
+        ),
+    );
   }
 }

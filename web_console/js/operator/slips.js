@@ -19,34 +19,79 @@ export class Slips {
   }
 
   show(orders) {
-    fill(this.element, orders.map((order) => this.#slip(order)));
+    fill(
+      this.element,
+      orders.map((order) => this.#slip(order)),
+    );
   }
 
   #slip(order) {
     const { contact = {}, lines, placed_at: placedAt, user } = order;
     const { name, address } = this.shop.info ?? {};
     const pieces = lines.reduce((sum, { quantity }) => sum + quantity, 0);
-    const typed = (text, classes = "") => text && h("p", { class: `typed ${classes}`, dir: "auto" }, text);
-    return h("article", { class: "slip" },
-      h("header", {},
-        typed(address?.startsWith(name) ? address : [name, address].filter(Boolean).join("\n"), "slip-shop"),
-        h("p", {}, "Packing slip")),
+    const typed = (text, classes = "") =>
+      text && h("p", { class: `typed ${classes}`, dir: "auto" }, text);
+    return h(
+      "article",
+      { class: "slip" },
+      h(
+        "header",
+        {},
+        typed(
+          address?.startsWith(name) ? address : [name, address].filter(Boolean).join("\n"),
+          "slip-shop",
+        ),
+        h("p", {}, "Packing slip"),
+      ),
       stamp(order),
-      h("div", { class: "slip-head" },
-        h("div", { class: "slip-to" },
-          typed(contact.name ?? userName(user), "slip-name"), typed(contact.address), typed(contact.phone)),
-        h("div", {},
+      h(
+        "div",
+        { class: "slip-head" },
+        h(
+          "div",
+          { class: "slip-to" },
+          typed(contact.name ?? userName(user), "slip-name"),
+          typed(contact.address),
+          typed(contact.phone),
+        ),
+        h(
+          "div",
+          {},
           h("p", { class: "slip-number" }, `Order ${orderName(order)}`),
-          h("p", {}, this.shop.day(new Date(placedAt * 1000))))),
+          h("p", {}, this.shop.day(new Date(placedAt * 1000))),
+        ),
+      ),
       contact.note && h("div", { class: "slip-note" }, typed(contact.note)),
-      h("table", {},
-        h("thead", {}, h("tr", {}, ["Quantity", "Item", "Article", "Packed"].map((title) => (
-          h("th", { scope: "col" }, title))))),
-        h("tbody", {}, lines.map(({ item, name, quantity }) => h("tr", {},
-          h("td", { class: "slip-quantity" }, `${integer(quantity)} ×`),
-          h("td", {}, h("bdi", {}, name)),
-          h("td", {}, h("bdi", {}, item)),
-          h("td", {}, h("span", { class: "slip-box" })))))),
-      h("p", { class: "slip-sum" }, `${integer(pieces)} in all`));
+      h(
+        "table",
+        {},
+        h(
+          "thead",
+          {},
+          h(
+            "tr",
+            {},
+            ["Quantity", "Item", "Article", "Packed"].map((title) =>
+              h("th", { scope: "col" }, title),
+            ),
+          ),
+        ),
+        h(
+          "tbody",
+          {},
+          lines.map(({ item, name, quantity }) =>
+            h(
+              "tr",
+              {},
+              h("td", { class: "slip-quantity" }, `${integer(quantity)} ×`),
+              h("td", {}, h("bdi", {}, name)),
+              h("td", {}, h("bdi", {}, item)),
+              h("td", {}, h("span", { class: "slip-box" })),
+            ),
+          ),
+        ),
+      ),
+      h("p", { class: "slip-sum" }, `${integer(pieces)} in all`),
+    );
   }
 }

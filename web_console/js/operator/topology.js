@@ -23,23 +23,49 @@ export class Topology {
     this.edges = svg("g", { class: "topo-edges" });
     this.pulses = svg("g", { class: "topo-pulses", "aria-hidden": "true" });
     this.nodes = svg("g", {});
-    this.svg = svg("svg", { class: "topo", role: "group", "aria-label": "The cluster" },
-      this.links, this.boxes, this.edges, this.pulses, this.nodes);
+    this.svg = svg(
+      "svg",
+      { class: "topo", role: "group", "aria-label": "The cluster" },
+      this.links,
+      this.boxes,
+      this.edges,
+      this.pulses,
+      this.nodes,
+    );
     this.room = h("div", { class: "topo-room" }, this.svg);
     this.pause = h("button", {
-      type: "button", class: "button small quiet", "aria-pressed": "false",
+      type: "button",
+      class: "button small quiet",
+      "aria-pressed": "false",
       onclick: () => this.#setStill(!this.#still),
     });
     this.legend = h("div", { class: "row-s" }, legend(), this.pause);
-    this.element = h("section", { class: "card topology", "aria-labelledby": "topo-title" },
-      h("header", { class: "card-head" },
+    this.element = h(
+      "section",
+      { class: "card topology", "aria-labelledby": "topo-title" },
+      h(
+        "header",
+        { class: "card-head" },
         h("h2", { id: "topo-title", class: "card-title" }, "Topology"),
-        this.legend),
-      this.room);
-    this.groupList = new KeyedList(this.boxes, (g) => g.name, (g) => new GroupBox(g));
-    this.edgeList = new KeyedList(this.edges, (e) => e.key, () => new Edge());
-    this.nodeList = new KeyedList(this.nodes, (r) => r.name,
-      (r) => new Node(r, onreplica));
+        this.legend,
+      ),
+      this.room,
+    );
+    this.groupList = new KeyedList(
+      this.boxes,
+      (g) => g.name,
+      (g) => new GroupBox(g),
+    );
+    this.edgeList = new KeyedList(
+      this.edges,
+      (e) => e.key,
+      () => new Edge(),
+    );
+    this.nodeList = new KeyedList(
+      this.nodes,
+      (r) => r.name,
+      (r) => new Node(r, onreplica),
+    );
     this.#setStill(reduced.matches);
     reduced.addEventListener("change", () => this.#setStill(reduced.matches));
     new ResizeObserver(() => this.draw()).observe(this.room);
@@ -57,16 +83,20 @@ export class Topology {
     setAttribute(this.svg, "height", layout.height);
     setAttribute(this.svg, "width", layout.width);
     this.#drawLinks(report, layout);
-    this.groupList.show(report.groups.map((group) => (
-      { ...group, alone, box: layout.boxes.get(group.name) })));
+    this.groupList.show(
+      report.groups.map((group) => ({ ...group, alone, box: layout.boxes.get(group.name) })),
+    );
     const replicas = report.replicas.filter((r) => layout.boxes.has(r.group));
-    this.nodeList.show(replicas.map((replica) => ({
-      ...replica,
-      at: layout.boxes.get(replica.group).nodes.get(replica.name),
-      isolated: this.model.isIsolated(replica.name),
-      ...(alone ? { role: "balancer", leads: false }
-        : { leads: this.model.group(replica.group).leader === replica.name }),
-    })));
+    this.nodeList.show(
+      replicas.map((replica) => ({
+        ...replica,
+        at: layout.boxes.get(replica.group).nodes.get(replica.name),
+        isolated: this.model.isIsolated(replica.name),
+        ...(alone
+          ? { role: "balancer", leads: false }
+          : { leads: this.model.group(replica.group).leader === replica.name }),
+      })),
+    );
     const edges = alone ? [] : this.#edges(report, layout);
     this.edgeList.show(edges);
     this.#beat(edges);
@@ -76,23 +106,25 @@ export class Topology {
     return report.groups.flatMap((group) => {
       const { nodes } = layout.boxes.get(group.name);
       const from = group.leader ?? group.members[0];
-      return group.members.filter((name) => name !== from).map((name) => ({
-        key: name,
-        from: nodes.get(from),
-        to: nodes.get(name),
-        heard: group.leader !== null && this.model.replica(name)?.state === "alive",
-        led: group.leader !== null,
-      }));
+      return group.members
+        .filter((name) => name !== from)
+        .map((name) => ({
+          key: name,
+          from: nodes.get(from),
+          to: nodes.get(name),
+          heard: group.leader !== null && this.model.replica(name)?.state === "alive",
+          led: group.leader !== null,
+        }));
     });
   }
 
   #drawLinks(report, { boxes, linked }) {
-    const of = (kind) => report.groups.filter((g) => g.kind === kind)
-      .map((g) => boxes.get(g.name));
+    const of = (kind) => report.groups.filter((g) => g.kind === kind).map((g) => boxes.get(g.name));
     const [balancer] = of("balancer");
     const [inventory] = of("inventory");
-    const paths = linked ? of("shard").flatMap((shard) => [
-      curve(balancer, shard), curve(shard, inventory)]) : [];
+    const paths = linked
+      ? of("shard").flatMap((shard) => [curve(balancer, shard), curve(shard, inventory)])
+      : [];
     while (this.links.children.length > paths.length) this.links.lastChild.remove();
     paths.forEach((d, index) => {
       const path = this.links.children[index] ?? this.links.appendChild(svg("path"));
@@ -110,12 +142,15 @@ export class Topology {
       const dot = svg("circle", { class: "pulse", r: 3 });
       this.pulses.append(dot);
       const { start, end } = shortened(from, to);
-      const run = dot.animate([
-        { transform: `translate(${start.x}px, ${start.y}px)`, opacity: 0 },
-        { opacity: 1, offset: 0.2 },
-        { opacity: 1, offset: 0.8 },
-        { transform: `translate(${end.x}px, ${end.y}px)`, opacity: 0 },
-      ], { duration: BEAT_MS, easing: "ease-in-out" });
+      const run = dot.animate(
+        [
+          { transform: `translate(${start.x}px, ${start.y}px)`, opacity: 0 },
+          { opacity: 1, offset: 0.2 },
+          { opacity: 1, offset: 0.8 },
+          { transform: `translate(${end.x}px, ${end.y}px)`, opacity: 0 },
+        ],
+        { duration: BEAT_MS, easing: "ease-in-out" },
+      );
       run.onfinish = () => dot.remove();
       run.oncancel = run.onfinish;
     }
@@ -125,8 +160,10 @@ export class Topology {
     this.#still = still;
     this.element.classList.toggle("still", still);
     this.pause.setAttribute("aria-pressed", String(still));
-    this.pause.replaceChildren(picture(still ? "play" : "pause"),
-      still ? "Show motion" : "Pause motion");
+    this.pause.replaceChildren(
+      picture(still ? "play" : "pause"),
+      still ? "Show motion" : "Pause motion",
+    );
     if (still) this.pulses.replaceChildren();
   }
 }
@@ -140,15 +177,24 @@ class GroupBox {
     this.name.append(this.label, this.kind);
     this.term = svg("text", { class: "topo-term", "text-anchor": "end", y: 27 });
     this.standing = svg("text", { class: "topo-standing", y: 46 });
-    this.element = svg("g", { class: "topo-group" },
-      this.frame, this.name, this.term, this.standing);
+    this.element = svg(
+      "g",
+      { class: "topo-group" },
+      this.frame,
+      this.name,
+      this.term,
+      this.standing,
+    );
   }
 
   update(group) {
     const { box } = group;
     setAttribute(this.element, "transform", `translate(${box.x} ${box.y})`);
-    setAttribute(this.element, "class", `topo-group ${group.quorum}${
-      group.leader || group.alone ? "" : " leaderless"}`);
+    setAttribute(
+      this.element,
+      "class",
+      `topo-group ${group.quorum}${group.leader || group.alone ? "" : " leaderless"}`,
+    );
     setAttribute(this.frame, "width", box.width);
     setAttribute(this.frame, "height", box.height);
     setText(this.label, group.name);
@@ -158,8 +204,14 @@ class GroupBox {
     setText(this.term, group.leader && !group.alone ? `term ${group.term}` : "");
     setAttribute(this.standing, "x", 16);
     const electing = !group.leader && !group.alone && group.quorum !== "lost";
-    setText(this.standing, electing ? "no leader: electing one"
-      : group.alone ? `${group.alive} of ${group.members.length} alive` : standing(group));
+    setText(
+      this.standing,
+      electing
+        ? "no leader: electing one"
+        : group.alone
+          ? `${group.alive} of ${group.members.length} alive`
+          : standing(group),
+    );
   }
 }
 
@@ -170,8 +222,11 @@ class Edge {
 
   update({ from, to, heard, led }) {
     const { start, end } = shortened(from, to);
-    setAttribute(this.element, "class",
-      `topo-edge${heard ? " heard" : ""}${led ? "" : " leaderless"}`);
+    setAttribute(
+      this.element,
+      "class",
+      `topo-edge${heard ? " heard" : ""}${led ? "" : " leaderless"}`,
+    );
     setAttribute(this.element, "x1", start.x);
     setAttribute(this.element, "y1", start.y);
     setAttribute(this.element, "x2", end.x);
@@ -186,24 +241,43 @@ class Node {
   constructor(replica, onreplica) {
     this.name = replica.name;
     this.said = svg("text", {});
-    this.hit = svg("rect", { class: "node-hit", x: -REACH, y: -REACH - 12, height: 2 * REACH + 24 });
+    this.hit = svg("rect", {
+      class: "node-hit",
+      x: -REACH,
+      y: -REACH - 12,
+      height: 2 * REACH + 24,
+    });
     this.badge = svg("path", {});
-    this.badgeBox = svg("g", { class: "node-badge", transform: "translate(17 -17)" },
+    this.badgeBox = svg(
+      "g",
+      { class: "node-badge", transform: "translate(17 -17)" },
       svg("circle", { r: 10 }),
-      svg("g", { transform: "translate(-6.5 -6.5) scale(.54)" }, this.badge));
-    this.element = svg("g", {
-      class: "node", tabindex: "0", role: "button", "aria-haspopup": "dialog",
-      "aria-expanded": "false", "data-replica": replica.name,
-    },
-    this.hit,
-    svg("circle", { class: "node-focus", r: NODE_RADIUS + 8 }),
-    svg("circle", { class: "node-burst", r: NODE_RADIUS }),
-    svg("circle", { class: "node-ring", r: NODE_RADIUS + 5 }),
-    svg("circle", { class: "node-body", r: NODE_RADIUS }),
-    svg("g", { class: "node-crown", transform: `translate(-12 ${-NODE_RADIUS - 25})` },
-      svg("path", { d: outline("crown") })),
-    svg("text", { class: "node-name", y: 4 }, replica.name),
-    this.badgeBox, this.said);
+      svg("g", { transform: "translate(-6.5 -6.5) scale(.54)" }, this.badge),
+    );
+    this.element = svg(
+      "g",
+      {
+        class: "node",
+        tabindex: "0",
+        role: "button",
+        "aria-haspopup": "dialog",
+        "aria-expanded": "false",
+        "data-replica": replica.name,
+      },
+      this.hit,
+      svg("circle", { class: "node-focus", r: NODE_RADIUS + 8 }),
+      svg("circle", { class: "node-burst", r: NODE_RADIUS }),
+      svg("circle", { class: "node-ring", r: NODE_RADIUS + 5 }),
+      svg("circle", { class: "node-body", r: NODE_RADIUS }),
+      svg(
+        "g",
+        { class: "node-crown", transform: `translate(-12 ${-NODE_RADIUS - 25})` },
+        svg("path", { d: outline("crown") }),
+      ),
+      svg("text", { class: "node-name", y: 4 }, replica.name),
+      this.badgeBox,
+      this.said,
+    );
     this.element.addEventListener("click", () => onreplica(this.name, this.element));
     this.element.addEventListener("keydown", (event) => {
       if (event.key !== "Enter" && event.key !== " ") return;
@@ -218,8 +292,13 @@ class Node {
     setAttribute(this.element, "transform", `translate(${at.x} ${at.y})`);
     if (this.#led !== null && this.#led !== leads) this.#changedAt = performance.now();
     const lately = performance.now() - this.#changedAt < CHANGE_SHOWN_MS;
-    setAttribute(this.element, "class", `node ${state} ${role}${leads ? " leads" : ""}${
-      lately ? (leads ? " crowned" : " fell") : ""}`);
+    setAttribute(
+      this.element,
+      "class",
+      `node ${state} ${role}${leads ? " leads" : ""}${
+        lately ? (leads ? " crowned" : " fell") : ""
+      }`,
+    );
     this.#led = leads;
     this.badgeBox.toggleAttribute("hidden", !icon);
     if (icon) setAttribute(this.badge, "d", outline(icon));
@@ -228,17 +307,25 @@ class Node {
     setAttribute(this.said, "class", `node-said${at.aside ? " aside" : ""}`);
     setAttribute(this.said, "x", at.aside ? NODE_RADIUS + 13 : 0);
     setAttribute(this.said, "y", at.aside ? 4 : NODE_RADIUS + 19);
-    setAttribute(this.element, "aria-label", state === "alive"
-      ? `${rest.name}, ${said} of ${group}, alive, term ${term}${
-        lag ? `, ${lag} entries behind` : ""}`
-      : `${rest.name} of ${group}, ${word}`);
+    setAttribute(
+      this.element,
+      "aria-label",
+      state === "alive"
+        ? `${rest.name}, ${said} of ${group}, alive, term ${term}${
+            lag ? `, ${lag} entries behind` : ""
+          }`
+        : `${rest.name} of ${group}, ${word}`,
+    );
   }
 }
 
 function legend() {
-  return h("p", { class: "topo-legend faint small" },
+  return h(
+    "p",
+    { class: "topo-legend faint small" },
     h("span", {}, picture("crown"), "leads"),
-    h("span", {}, h("span", { class: "legend-dot" }), "heartbeat"));
+    h("span", {}, h("span", { class: "legend-dot" }), "heartbeat"),
+  );
 }
 
 function curve(from, to) {

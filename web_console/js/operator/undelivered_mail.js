@@ -20,11 +20,20 @@ export class UndeliveredMail {
     this.only = order ? { order } : {};
     this.problem = h("div", { role: "alert" });
     this.list = h("div", {});
-    this.retry = h("button", { type: "button", class: "button small", onclick: () => this.#retry() }, "Retry now");
-    this.card = section("undelivered", "Undelivered mail",
-      order ? "The mail server has not accepted these mails about this order."
+    this.retry = h(
+      "button",
+      { type: "button", class: "button small", onclick: () => this.#retry() },
+      "Retry now",
+    );
+    this.card = section(
+      "undelivered",
+      "Undelivered mail",
+      order
+        ? "The mail server has not accepted these mails about this order."
         : "The mail server has not accepted these mails. At most the newest 100 are listed.",
-      [this.problem, this.list], this.retry);
+      [this.problem, this.list],
+      this.retry,
+    );
     this.outage = h("div", { class: "notice warn" });
     this.element = h("div", { class: "stack", hidden: true }, this.outage, this.card);
   }
@@ -34,7 +43,8 @@ export class UndeliveredMail {
     try {
       const [{ mails }, { receivers }] = await Promise.all([
         api("GET", `/mail/undelivered?${new URLSearchParams(this.only)}`),
-        this.order ? api("GET", "/receivers") : { receivers: [] }]);
+        this.order ? api("GET", "/receivers") : { receivers: [] },
+      ]);
       const held = receivers.find(({ name, blocked }) => name in RECIPIENTS && blocked);
       this.#show(mails, held?.why ?? null);
     } catch (error) {
@@ -51,21 +61,48 @@ export class UndeliveredMail {
     this.retry.hidden = !this.order && mails.every(({ retry_at: retryAt }) => retryAt === null);
     this.outage.hidden = outage === null;
     this.element.hidden = this.card.hidden && this.outage.hidden;
-    fill(this.outage, picture("warning"), h("div", { class: "wrap-anywhere" },
-      h("p", { class: "title" }, "No mail is going out"),
-      h("p", {}, "Recent mails about this order may still be waiting: ", h("bdi", {}, outage))));
+    fill(
+      this.outage,
+      picture("warning"),
+      h(
+        "div",
+        { class: "wrap-anywhere" },
+        h("p", { class: "title" }, "No mail is going out"),
+        h("p", {}, "Recent mails about this order may still be waiting: ", h("bdi", {}, outage)),
+      ),
+    );
     const heads = [...(this.order ? [] : ["Order"]), "About", "To", "State"];
-    fill(this.list, table("Undelivered mails", heads, mails.map((mail) => this.#row(mail))));
+    fill(
+      this.list,
+      table(
+        "Undelivered mails",
+        heads,
+        mails.map((mail) => this.#row(mail)),
+      ),
+    );
   }
 
   #row({ order: id, number, event, receiver, why, retry_at: retryAt }) {
     const link = h("a", { href: `#orders/${encodeURIComponent(id)}` }, orderName({ number, id }));
-    const [badge, next] = retryAt === null ? [h("span", { class: "badge bad" }, "Failed"), "Not retried automatically"]
-      : [h("span", { class: "badge warn" }, "Delayed"), `Next attempt ${this.shop.when(retryAt)}`];
-    const state = h("div", { class: "stack-s wrap-anywhere" },
+    const [badge, next] =
+      retryAt === null
+        ? [h("span", { class: "badge bad" }, "Failed"), "Not retried automatically"]
+        : [
+            h("span", { class: "badge warn" }, "Delayed"),
+            `Next attempt ${this.shop.when(retryAt)}`,
+          ];
+    const state = h(
+      "div",
+      { class: "stack-s wrap-anywhere" },
       h("p", { class: "row-s" }, badge, h("span", { class: "muted small" }, next)),
-      h("p", {}, `${why[0].toUpperCase()}${why.slice(1)}.`));
-    return [...(this.order ? [] : [link]), CHANGES[event] ?? event, RECIPIENTS[receiver] ?? receiver, state];
+      h("p", {}, `${why[0].toUpperCase()}${why.slice(1)}.`),
+    );
+    return [
+      ...(this.order ? [] : [link]),
+      CHANGES[event] ?? event,
+      RECIPIENTS[receiver] ?? receiver,
+      state,
+    ];
   }
 
   async #retry() {

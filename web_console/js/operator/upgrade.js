@@ -14,19 +14,35 @@ export class UpgradeNotice {
 
   show(groups) {
     const waiting = groups.filter(({ awaited }) => Object.keys(awaited).length);
-    const said = JSON.stringify(waiting.map(({ name, version, awaited }) => (
-      [name, version, awaited])));
+    const said = JSON.stringify(
+      waiting.map(({ name, version, awaited }) => [name, version, awaited]),
+    );
     if (said === this.#said) return;
     this.#said = said;
     this.element.hidden = waiting.length === 0;
     const names = waiting.flatMap(({ awaited }) => Object.keys(awaited));
-    fill(this.element, h("div", { class: "notice accent" }, picture("up"),
-      h("div", { class: "stack-s" },
-        h("p", {}, h("span", { class: "title", id: "upgrade-title" },
-          "An upgrade is under way."), " ",
-        `Start ${names.length === 1 ? names[0] : "these replicas"} with the new release; ${
-          waiting.length === 1 ? "the group goes" : "the groups go"} on as before until then.`),
-        h("ul", { class: "awaited" }, waiting.map(line)))));
+    fill(
+      this.element,
+      h(
+        "div",
+        { class: "notice accent" },
+        picture("up"),
+        h(
+          "div",
+          { class: "stack-s" },
+          h(
+            "p",
+            {},
+            h("span", { class: "title", id: "upgrade-title" }, "An upgrade is under way."),
+            " ",
+            `Start ${names.length === 1 ? names[0] : "these replicas"} with the new release; ${
+              waiting.length === 1 ? "the group goes" : "the groups go"
+            } on as before until then.`,
+          ),
+          h("ul", { class: "awaited" }, waiting.map(line)),
+        ),
+      ),
+    );
   }
 }
 

@@ -8,8 +8,10 @@ import { picture } from "./pictures.js";
 
 const DAY_SECONDS = 86_400;
 const KINDS = {
-  replica: "Certificate of", authority: "Authority",
-  console: "Console certificate", admin: "Admin port certificate",
+  replica: "Certificate of",
+  authority: "Authority",
+  console: "Console certificate",
+  admin: "Admin port certificate",
 };
 
 /** Two lights for the overview (`element`), and a `notice` of what needs attention. */
@@ -21,11 +23,19 @@ export class Upkeep {
     this.backupLight = new Light("backups");
     this.certificateLight = new Light("certificates");
     this.list = h("ul", { class: "small wrap-anywhere" });
-    this.details = h("details", { class: "certificates" },
-      h("summary", { class: "small" }, "All certificates"), this.list);
+    this.details = h(
+      "details",
+      { class: "certificates" },
+      h("summary", { class: "small" }, "All certificates"),
+      this.list,
+    );
     this.certificateLight.text.after(this.details);
-    this.element = h("section", { class: "card", "aria-label": "Backups and certificates" },
-      this.backupLight.element, this.certificateLight.element);
+    this.element = h(
+      "section",
+      { class: "card", "aria-label": "Backups and certificates" },
+      this.backupLight.element,
+      this.certificateLight.element,
+    );
     this.notice = h("section", { "aria-labelledby": "upkeep-title", hidden: true });
   }
 
@@ -37,16 +47,29 @@ export class Upkeep {
     const lines = certificates.map((each) => describe(each, at));
     if (lines.join() !== this.#certificates) {
       this.#certificates = lines.join();
-      fill(this.list, lines.map((line) => h("li", {}, line)));
+      fill(
+        this.list,
+        lines.map((line) => h("li", {}, line)),
+      );
     }
     const found = problems(report);
     if (found.join() === this.#problems) return;
     this.#problems = found.join();
     this.notice.hidden = !found.length;
-    fill(this.notice, h("div", { class: "notice warn" }, picture("warning"),
-      h("div", { class: "stack-s wrap-anywhere" },
-        h("p", { class: "title", id: "upkeep-title" }, "Needs attention"),
-        found.map((line) => h("p", {}, line)))));
+    fill(
+      this.notice,
+      h(
+        "div",
+        { class: "notice warn" },
+        picture("warning"),
+        h(
+          "div",
+          { class: "stack-s wrap-anywhere" },
+          h("p", { class: "title", id: "upkeep-title" }, "Needs attention"),
+          found.map((line) => h("p", {}, line)),
+        ),
+      ),
+    );
   }
 }
 
@@ -64,32 +87,46 @@ function problems({ at, backups, certificates = [] }) {
   // Certificates that were made together expire together, so name only the first few.
   found.push(...expiring.slice(0, 3).map((each) => describe(each, at)));
   if (expiring.length > 3) {
-    found.push(`Also renew ${plural(expiring.length - 3, "more certificate")}: see "All certificates".`);
+    found.push(
+      `Also renew ${plural(expiring.length - 3, "more certificate")}: see "All certificates".`,
+    );
   }
   return found;
 }
 
 function backupLight({ backups }) {
   if (!backups) {
-    return ["unknown", "No scheduled backups",
-      "No running server reports any. Turn them on with [backup] in cartnet.ini."];
+    return [
+      "unknown",
+      "No scheduled backups",
+      "No running server reports any. Turn them on with [backup] in cartnet.ini.",
+    ];
   }
   const failing = backups.failures.length > 0;
   if (backups.last_good_at === null) {
-    return [failing ? "bad" : "unknown", "No good backup yet",
-      failing ? "The last attempt failed." : "The first one is due now."];
+    return [
+      failing ? "bad" : "unknown",
+      "No good backup yet",
+      failing ? "The last attempt failed." : "The first one is due now.",
+    ];
   }
-  return [failing || backups.overdue ? "bad" : "ok",
+  return [
+    failing || backups.overdue ? "bad" : "ok",
     `Last good backup: ${duration(backups.age_seconds)} ago`,
     `${failing ? "The last attempt failed. " : ""}${backups.last_good_file}, on the host of ${
-      backups.last_good_by}.`];
+      backups.last_good_by
+    }.`,
+  ];
 }
 
 function certificateLight({ at, certificates }) {
   const urgent = certificates.find((each) => each.expiring);
   if (!urgent) return ["ok", "Certificates are valid", describe(certificates[0], at)];
-  return ["bad", urgent.expires_at > at ? "A certificate expires soon" : "A certificate has expired",
-    describe(urgent, at)];
+  return [
+    "bad",
+    urgent.expires_at > at ? "A certificate expires soon" : "A certificate has expired",
+    describe(urgent, at),
+  ];
 }
 
 function describe({ kind, name, expires_at: expiry }, now) {

@@ -12,23 +12,33 @@ const TIMEOUT_MS = 120_000;
  * @throws ApiError
  */
 export async function upload(path, file, { key } = {}) {
-  const headers = { Accept: "application/json", "Content-Type": file.type || "application/octet-stream" };
+  const headers = {
+    Accept: "application/json",
+    "Content-Type": file.type || "application/octet-stream",
+  };
   if (key !== undefined) headers["Idempotency-Key"] = key;
   let response, answer;
   try {
     response = await fetch(BASE + path, {
-      method: "POST", headers, body: file, signal: AbortSignal.timeout(TIMEOUT_MS),
+      method: "POST",
+      headers,
+      body: file,
+      signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     answer = await response.json();
   } catch (error) {
     if (response && error instanceof SyntaxError) {
-      throw new ApiError("internal", `The server answered ${response.status}.`, { status: response.status });
+      throw new ApiError("internal", `The server answered ${response.status}.`, {
+        status: response.status,
+      });
     }
     throw new ApiError("network", "The file did not arrive. The connection may be down.");
   }
   if (response.ok) return answer;
   const { code, message, details } = answer.error;
   throw new ApiError(code, message, {
-    status: response.status, details, requestId: response.headers.get("X-Request-Id"),
+    status: response.status,
+    details,
+    requestId: response.headers.get("X-Request-Id"),
   });
 }

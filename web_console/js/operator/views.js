@@ -57,7 +57,8 @@ export class Views {
     if (!within && this.current === this.places[name]) return { view: this.current, within };
     this.leave();
     const view = within
-      ? this.#unsaved.get(at) ?? this.#make(name, of, query) : this.places[name];
+      ? (this.#unsaved.get(at) ?? this.#make(name, of, query))
+      : this.places[name];
     this.#unsaved.delete(at);
     Object.assign(this, { current: view, at, address: location.hash });
     return { view, within };
@@ -71,7 +72,12 @@ export class Views {
     if (!view?.unsaved) return;
     this.#unsaved.set(at, view);
     if (told) {
-      toast(`“${view.title}” is not saved yet.`, ["Go on with it", () => { location.hash = address; }]);
+      toast(`“${view.title}” is not saved yet.`, [
+        "Go on with it",
+        () => {
+          location.hash = address;
+        },
+      ]);
     }
   }
 
@@ -79,9 +85,14 @@ export class Views {
     const { model, socket, shop, slips, retitle } = this.page;
     const titled = () => retitle(view);
     const view = {
-      orders: () => new OrderDetail(of, {
-        shop, slips, person: this.person, back: this.places.orders.address, retitle: titled,
-      }),
+      orders: () =>
+        new OrderDetail(of, {
+          shop,
+          slips,
+          person: this.person,
+          back: this.places.orders.address,
+          retitle: titled,
+        }),
       items: () => new ItemPage(model, { id: of, retitle: titled }),
       "add-item": () => new ItemPage(model, { like: query.get("like"), retitle: titled }),
       import: () => new ImportPage(model),

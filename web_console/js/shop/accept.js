@@ -4,10 +4,21 @@ import { fill, h, icon, setAttribute } from "../lib/dom.js";
 
 /** It is made once, so that it stays ticked whatever is drawn anew around it. */
 export function acceptBox({ terms }) {
-  const input = h("input", { type: "checkbox", id: "accept-terms", required: true, "aria-describedby": "accept-error", onchange: () => say("") });
+  const input = h("input", {
+    type: "checkbox",
+    id: "accept-terms",
+    required: true,
+    "aria-describedby": "accept-error",
+    onchange: () => say(""),
+  });
   const link = h("a", { target: "_blank", rel: "noopener" });
   const error = h("p", { class: "field-error", id: "accept-error", hidden: true });
-  const element = h("div", { class: "stack-s" }, h("div", { class: "check" }, input, h("label", { for: "accept-terms" }, "I accept: ", link)), error);
+  const element = h(
+    "div",
+    { class: "stack-s" },
+    h("div", { class: "check" }, input, h("label", { for: "accept-terms" }, "I accept: ", link)),
+    error,
+  );
 
   function say(text) {
     fill(error, text !== "" && [icon("alert"), text]);

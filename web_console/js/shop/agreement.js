@@ -15,12 +15,17 @@ export class Agreement {
 
   /** Agree on `lines` as they are shown, each at the price last accepted for it. */
   begin(lines, shipping) {
-    this.accept(lines.map((line) => ({ ...line, price: line.was ?? line.price })), shipping);
+    this.accept(
+      lines.map((line) => ({ ...line, price: line.was ?? line.price })),
+      shipping,
+    );
   }
 
   accept(lines, shipping) {
     this.#shipping = shipping;
-    this.#lines = new Map(lines.map(({ item, name, quantity, price }) => [item, { item, name, quantity, price }]));
+    this.#lines = new Map(
+      lines.map(({ item, name, quantity, price }) => [item, { item, name, quantity, price }]),
+    );
     this.#changing = new Set(lines.filter((line) => line.busy).map((line) => line.item));
   }
 
@@ -42,7 +47,13 @@ export class Agreement {
       if (busy) this.#changing.add(item);
       this.#shipping = shipping;
       if (quantity === 0) this.#lines.delete(item);
-      else this.#lines.set(item, { item, name, quantity, price: this.#lines.get(item)?.price ?? price });
+      else
+        this.#lines.set(item, {
+          item,
+          name,
+          quantity,
+          price: this.#lines.get(item)?.price ?? price,
+        });
     }
   }
 
@@ -57,9 +68,13 @@ export class Agreement {
       if (before?.price === line.price && before.quantity === line.quantity) continue;
       found.push({ item: line.item, name: line.name, before, now: line });
     }
-    for (const before of left.values()) found.push({ item: before.item, name: before.name, before, now: null });
+    for (const before of left.values())
+      found.push({ item: before.item, name: before.name, before, now: null });
     if (shipping !== this.#shipping) {
-      const [before, now] = [this.#shipping, shipping].map((price) => ({ quantity: 1, price: price ?? 0 }));
+      const [before, now] = [this.#shipping, shipping].map((price) => ({
+        quantity: 1,
+        price: price ?? 0,
+      }));
       found.push({ item: "", name: "Shipping", before, now });
     }
     return found;

@@ -16,21 +16,63 @@ export function banner({ checkout, session, socket }, place) {
 
   function wanted(name) {
     if (checkout.undecided && name !== "checkout") {
-      return ["undecided", () => line("warn", "clock", "Your order is on its way, but not confirmed yet. ", h("a", { href: "/#/checkout" }, "See how it stands"))];
+      return [
+        "undecided",
+        () =>
+          line(
+            "warn",
+            "clock",
+            "Your order is on its way, but not confirmed yet. ",
+            h("a", { href: "/#/checkout" }, "See how it stands"),
+          ),
+      ];
     }
     if (session.elsewhere !== null) return other(...session.elsewhere);
     const since = socket.since && clock(socket.since);
     switch (socket.state) {
       case "stale":
-        return [`stale ${since}`, () => line("warn", "clock", `Stock and prices are as of ${since}. You can go on shopping.`)];
+        return [
+          `stale ${since}`,
+          () =>
+            line("warn", "clock", `Stock and prices are as of ${since}. You can go on shopping.`),
+        ];
       case "unavailable":
-        return ["unavailable", () => line("warn", "clock", "The shop takes longer than usual. You can look around; what you change is saved as soon as it can be.")];
+        return [
+          "unavailable",
+          () =>
+            line(
+              "warn",
+              "clock",
+              "The shop takes longer than usual. You can look around; what you change is saved as soon as it can be.",
+            ),
+        ];
       case "crowded":
-        return ["crowded", () => line("warn", "info", "You have the shop open in many tabs. Reload this one to see what is new.")];
+        return [
+          "crowded",
+          () =>
+            line(
+              "warn",
+              "info",
+              "You have the shop open in many tabs. Reload this one to see what is new.",
+            ),
+        ];
       case "offline":
       case "reconnecting": {
-        const connect = h("button", { type: "button", class: "link-button", onclick: () => socket.retryNow() }, "Connect now");
-        return [`${socket.state} ${since}`, () => line("warn", "alert", `Not connected since ${since}. What you see is as of then; nothing you typed is lost. `, connect)];
+        const connect = h(
+          "button",
+          { type: "button", class: "link-button", onclick: () => socket.retryNow() },
+          "Connect now",
+        );
+        return [
+          `${socket.state} ${since}`,
+          () =>
+            line(
+              "warn",
+              "alert",
+              `Not connected since ${since}. What you see is as of then; nothing you typed is lost. `,
+              connect,
+            ),
+        ];
       }
       default:
         return ["", null];
@@ -47,12 +89,26 @@ export function banner({ checkout, session, socket }, place) {
       session.elsewhere = null;
       session.changed();
     };
-    return [words, () => line("warn", "user", words, h("button", { type: "button", class: "link-button", onclick: done }, "All right"))];
+    return [
+      words,
+      () =>
+        line(
+          "warn",
+          "user",
+          words,
+          h("button", { type: "button", class: "link-button", onclick: done }, "All right"),
+        ),
+    ];
   }
 
   return show;
 }
 
 function line(look, picture, ...words) {
-  return h("div", { class: `notice banner ${look}`, role: "region", "aria-label": "State of the shop" }, icon(picture), h("div", {}, words));
+  return h(
+    "div",
+    { class: `notice banner ${look}`, role: "region", "aria-label": "State of the shop" },
+    icon(picture),
+    h("div", {}, words),
+  );
 }

@@ -41,7 +41,8 @@ export function card(shop, thing) {
       pictured = now.picture;
       stock.update(now.stock);
       setAttribute(element, "data-sold-out", now.stock === 0);
-      if (current && current.stock !== now.stock && (held > 0 || element.matches(":focus-within"))) announce(`${now.name}: ${stockWords(now.stock)[1]}.`);
+      if (current && current.stock !== now.stock && (held > 0 || element.matches(":focus-within")))
+        announce(`${now.name}: ${stockWords(now.stock)[1]}.`);
       setText(inCart, `${integer(held)} in cart`);
       setAttribute(inCart, "hidden", held === 0);
       current = now;
@@ -52,7 +53,11 @@ export function card(shop, thing) {
 
 /** Of several sizes or colours one is chosen on their page. */
 function choosing(thing) {
-  const link = h("a", { class: "button", href: addressOfThing(thing), "aria-label": `Choose ${thing.name}` }, `Choose from ${thing.items.length}`);
+  const link = h(
+    "a",
+    { class: "button", href: addressOfThing(thing), "aria-label": `Choose ${thing.name}` },
+    `Choose from ${thing.items.length}`,
+  );
   return { element: h("div", { class: "item-buy" }, link), focus: () => link.focus(), update() {} };
 }
 
@@ -65,10 +70,21 @@ function choosing(thing) {
  */
 export function adding(shop, id, thing, quantity = null) {
   const { cart } = shop;
-  const add = h("button", { type: "submit", class: `button ${quantity ? "primary large" : ""}` }, quantity ? "Add to the cart" : "Add");
+  const add = h(
+    "button",
+    { type: "submit", class: `button ${quantity ? "primary large" : ""}` },
+    quantity ? "Add to the cart" : "Add",
+  );
   const error = h("div", { class: "item-error" });
   let failed = null;
-  const form = h("form", { class: "item-buy", novalidate: true, onsubmit: buy }, quantity?.element, add, quantity?.error, error);
+  const form = h(
+    "form",
+    { class: "item-buy", novalidate: true, onsubmit: buy },
+    quantity?.element,
+    add,
+    quantity?.error,
+    error,
+  );
 
   async function buy(event) {
     event.preventDefault();
@@ -78,9 +94,11 @@ export function adding(shop, id, thing, quantity = null) {
       return;
     }
     const { name, stock } = thing();
-    if (shop.session.operates) announceError("No cart for the operator. To buy, log in as a shopper.");
+    if (shop.session.operates)
+      announceError("No cart for the operator. To buy, log in as a shopper.");
     else if (stock === 0) announceError(`${name} is sold out.`);
-    else if (await shop.add(id, count)) announce(`${name} added: ${cart.quantity(id)} in the cart.`);
+    else if (await shop.add(id, count))
+      announce(`${name} added: ${cart.quantity(id)} in the cart.`);
   }
 
   return {
@@ -108,7 +126,11 @@ export function lineError({ error, retry }, dismiss) {
       "p",
       { class: "field-error wrap-anywhere" },
       icon("alert"),
-      h("span", {}, error.unknown ? "No answer came. Trying again does not do it twice." : wordsOf(error)),
+      h(
+        "span",
+        {},
+        error.unknown ? "No answer came. Trying again does not do it twice." : wordsOf(error),
+      ),
     ),
     error.code === "internal" && reference(error),
     h(

@@ -220,7 +220,8 @@ export class Cart extends Store {
     // One that is in the map no more was another user's: this one's cart gets no rest.
     const current = () => this.#changes.get(item) === change;
     while (current() && (change.adding > 0 || change.wanted !== null)) {
-      const send = change.wanted === null ? this.#adding(item, change) : this.#setting(item, change);
+      const send =
+        change.wanted === null ? this.#adding(item, change) : this.#setting(item, change);
       // One key for every attempt of this write: it has one effect.
       const key = newKey();
       const write = () => {

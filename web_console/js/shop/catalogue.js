@@ -67,7 +67,24 @@ function optionOf(item) {
   return item.option ?? item.name;
 }
 
-const SIZES = ["xxxs", "xxs", "xs", "s", "small", "m", "medium", "l", "large", "xl", "xxl", "2xl", "xxxl", "3xl", "4xl", "5xl"];
+const SIZES = [
+  "xxxs",
+  "xxs",
+  "xs",
+  "s",
+  "small",
+  "m",
+  "medium",
+  "l",
+  "large",
+  "xl",
+  "xxl",
+  "2xl",
+  "xxxl",
+  "3xl",
+  "4xl",
+  "5xl",
+];
 const UNITS = { g: 1, kg: 1000, ml: 1, cl: 10, dl: 100, l: 1000, mm: 1, cm: 10, m: 1000 };
 const PARTS = /(\d+(?:[.,]\d+)?)(?:\s*(kg|g|ml|cl|dl|l|mm|cm|m))?(?![\p{L}\d])|[^\s,;/|]+/gu;
 const [AMOUNT, SIZE, WORD] = [0, 1, 2];
@@ -75,7 +92,8 @@ const [AMOUNT, SIZE, WORD] = [0, 1, 2];
 /** "Blue, XL, 1.5 kg" in parts that can be compared: what each is, and its place there. */
 function partsOf(option) {
   return Array.from(option.toLowerCase().matchAll(PARTS), ([text, number, unit]) => {
-    if (number !== undefined) return { kind: AMOUNT, place: Number(number.replace(",", ".")) * (UNITS[unit] ?? 1), text };
+    if (number !== undefined)
+      return { kind: AMOUNT, place: Number(number.replace(",", ".")) * (UNITS[unit] ?? 1), text };
     const place = SIZES.indexOf(text);
     return { kind: place < 0 ? WORD : SIZE, place, text };
   });
@@ -86,7 +104,10 @@ function byOption(one, other) {
   const [ones, others] = [partsOf(one), partsOf(other)];
   for (const [n, part] of ones.entries()) {
     if (n === others.length) return 1;
-    const order = part.kind - others[n].kind || part.place - others[n].place || byName.compare(part.text, others[n].text);
+    const order =
+      part.kind - others[n].kind ||
+      part.place - others[n].place ||
+      byName.compare(part.text, others[n].text);
     if (order !== 0) return order;
   }
   return ones.length - others.length;
@@ -94,7 +115,9 @@ function byOption(one, other) {
 
 /** What there is to choose between items of one group, in words. */
 export function choiceOf(items) {
-  return items.every((item) => partsOf(optionOf(item)).every(({ kind }) => kind !== WORD)) ? "Choose a size" : "Choose an option";
+  return items.every((item) => partsOf(optionOf(item)).every(({ kind }) => kind !== WORD))
+    ? "Choose a size"
+    : "Choose an option";
 }
 
 /** The names of all categories, as in a register. */

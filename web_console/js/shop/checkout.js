@@ -158,7 +158,11 @@ export class Checkout extends Store {
     } else if (error.passing || error.code === "rate_limited") {
       // Not done by this sending; but once one may have been, only an answer decides.
       this.#later(this.state === "unknown" ? "unknown" : "waiting", error.retryAfter);
-    } else if (error.code === "bad_request" && this.record.version !== undefined && fieldOf(error) === null) {
+    } else if (
+      error.code === "bad_request" &&
+      this.record.version !== undefined &&
+      fieldOf(error) === null
+    ) {
       // Of several consoles behind one address an older one has answered, which does not
       // take it yet. The key is the same: it does not cover the version.
       this.record = { ...this.record, version: undefined };

@@ -13,9 +13,25 @@ const LINES_MAX = 500;
 /** By the names that they have in a checkout's `contact`, in the order in which they are asked. */
 const FIELDS = {
   name: { label: "Name", missing: "Enter a name.", type: "text", autocomplete: "name" },
-  email: { label: "E-mail address", missing: "Enter an e-mail address.", ...EMAIL_INPUT, autocomplete: "email" },
-  address: { label: "Address", missing: "Enter an address.", hint: "Street, postcode, town and country, as on a parcel", rows: 4, autocomplete: "street-address" },
-  phone: { label: "Phone number", missing: "Enter a phone number.", type: "tel", autocomplete: "tel" },
+  email: {
+    label: "E-mail address",
+    missing: "Enter an e-mail address.",
+    ...EMAIL_INPUT,
+    autocomplete: "email",
+  },
+  address: {
+    label: "Address",
+    missing: "Enter an address.",
+    hint: "Street, postcode, town and country, as on a parcel",
+    rows: 4,
+    autocomplete: "street-address",
+  },
+  phone: {
+    label: "Phone number",
+    missing: "Enter a phone number.",
+    type: "tel",
+    autocomplete: "tel",
+  },
   note: { label: "Note to the shop (optional)", rows: 2, autocomplete: "off" },
 };
 
@@ -37,8 +53,17 @@ export function contactForm({ session, terms }) {
   let user = whose();
   let prefilled = null; // The user whose account was last asked for its e-mail address.
   const inputs = h("div", { class: "contact-fields" });
-  const clear = h("button", { type: "button", class: "link-button small", onclick: forget }, "Clear it");
-  const kept = h("p", { class: "small muted" }, "Kept in this browser alone, for your next order. ", clear);
+  const clear = h(
+    "button",
+    { type: "button", class: "link-button small", onclick: forget },
+    "Clear it",
+  );
+  const kept = h(
+    "p",
+    { class: "small muted" },
+    "Kept in this browser alone, for your next order. ",
+    clear,
+  );
   const element = h(
     "form",
     {
@@ -79,7 +104,10 @@ export function contactForm({ session, terms }) {
       const missing = names.filter((name) => !made.has(name));
       for (const name of missing) made.set(name, make(name));
       fields = new Map(names.map((name) => [name, made.get(name)]));
-      fill(inputs, names.map((name) => made.get(name).element));
+      fill(
+        inputs,
+        names.map((name) => made.get(name).element),
+      );
       recollect(missing);
     }
     show();
@@ -88,7 +116,8 @@ export function contactForm({ session, terms }) {
   /** Put the account's e-mail address into its field, unless something is typed there. */
   async function prefillEmail() {
     const asked = user;
-    if (!fields.has("email") || asked === null || asked.startsWith("~") || asked === prefilled) return;
+    if (!fields.has("email") || asked === null || asked.startsWith("~") || asked === prefilled)
+      return;
     prefilled = asked;
     try {
       const { email = "" } = await api("GET", "/account");
@@ -102,7 +131,12 @@ export function contactForm({ session, terms }) {
   function make(name) {
     const { label, hint = null, missing, ...attributes } = FIELDS[name];
     const maxlength = attributes.rows ? LINES_MAX : LINE_MAX;
-    return field(`contact-${name}`, label, { name, maxlength, required: missing !== undefined, ...attributes }, hint);
+    return field(
+      `contact-${name}`,
+      label,
+      { name, maxlength, required: missing !== undefined, ...attributes },
+      hint,
+    );
   }
 
   function recollect(names) {
@@ -122,7 +156,10 @@ export function contactForm({ session, terms }) {
     const found = {};
     for (const [name, { input }] of fields) {
       // Of control characters, the shop takes line ends alone.
-      const text = input.value.replace(/\r\n?/g, "\n").replace(/[\0-\t\v-\x1f\x7f-\x9f]/g, " ").trim();
+      const text = input.value
+        .replace(/\r\n?/g, "\n")
+        .replace(/[\0-\t\v-\x1f\x7f-\x9f]/g, " ")
+        .trim();
       if (text !== "") found[name] = name === "email" ? emailOf(text) : text;
     }
     return found;
@@ -157,7 +194,8 @@ export function contactForm({ session, terms }) {
     if (user?.startsWith("~")) remember(place(), undefined);
     user = whose();
     prefilled = null;
-    if (user !== null && recall(place()) === null && Object.keys(before).length > 0) remember(place(), before);
+    if (user !== null && recall(place()) === null && Object.keys(before).length > 0)
+      remember(place(), before);
     recollect([...made.keys()]);
     draw();
   });

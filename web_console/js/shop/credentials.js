@@ -24,7 +24,16 @@ export function usernameProblems(username, { code, message }) {
 
 /** A username; `hint` says what a new one may be. */
 export function usernameField(id, hint = null) {
-  const attributes = { type: "text", name: "username", autocomplete: "username", autocapitalize: "none", autocorrect: "off", spellcheck: "false", maxlength: USERNAME_MAX, required: true };
+  const attributes = {
+    type: "text",
+    name: "username",
+    autocomplete: "username",
+    autocapitalize: "none",
+    autocorrect: "off",
+    spellcheck: "false",
+    maxlength: USERNAME_MAX,
+    required: true,
+  };
   const made = field(id, "Username", attributes, hint);
   return {
     ...made,
@@ -37,7 +46,13 @@ export function usernameField(id, hint = null) {
 
 /** A password; a `fresh` one has to be long enough. */
 export function passwordField(id, label = "Password", fresh = false) {
-  const attributes = { type: "password", name: fresh ? "new-password" : "password", autocomplete: fresh ? "new-password" : "current-password", maxlength: PASSWORD_MAX, required: true };
+  const attributes = {
+    type: "password",
+    name: fresh ? "new-password" : "password",
+    autocomplete: fresh ? "new-password" : "current-password",
+    maxlength: PASSWORD_MAX,
+    required: true,
+  };
   const made = field(id, label, attributes, fresh ? `At least ${PASSWORD_MIN} characters` : null);
   const show = h(
     "button",
@@ -66,14 +81,21 @@ export function passwordField(id, label = "Password", fresh = false) {
     check() {
       const { length } = made.input.value;
       if (length === 0) return "Enter a password.";
-      return fresh && length < PASSWORD_MIN ? `A password has at least ${PASSWORD_MIN} characters; this one has ${length}.` : "";
+      return fresh && length < PASSWORD_MIN
+        ? `A password has at least ${PASSWORD_MIN} characters; this one has ${length}.`
+        : "";
     },
   };
 }
 
 /** Where an account gets its mail; it may have none. */
 export function emailField(id, hint) {
-  const made = field(id, "E-mail address (optional)", { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 }, hint);
+  const made = field(
+    id,
+    "E-mail address (optional)",
+    { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 },
+    hint,
+  );
   return {
     ...made,
     get value() {

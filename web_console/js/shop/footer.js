@@ -18,11 +18,23 @@ const STATES = {
 export function footer({ socket, terms }, place) {
   const seller = h("address", { class: "typed", dir: "auto" });
   const pages = h("nav", { class: "footer-pages", "aria-label": "About the shop" });
-  fill(place, h("div", { class: "footer-inner" }, seller, pages, h("div", { class: "row footer-tools" }, connectionPill(socket, STATES), themeSwitch())));
+  fill(
+    place,
+    h(
+      "div",
+      { class: "footer-inner" },
+      seller,
+      pages,
+      h("div", { class: "row footer-tools" }, connectionPill(socket, STATES), themeSwitch()),
+    ),
+  );
 
   function draw() {
     fill(seller, sellerOf(terms));
-    fill(pages, terms.pages.map(({ name, url }) => h("a", { href: url }, name)));
+    fill(
+      pages,
+      terms.pages.map(({ name, url }) => h("a", { href: url }, name)),
+    );
     pages.hidden = terms.pages.length === 0;
   }
 

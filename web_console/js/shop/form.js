@@ -11,7 +11,14 @@ import { wordsOf } from "./parts.js";
  * @param submit (key) -> a promise; the key stays the same as long as nothing else is typed
  * @param problems error -> `[[field or null, text]]`, or undefined for the usual words
  */
-export function formOf({ fields, label, failure, submit, problems = () => undefined, look = "primary large block" }) {
+export function formOf({
+  fields,
+  label,
+  failure,
+  submit,
+  problems = () => undefined,
+  look = "primary large block",
+}) {
   let key = newKey();
   let busy = false;
   const summary = h("div", { tabindex: "-1", class: "summary" });
@@ -47,7 +54,9 @@ export function formOf({ fields, label, failure, submit, problems = () => undefi
   );
 
   function check() {
-    const found = fields.map((each) => [each, each.check?.() ?? ""]).filter(([, text]) => text !== "");
+    const found = fields
+      .map((each) => [each, each.check?.() ?? ""])
+      .filter(([, text]) => text !== "");
     complain(found);
     return found.length === 0;
   }
@@ -62,8 +71,22 @@ export function formOf({ fields, label, failure, submit, problems = () => undefi
       event.preventDefault(); // What stands behind the # is the route.
       one.input.focus();
     };
-    const links = found.map(([one, text]) => h("li", {}, one === null ? text : h("a", { href: `#${one.input.id}`, onclick: leads(one) }, text)));
-    fill(summary, h("div", { class: "notice bad", role: "alert" }, icon("alert"), h("div", { class: "stack-s" }, h("p", { class: "title" }, failure), h("ul", {}, links))));
+    const links = found.map(([one, text]) =>
+      h(
+        "li",
+        {},
+        one === null ? text : h("a", { href: `#${one.input.id}`, onclick: leads(one) }, text),
+      ),
+    );
+    fill(
+      summary,
+      h(
+        "div",
+        { class: "notice bad", role: "alert" },
+        icon("alert"),
+        h("div", { class: "stack-s" }, h("p", { class: "title" }, failure), h("ul", {}, links)),
+      ),
+    );
     summary.focus();
   }
 
@@ -71,7 +94,8 @@ export function formOf({ fields, label, failure, submit, problems = () => undefi
 }
 
 function usual(error) {
-  if (error.code === "rate_limited") return [[null, `Too many attempts. Try again in ${Math.ceil(error.retryAfter ?? 1)} s.`]];
+  if (error.code === "rate_limited")
+    return [[null, `Too many attempts. Try again in ${Math.ceil(error.retryAfter ?? 1)} s.`]];
   if (!error.passing) return [[null, wordsOf(error)]];
   const reference = error.requestId ? ` (reference ${error.requestId})` : "";
   return [[null, `${wordsOf(error)}${reference} Nothing you typed is lost: try again.`]];

@@ -32,7 +32,8 @@ export class Inventory extends Store {
   picture(id) {
     const item = this.items.get(id);
     if (item?.picture || !item?.group) return item?.picture ?? null;
-    for (const { group, picture } of this.items.values()) if (group === item.group && picture) return picture;
+    for (const { group, picture } of this.items.values())
+      if (group === item.group && picture) return picture;
     return null;
   }
 
@@ -78,5 +79,8 @@ export class Inventory extends Store {
 
 /** Whether two states of an item differ in nothing but how many there are. */
 function alike(before, now) {
-  return before !== undefined && JSON.stringify({ ...before, stock: 0 }) === JSON.stringify({ ...now, stock: 0 });
+  return (
+    before !== undefined &&
+    JSON.stringify({ ...before, stock: 0 }) === JSON.stringify({ ...now, stock: 0 })
+  );
 }

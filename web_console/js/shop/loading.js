@@ -41,7 +41,8 @@ export function loading(shop, body, { load, draw, next, isPublic = () => false }
     if (isPublic()) {
       fill(body, skeleton());
       await attempt(mine);
-    } else if (session.user === undefined) fill(body, session.away ? h("div", { class: "card" }, unreachable()) : skeleton());
+    } else if (session.user === undefined)
+      fill(body, session.away ? h("div", { class: "card" }, unreachable()) : skeleton());
     else if (session.operates) fill(body, h("div", { class: "card" }, operatorCard()));
     else if (session.user === null) fill(body, nobody());
     else {
@@ -91,7 +92,8 @@ export function loading(shop, body, { load, draw, next, isPublic = () => false }
     drawn = picture;
     const focused = document.activeElement?.dataset?.focus;
     draw();
-    if (focused) body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
+    if (focused)
+      body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
     return true;
   }
 
@@ -118,9 +120,23 @@ export function loading(shop, body, { load, draw, next, isPublic = () => false }
 }
 
 function nobody() {
-  return h("div", { class: "card" }, empty("user", "Log in to see your orders", "They are in your account. If you ordered as a guest, open the private link of your order.", linkButton("/#/login?next=orders", "Log in", "primary"), linkButton("/#/register?next=orders", "Create an account")));
+  return h(
+    "div",
+    { class: "card" },
+    empty(
+      "user",
+      "Log in to see your orders",
+      "They are in your account. If you ordered as a guest, open the private link of your order.",
+      linkButton("/#/login?next=orders", "Log in", "primary"),
+      linkButton("/#/register?next=orders", "Create an account"),
+    ),
+  );
 }
 
 function skeleton() {
-  return h("div", { class: "stack skeleton", role: "status", "aria-label": "Loading" }, [1, 2, 3].map(() => h("div", { class: "card card-pad stack-s" }, bones(40, 80))));
+  return h(
+    "div",
+    { class: "stack skeleton", role: "status", "aria-label": "Loading" },
+    [1, 2, 3].map(() => h("div", { class: "card card-pad stack-s" }, bones(40, 80))),
+  );
 }

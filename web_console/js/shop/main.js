@@ -38,7 +38,20 @@ const wide = matchMedia("(width >= 64rem)");
 
 const $ = (id) => document.getElementById(id);
 const main = $("main");
-const shop = { socket, session, terms, inventory, cart, checkout, merging, add, go, toggleCart, showTitle, showShortcuts: null };
+const shop = {
+  socket,
+  session,
+  terms,
+  inventory,
+  cart,
+  checkout,
+  merging,
+  add,
+  go,
+  toggleCart,
+  showTitle,
+  showShortcuts: null,
+};
 
 // --- What is wanted before anybody is logged in --------------------------------------
 
@@ -55,7 +68,9 @@ async function add(item, quantity) {
     } catch (error) {
       // Refused, or not known yet while the shop is brought up to date.
       if (!["forbidden", "bad_request"].includes(error.code)) {
-        toast(`${isolated(inventory.items.get(item)?.name ?? item)} is not in the cart. ${wordsOf(error)}`);
+        toast(
+          `${isolated(inventory.items.get(item)?.name ?? item)} is not in the cart. ${wordsOf(error)}`,
+        );
         return false;
       }
     }
@@ -75,7 +90,11 @@ session.subscribe(() => {
     const [first, ...others] = adding.filter((_, index) => worked[index]).map(([item]) => item);
     if (first === undefined) return;
     const name = isolated(inventory.items.get(first)?.name ?? first);
-    toast(others.length === 0 ? `${name} is in the cart.` : `${name} and ${plural(others.length, "other item")} are in the cart.`);
+    toast(
+      others.length === 0
+        ? `${name} is in the cart.`
+        : `${name} and ${plural(others.length, "other item")} are in the cart.`,
+    );
   });
 });
 
@@ -133,7 +152,21 @@ function view(name) {
 
 function missingView() {
   return {
-    element: h("div", { class: "stack" }, h("h1", { tabindex: "-1", class: "visually-hidden" }, "Not found"), h("div", { class: "card narrow-view" }, empty("search", "There is nothing here", "The address may be mistyped, or out of date.", linkButton("/", "Go to the shop", "primary")))),
+    element: h(
+      "div",
+      { class: "stack" },
+      h("h1", { tabindex: "-1", class: "visually-hidden" }, "Not found"),
+      h(
+        "div",
+        { class: "card narrow-view" },
+        empty(
+          "search",
+          "There is nothing here",
+          "The address may be mistyped, or out of date.",
+          linkButton("/", "Go to the shop", "primary"),
+        ),
+      ),
+    ),
     title: "Not found",
     enter() {},
   };
@@ -166,8 +199,14 @@ function show(isBack = false, before = null) {
 /** Have a new page where this one writes prices as they were, unless that loses anything. */
 function renew() {
   // What is searched for stands in the address, and so comes back.
-  const fields = [...$("view").querySelectorAll("input:not([type=search], [type=checkbox], [type=radio]), textarea")];
-  const typing = document.activeElement?.matches("input, textarea") || fields.some((field) => field.value !== field.defaultValue);
+  const fields = [
+    ...$("view").querySelectorAll(
+      "input:not([type=search], [type=checkbox], [type=radio]), textarea",
+    ),
+  ];
+  const typing =
+    document.activeElement?.matches("input, textarea") ||
+    fields.some((field) => field.value !== field.defaultValue);
   if (terms.outdated && cart.settled && checkout.state === "idle" && !typing) location.reload();
 }
 
@@ -181,10 +220,31 @@ const accountWords = h("span", { class: "nav-words" });
 const cartCount = h("span", { class: "count", hidden: true, "aria-hidden": "true" });
 const cartWords = h("span", { class: "nav-words" }, "Cart");
 const links = {
-  "": h("a", { class: "nav-link", href: "/" }, icon("shop"), h("span", { class: "nav-words" }, "Shop")),
-  orders: h("a", { class: "nav-link", href: "/#/orders" }, icon("receipt"), h("span", { class: "nav-words" }, "Orders")),
-  account: h("a", { class: "nav-link nav-account", href: "/#/account" }, icon("user"), accountWords),
-  cart: h("a", { class: "nav-link nav-cart", href: "/#/cart", id: "cart-link", onclick: openCart }, icon("bag"), cartWords, cartCount),
+  "": h(
+    "a",
+    { class: "nav-link", href: "/" },
+    icon("shop"),
+    h("span", { class: "nav-words" }, "Shop"),
+  ),
+  orders: h(
+    "a",
+    { class: "nav-link", href: "/#/orders" },
+    icon("receipt"),
+    h("span", { class: "nav-words" }, "Orders"),
+  ),
+  account: h(
+    "a",
+    { class: "nav-link nav-account", href: "/#/account" },
+    icon("user"),
+    accountWords,
+  ),
+  cart: h(
+    "a",
+    { class: "nav-link nav-cart", href: "/#/cart", id: "cart-link", onclick: openCart },
+    icon("bag"),
+    cartWords,
+    cartCount,
+  ),
 };
 
 function openCart(event) {
@@ -195,7 +255,9 @@ function openCart(event) {
 
 /** Whether the cart opens and closes at the side of the items; elsewhere it is a page. */
 function besideItems() {
-  return wide.matches && document.body.dataset.route === "" && Boolean(session.user || session.expired);
+  return (
+    wide.matches && document.body.dataset.route === "" && Boolean(session.user || session.expired)
+  );
 }
 
 /** Bring the keyboard to the cart, wherever it is. */
@@ -209,13 +271,23 @@ function toggleCart(open) {
   remember("cart_open", open);
   showFrame();
   if (open) panel.focus();
-  else if (document.activeElement === document.body || $("cart").contains(document.activeElement)) links.cart.focus();
+  else if (document.activeElement === document.body || $("cart").contains(document.activeElement))
+    links.cart.focus();
 }
 
 function showFrame() {
   const name = document.body.dataset.route;
-  const here = { item: "", order: "orders", login: "account", register: "account", forgot: "account", reset: "account" }[name] ?? name;
-  for (const [key, link] of Object.entries(links)) setAttribute(link, "aria-current", key === here ? "page" : null);
+  const here =
+    {
+      item: "",
+      order: "orders",
+      login: "account",
+      register: "account",
+      forgot: "account",
+      reset: "account",
+    }[name] ?? name;
+  for (const [key, link] of Object.entries(links))
+    setAttribute(link, "aria-current", key === here ? "page" : null);
   const { user } = session;
   const named = user && !session.guest;
   setText(accountWords, named ? "Account" : "Log in");
@@ -229,7 +301,11 @@ function showFrame() {
   const pieces = session.user || session.expired ? cart.count : 0;
   cartCount.hidden = pieces === 0;
   setText(cartCount, pieces > 99 ? "99+" : pieces);
-  setAttribute(links.cart, "aria-label", pieces === 0 ? "Cart, empty" : `Cart, ${plural(pieces, "piece")}, ${money(cart.sum)}`);
+  setAttribute(
+    links.cart,
+    "aria-label",
+    pieces === 0 ? "Cart, empty" : `Cart, ${plural(pieces, "piece")}, ${money(cart.sum)}`,
+  );
   showBanner(name);
 }
 
@@ -238,7 +314,10 @@ checkout.subscribe(() => {
   if (checkout.state === "placed" && document.body.dataset.route !== "checkout") {
     const { id, status } = checkout.order;
     checkout.done();
-    toast(status === "unpaid" ? "The order is kept for you until you pay." : "The order is placed.", ["See it", () => go(addressOf(["orders", id]))]);
+    toast(
+      status === "unpaid" ? "The order is kept for you until you pay." : "The order is placed.",
+      ["See it", () => go(addressOf(["orders", id]))],
+    );
   }
 });
 
@@ -266,10 +345,14 @@ $("skip-to-cart").addEventListener("click", (event) => {
   goToCart();
 });
 shop.showShortcuts = shortcuts([
-  ["/", "Search the items", () => {
-    if (document.body.dataset.route !== "") go("/");
-    view("").focusSearch();
-  }],
+  [
+    "/",
+    "Search the items",
+    () => {
+      if (document.body.dataset.route !== "") go("/");
+      view("").focusSearch();
+    },
+  ],
   ["j", "Next item", () => document.body.dataset.route === "" && view("").step(1)],
   ["k", "Item before", () => document.body.dataset.route === "" && view("").step(-1)],
   ["c", "Cart", goToCart],

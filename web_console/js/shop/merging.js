@@ -35,8 +35,12 @@ export class Merging {
   #pack() {
     // What is being ordered just now is not to be bought once more.
     if (!this.session.guest || this.cart.pending !== null || this.checkout.undecided) return;
-    const sold = ({ item, quantity }) => quantity > 0 && (!this.inventory.loaded || this.inventory.items.has(item));
-    const items = this.cart.shown().filter(sold).map(({ item, quantity }) => ({ item, quantity }));
+    const sold = ({ item, quantity }) =>
+      quantity > 0 && (!this.inventory.loaded || this.inventory.items.has(item));
+    const items = this.cart
+      .shown()
+      .filter(sold)
+      .map(({ item, quantity }) => ({ item, quantity }));
     if (items.length > 0) remember(KEPT, { key: newKey(), items, at: Date.now() });
   }
 
@@ -61,7 +65,11 @@ export class Merging {
         remember(KEPT, { ...kept, key: newKey() });
         this.#unpack();
       };
-      toast(`What you had in the cart before could not be brought along. ${wordsOf(error)}`, ["Try again", again], { stays: true });
+      toast(
+        `What you had in the cart before could not be brought along. ${wordsOf(error)}`,
+        ["Try again", again],
+        { stays: true },
+      );
     } finally {
       this.#running = false;
     }

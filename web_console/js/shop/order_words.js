@@ -27,9 +27,11 @@ export function titleOf(order) {
 
 /** How an order stands, as a badge. */
 export function status(order) {
-  if (order.status === "pending") return h("span", { class: "badge warn" }, h("span", { class: "spinner" }), "Not decided yet");
+  if (order.status === "pending")
+    return h("span", { class: "badge warn" }, h("span", { class: "spinner" }), "Not decided yet");
   if (order.status === "unpaid") return h("span", { class: "badge warn dot" }, "To be paid");
-  if (order.status === "cancelled" && !isReturned(order)) return h("span", { class: "badge" }, isExpired(order) ? "Not paid in time" : "Cancelled");
+  if (order.status === "cancelled" && !isReturned(order))
+    return h("span", { class: "badge" }, isExpired(order) ? "Not paid in time" : "Cancelled");
   const [look, words] = DELIVERIES[order.delivery] ?? DELIVERIES.open;
   return h("span", { class: `badge ${look}` }, words);
 }
@@ -49,10 +51,15 @@ export function isReturned(order) {
 export function history(order) {
   const began = { at: order.placed_at, words: "Ordered", note: null };
   const changes = (order.changes ?? []).map(({ at, by, what, note }) => {
-    if (what === "cancelled" && by === null) return { at, words: "Not paid in time, so cancelled", note: null };
+    if (what === "cancelled" && by === null)
+      return { at, words: "Not paid in time, so cancelled", note: null };
     const words = CHANGES[what === "cancelled" && isReturned(order) ? "returned" : what] ?? what;
     // A payment's note is its reference, by which its provider finds it.
-    return { at, words: by === order.user ? `${words} by you` : words, note: (what === "paid" || what === "settled") && note ? `Reference ${note}` : note };
+    return {
+      at,
+      words: by === order.user ? `${words} by you` : words,
+      note: (what === "paid" || what === "settled") && note ? `Reference ${note}` : note,
+    };
   });
   return [began, ...changes];
 }

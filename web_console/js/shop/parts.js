@@ -59,7 +59,11 @@ let steppers = 0;
 export function stepper({ label, min = 1, value = min, onset = () => {} }) {
   let typing = false;
   let shown = value;
-  const error = h("p", { class: "field-error", id: `quantity-${(steppers += 1)}-error`, hidden: true });
+  const error = h("p", {
+    class: "field-error",
+    id: `quantity-${(steppers += 1)}-error`,
+    hidden: true,
+  });
   // Not of the type "number", in which browsers make 15 of 1,5 and 1 of 1.000.
   const input = h("input", {
     role: "spinbutton",
@@ -155,9 +159,11 @@ export function stepper({ label, min = 1, value = min, onset = () => {} }) {
 export function wordsOf(error) {
   if (error.code === "internal") return "Something went wrong in the shop. Try again in a moment.";
   if (error.code === "timeout") return "No answer came in time. Try again: nothing is done twice.";
-  if (error.passing && error.code !== "network") return "The shop cannot do this just now. Try again in a moment.";
+  if (error.passing && error.code !== "network")
+    return "The shop cannot do this just now. Try again in a moment.";
   // These are for programs: this page is older than the shop, or newer.
-  if (error.code === "bad_request" && error.status > 0) return "The shop does not understand this page. Load it again, or try later.";
+  if (error.code === "bad_request" && error.status > 0)
+    return "The shop does not understand this page. Load it again, or try later.";
   return error.message[0].toUpperCase() + error.message.slice(1);
 }
 
@@ -173,14 +179,22 @@ export function problem(error, { title, retry, label = "Try again" }) {
       h("p", { class: "title" }, title),
       h("p", { class: "muted wrap-anywhere" }, wordsOf(error)),
       reference(error),
-      retry && h("div", {}, h("button", { type: "button", class: "button small", onclick: retry }, label)),
+      retry &&
+        h("div", {}, h("button", { type: "button", class: "button small", onclick: retry }, label)),
     ),
   );
 }
 
 /** The id under which the shop's log has an error, labelled; nothing where it has none. */
 export function reference(error) {
-  return error?.requestId ? h("p", { class: "small faint wrap-anywhere" }, "Reference, should you write to the shop: ", h("span", { class: "mono" }, error.requestId)) : null;
+  return error?.requestId
+    ? h(
+        "p",
+        { class: "small faint wrap-anywhere" },
+        "Reference, should you write to the shop: ",
+        h("span", { class: "mono" }, error.requestId),
+      )
+    : null;
 }
 
 /** A picture, a headline, a sentence, and the next step. */
@@ -204,12 +218,26 @@ export function unreachable() {
 
 /** Above what may not be the latest. */
 export function asOf(date) {
-  return h("div", { class: "notice warn" }, icon("clock"), h("p", {}, `${AWAY}. This is as last known, read at ${clock(date)}; it may have changed since.`));
+  return h(
+    "div",
+    { class: "notice warn" },
+    icon("clock"),
+    h(
+      "p",
+      {},
+      `${AWAY}. This is as last known, read at ${clock(date)}; it may have changed since.`,
+    ),
+  );
 }
 
 /** Whoever runs the shop does not buy in it. */
 export function operatorCard() {
-  return empty("user", "No cart for the operator", "This account runs the shop. To buy, log in as a shopper.", linkButton("/operator", "Open the operator's page"));
+  return empty(
+    "user",
+    "No cart for the operator",
+    "This account runs the shop. To buy, log in as a shopper.",
+    linkButton("/operator", "Open the operator's page"),
+  );
 }
 
 /** A link that looks like a button. */
@@ -227,7 +255,12 @@ export function sellerOf({ name, address }) {
 /** What it costs to send what is above; nothing where the shop says nothing of it. */
 export function shippingRow(shipping) {
   if (shipping === null) return null;
-  return h("div", { class: "row between muted shipping" }, "Shipping", h("span", { class: "num" }, shipping === 0 ? "Free" : money(shipping)));
+  return h(
+    "div",
+    { class: "row between muted shipping" },
+    "Shipping",
+    h("span", { class: "num" }, shipping === 0 ? "Free" : money(shipping)),
+  );
 }
 
 /** Grey lines in the shape of what is to come; `widths` in percent. */
@@ -267,5 +300,9 @@ export function tile(id) {
       transform: `translate(${(cell % 2) * 22} ${cell > 1 ? 22 : 0})`,
     });
   });
-  return svg("svg", { class: "tile", viewBox: "-8 -8 58 58", "aria-hidden": "true", focusable: "false" }, cells);
+  return svg(
+    "svg",
+    { class: "tile", viewBox: "-8 -8 58 58", "aria-hidden": "true", focusable: "false" },
+    cells,
+  );
 }

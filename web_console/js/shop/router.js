@@ -4,7 +4,8 @@
 /** `{ path: ["orders", "1e9c-6"], query: URLSearchParams }` of the present address. */
 export function route() {
   const item = /^\/items\/([^/]+)$/.exec(location.pathname);
-  if (item && !location.hash.startsWith("#/")) return { path: ["items", decoded(item[1])], query: new URLSearchParams(location.search) };
+  if (item && !location.hash.startsWith("#/"))
+    return { path: ["items", decoded(item[1])], query: new URLSearchParams(location.search) };
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?", 2);
   const parts = path.split("/").filter((part) => part !== "");
   return { path: parts.map(decoded), query: new URLSearchParams(query) };
@@ -31,7 +32,8 @@ export function addressOfThing({ id, items }) {
 /** Go there; `replace` leaves no step back to here. */
 export function go(address, { replace = false } = {}) {
   if (replace) history.replaceState(null, "", address);
-  else if (new URL(address, location.href).href !== location.href) history.pushState(null, "", address);
+  else if (new URL(address, location.href).href !== location.href)
+    history.pushState(null, "", address);
   dispatchEvent(new PopStateEvent("popstate"));
 }
 
@@ -45,7 +47,8 @@ export function rewrite(address) {
 
 /** Older links have the # alone, and may have been followed from an item's page. */
 function tidy() {
-  if (location.pathname !== "/" && location.hash.startsWith("#/")) history.replaceState(null, "", `/${location.hash}`);
+  if (location.pathname !== "/" && location.hash.startsWith("#/"))
+    history.replaceState(null, "", `/${location.hash}`);
 }
 
 /**
@@ -61,10 +64,26 @@ export function follow(show) {
     show(event.isTrusted, before);
   });
   document.addEventListener("click", (event) => {
-    if (event.defaultPrevented || event.button !== 0 || event.ctrlKey || event.metaKey || event.shiftKey || event.altKey) return;
+    if (
+      event.defaultPrevented ||
+      event.button !== 0 ||
+      event.ctrlKey ||
+      event.metaKey ||
+      event.shiftKey ||
+      event.altKey
+    )
+      return;
     const link = event.target.closest("a[href]");
-    if (link === null || link.target !== "" || link.hasAttribute("download") || link.origin !== location.origin) return;
-    const within = link.pathname.startsWith("/items/") || (link.pathname === "/" && (link.hash === "" || link.hash.startsWith("#/")));
+    if (
+      link === null ||
+      link.target !== "" ||
+      link.hasAttribute("download") ||
+      link.origin !== location.origin
+    )
+      return;
+    const within =
+      link.pathname.startsWith("/items/") ||
+      (link.pathname === "/" && (link.hash === "" || link.hash.startsWith("#/")));
     if (!within) return;
     event.preventDefault();
     go(link.href);

@@ -14,11 +14,19 @@ export function shortcuts(keys) {
         h(
           "dl",
           { class: "keys" },
-          [...keys, ["?", "This list"], ["Esc", "Close what is open"]].map(([key, words]) => h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, words))),
+          [...keys, ["?", "This list"], ["Esc", "Close what is open"]].map(([key, words]) =>
+            h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, words)),
+          ),
         ),
         h("p", { class: "small muted" }, "Single keys can be switched off in your account."),
       ],
-      actions: [h("button", { type: "button", class: "button primary", onclick: () => dialog.close() }, "Close")],
+      actions: [
+        h(
+          "button",
+          { type: "button", class: "button primary", onclick: () => dialog.close() },
+          "Close",
+        ),
+      ],
     });
   }
 

@@ -16,7 +16,9 @@ export function taxesOf(lines, shipping, items, usual) {
     const rate = Number(own);
     sums.set(rate, (sums.get(rate) ?? 0n) + BigInt(quantity) * BigInt(price));
   }
-  return Array.from(sums, ([rate, total]) => ({ rate, amount: shareOf(total, rate) })).filter(({ amount }) => amount > 0);
+  return Array.from(sums, ([rate, total]) => ({ rate, amount: shareOf(total, rate) })).filter(
+    ({ amount }) => amount > 0,
+  );
 }
 
 // To the nearest cent, as the shop reckons; exact for every total.

@@ -55,7 +55,9 @@ export class Terms extends Store {
 
   /** Whether orders are paid at all, as far as the shop says so. */
   get paid() {
-    return this.payment_minutes !== null && (this.payment_url !== null || this.payment_text !== null);
+    return (
+      this.payment_minutes !== null && (this.payment_url !== null || this.payment_text !== null)
+    );
   }
 
   /** Where an order is paid; null where the shop does not say so here. */

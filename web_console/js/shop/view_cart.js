@@ -5,7 +5,18 @@ import { fill, h, icon, KeyedList, oncePerFrame, setAttribute, setText } from ".
 import { isolated, money, plural } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { lineError } from "./card.js";
-import { asOf, bones, empty, linkButton, operatorCard, problem, shippingRow, stepper, unreachable, wordsOf } from "./parts.js";
+import {
+  asOf,
+  bones,
+  empty,
+  linkButton,
+  operatorCard,
+  problem,
+  shippingRow,
+  stepper,
+  unreachable,
+  wordsOf,
+} from "./parts.js";
 import { pictureOf } from "./picture.js";
 import { addressOfItem } from "./router.js";
 
@@ -16,7 +27,12 @@ export function cartPanel(shop, section) {
   const count = h("span", { class: "badge" });
   const hide = h(
     "button",
-    { type: "button", class: "button quiet icon-only small cart-hide", "aria-label": "Hide the cart", onclick: () => shop.toggleCart(false) },
+    {
+      type: "button",
+      class: "button quiet icon-only small cart-hide",
+      "aria-label": "Hide the cart",
+      onclick: () => shop.toggleCart(false),
+    },
     icon("close"),
   );
   const state = h("div");
@@ -45,7 +61,13 @@ export function cartPanel(shop, section) {
     checkout,
   );
   const rows = new KeyedList(list, (line) => line.item, row);
-  fill(section, h("div", { class: "card-head" }, h("div", { class: "row-s" }, title, count), hide), state, list, foot);
+  fill(
+    section,
+    h("div", { class: "card-head" }, h("div", { class: "row-s" }, title, count), hide),
+    state,
+    list,
+    foot,
+  );
 
   function row({ item, name: firstName }) {
     let current;
@@ -67,7 +89,12 @@ export function cartPanel(shop, section) {
     });
     const remove = h(
       "button",
-      { type: "button", class: "button quiet icon-only small", "aria-label": `Remove ${firstName}`, onclick: () => removeLine(current) },
+      {
+        type: "button",
+        class: "button quiet icon-only small",
+        "aria-label": `Remove ${firstName}`,
+        onclick: () => removeLine(current),
+      },
       icon("trash"),
     );
     const notes = h("div", { class: "line-notes" });
@@ -87,18 +114,27 @@ export function cartPanel(shop, section) {
       ),
       focus: () => remove.focus(),
       update(line) {
-        const changedElsewhere = current && !line.busy && !current.busy && line.quantity !== current.quantity;
+        const changedElsewhere =
+          current && !line.busy && !current.busy && line.quantity !== current.quantity;
         current = line;
         setText(name, line.name ?? line.item);
         const shown = shop.inventory.picture(item);
-        if (pictured !== shown) fill(picture, pictureOf({ ...shop.inventory.items.get(item), id: item, picture: shown }));
+        if (pictured !== shown)
+          fill(picture, pictureOf({ ...shop.inventory.items.get(item), id: item, picture: shown }));
         pictured = shown;
         setText(each, line.price === null ? "Price not known" : `${money(line.price)} each`);
         setText(sum, line.price === null ? "–" : money(line.price * line.quantity));
         busy.hidden = !line.busy;
         quantity.update(line.quantity);
-        if (changedElsewhere) announce(`${line.name ?? line.item}: now ${line.quantity} in the cart.`);
-        const wanted = JSON.stringify([line.stock, line.quantity > line.stock, line.was, line.price, line.sold]);
+        if (changedElsewhere)
+          announce(`${line.name ?? line.item}: now ${line.quantity} in the cart.`);
+        const wanted = JSON.stringify([
+          line.stock,
+          line.quantity > line.stock,
+          line.was,
+          line.price,
+          line.sold,
+        ]);
         if (wanted !== noted) {
           noted = wanted;
           fill(notes, lineNotes(shop, line));
@@ -106,7 +142,8 @@ export function cartPanel(shop, section) {
         if (shownFailure !== line.failed) {
           shownFailure = line.failed;
           fill(error, line.failed && lineError(line.failed, () => cart.dismiss(item)));
-          if (line.failed) announceError(`${line.name ?? line.item}: ${wordsOf(line.failed.error)}`);
+          if (line.failed)
+            announceError(`${line.name ?? line.item}: ${wordsOf(line.failed.error)}`);
         }
       },
     };
@@ -121,7 +158,10 @@ export function cartPanel(shop, section) {
     const at = items.indexOf(line.item);
     const inside = list.contains(document.activeElement);
     if (!(await cart.remove(line.item))) return;
-    toast(`${isolated(line.name ?? line.item)} removed.`, ["Undo", () => cart.add(line.item, line.quantity)]);
+    toast(`${isolated(line.name ?? line.item)} removed.`, [
+      "Undo",
+      () => cart.add(line.item, line.quantity),
+    ]);
     if (!inside) return;
     requestAnimationFrame(() => {
       if (document.activeElement !== document.body) return;
@@ -154,21 +194,51 @@ export function cartPanel(shop, section) {
     setText(note, words);
     note.hidden = words === "";
     setAttribute(checkout, "aria-disabled", ready ? null : "true");
-    if (session.user === undefined) drawOnce(session.away ? "away" : "waiting", session.away ? unreachable : waiting);
+    if (session.user === undefined)
+      drawOnce(session.away ? "away" : "waiting", session.away ? unreachable : waiting);
     else if (!here) {
       const { guests } = shop.terms;
-      const words = guests ? ["Your cart is empty", "Add something, and it appears here. Log in to see what you had before."] : ["Your cart is waiting", "Log in to fill it. It will be the same on every device of yours."];
-      drawOnce(`nobody ${guests}`, () => empty("bag", ...words, guests && linkButton("/", "Go to the shop", "primary to-shop"), linkButton("/#/login", "Log in", guests ? "" : "primary"), !guests && linkButton("/#/register", "Create an account")));
+      const words = guests
+        ? [
+            "Your cart is empty",
+            "Add something, and it appears here. Log in to see what you had before.",
+          ]
+        : [
+            "Your cart is waiting",
+            "Log in to fill it. It will be the same on every device of yours.",
+          ];
+      drawOnce(`nobody ${guests}`, () =>
+        empty(
+          "bag",
+          ...words,
+          guests && linkButton("/", "Go to the shop", "primary to-shop"),
+          linkButton("/#/login", "Log in", guests ? "" : "primary"),
+          !guests && linkButton("/#/register", "Create an account"),
+        ),
+      );
     } else if (session.operates) drawOnce("operator", operatorCard);
     else if (cart.error?.passing && !cart.loaded) drawOnce("away", unreachable);
     else if (cart.error && !cart.loaded) {
       drawOnce(cart.error, () =>
-        h("div", { class: "card-pad" }, problem(cart.error, { title: "The cart could not be loaded", retry: () => cart.load() })),
+        h(
+          "div",
+          { class: "card-pad" },
+          problem(cart.error, { title: "The cart could not be loaded", retry: () => cart.load() }),
+        ),
       );
     } else if (!cart.loaded) drawOnce("waiting", waiting);
     else if (cart.asOf !== null && lines.length > 0) drawOnce("as of", () => asOf(cart.asOf));
     else if (lines.length === 0) {
-      drawOnce("empty", () => empty("bag", "Your cart is empty", session.guest ? "Add something, and it appears here." : "Add something, and it appears here, on all your devices.", linkButton("/", "Go to the shop", "to-shop")));
+      drawOnce("empty", () =>
+        empty(
+          "bag",
+          "Your cart is empty",
+          session.guest
+            ? "Add something, and it appears here."
+            : "Add something, and it appears here, on all your devices.",
+          linkButton("/", "Go to the shop", "to-shop"),
+        ),
+      );
     } else drawOnce(null, () => []);
   }
 
@@ -176,7 +246,12 @@ export function cartPanel(shop, section) {
   function untilFree() {
     const { shipping_free_from: from } = shop.terms;
     const missing = from - (cart.sum - cart.shipping);
-    return from !== null && cart.shipping > 0 && missing > 0 && h("p", { class: "muted" }, `${money(missing)} more, and shipping is free.`);
+    return (
+      from !== null &&
+      cart.shipping > 0 &&
+      missing > 0 &&
+      h("p", { class: "muted" }, `${money(missing)} more, and shipping is free.`)
+    );
   }
 
   const drawSoon = oncePerFrame(draw);
@@ -189,14 +264,18 @@ export function cartPanel(shop, section) {
 
 /** Whether the cart can be checked out, and what there is to say about it. */
 export function readiness(cart) {
-  if (cart.pending !== null) return [false, "An order of these is on its way. The cart waits until it is confirmed."];
+  if (cart.pending !== null)
+    return [false, "An order of these is on its way. The cart waits until it is confirmed."];
   if (!cart.settled) return [false, "Saving…"];
   const lines = cart.shown().filter((line) => line.quantity > 0);
   if (lines.length === 0) return [false, ""];
   if (!lines.some((line) => line.sold)) return [false, "Nothing of it is sold any more."];
-  if (lines.every((line) => !line.sold || line.price === null)) return [false, "What it costs is not known just now."];
-  if (lines.some((line) => line.stock !== null && line.quantity > line.stock)) return [true, "Some of it is not in stock any more."];
-  if (cart.shown().some((line) => line.failed)) return [true, "Not every change has been saved: see the lines."];
+  if (lines.every((line) => !line.sold || line.price === null))
+    return [false, "What it costs is not known just now."];
+  if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
+    return [true, "Some of it is not in stock any more."];
+  if (cart.shown().some((line) => line.failed))
+    return [true, "Not every change has been saved: see the lines."];
   return [true, ""];
 }
 
@@ -206,16 +285,39 @@ export function lineNotes(shop, line) {
   const notes = [];
   const label = line.name ?? line.item;
   const action = (text, words, todo) =>
-    h("button", { type: "button", class: "link-button small", "aria-label": `${words} ${label}`, onclick: todo }, text);
+    h(
+      "button",
+      {
+        type: "button",
+        class: "link-button small",
+        "aria-label": `${words} ${label}`,
+        onclick: todo,
+      },
+      text,
+    );
   if (!line.sold) {
-    notes.push(h("p", { class: "line-note" }, h("span", { class: "badge bad dot" }, "No longer sold"), action("Remove", "Remove", () => cart.remove(line.item))));
+    notes.push(
+      h(
+        "p",
+        { class: "line-note" },
+        h("span", { class: "badge bad dot" }, "No longer sold"),
+        action("Remove", "Remove", () => cart.remove(line.item)),
+      ),
+    );
   } else if (line.stock !== null && line.quantity > line.stock) {
     notes.push(
       h(
         "p",
         { class: "line-note" },
-        h("span", { class: `badge dot ${line.stock === 0 ? "bad" : "warn"}` }, line.stock === 0 ? "Sold out" : `Only ${line.stock} left`),
-        line.stock > 0 && action(`Set to ${line.stock}`, `Set to ${line.stock}:`, () => cart.set(line.item, line.stock)),
+        h(
+          "span",
+          { class: `badge dot ${line.stock === 0 ? "bad" : "warn"}` },
+          line.stock === 0 ? "Sold out" : `Only ${line.stock} left`,
+        ),
+        line.stock > 0 &&
+          action(`Set to ${line.stock}`, `Set to ${line.stock}:`, () =>
+            cart.set(line.item, line.stock),
+          ),
         action("Remove", "Remove", () => cart.remove(line.item)),
       ),
     );
@@ -225,7 +327,13 @@ export function lineNotes(shop, line) {
       h(
         "p",
         { class: "line-note" },
-        h("span", { class: "badge accent" }, "Price ", h("s", {}, money(line.was)), ` → ${money(line.price)}`),
+        h(
+          "span",
+          { class: "badge accent" },
+          "Price ",
+          h("s", {}, money(line.was)),
+          ` → ${money(line.price)}`,
+        ),
         action("All right", "Accept the new price of", () => cart.accept(line.item)),
       ),
     );
@@ -236,12 +344,21 @@ export function lineNotes(shop, line) {
 /** The page around the panel where the cart is a page. */
 export function cartView() {
   return {
-    element: h("div", { class: "page-head" }, h("h1", { tabindex: "-1" }, "Your cart"), linkButton("/", "Go on shopping", "small")),
+    element: h(
+      "div",
+      { class: "page-head" },
+      h("h1", { tabindex: "-1" }, "Your cart"),
+      linkButton("/", "Go on shopping", "small"),
+    ),
     title: "Cart",
     enter() {},
   };
 }
 
 function waiting() {
-  return h("div", { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" }, bones(60, 90, 40, 80));
+  return h(
+    "div",
+    { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
+    bones(60, 90, 40, 80),
+  );
 }

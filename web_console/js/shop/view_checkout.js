@@ -6,7 +6,18 @@ import { integer, money, plural } from "../lib/format.js";
 import { acceptBox } from "./accept.js";
 import { Agreement, totalOf } from "./agreement.js";
 import { contactForm, fieldOf } from "./contact.js";
-import { asOf, bones, empty, heading, linkButton, operatorCard, problem, shippingRow, unreachable, wordsOf } from "./parts.js";
+import {
+  asOf,
+  bones,
+  empty,
+  heading,
+  linkButton,
+  operatorCard,
+  problem,
+  shippingRow,
+  unreachable,
+  wordsOf,
+} from "./parts.js";
 import { addressOf, go } from "./router.js";
 import { shortage } from "./shortage.js";
 import { taxesOf } from "./tax.js";
@@ -19,9 +30,21 @@ export function checkoutView(shop) {
   const { cart, checkout, session } = shop;
   const contact = contactForm(shop);
   const accepting = acceptBox(shop);
-  const welcome = h("p", { class: "checkout-welcome", hidden: true }, "Have an account? ", h("a", { href: "/#/login?next=checkout" }, "Log in"), ", and what is in your cart comes along.");
+  const welcome = h(
+    "p",
+    { class: "checkout-welcome", hidden: true },
+    "Have an account? ",
+    h("a", { href: "/#/login?next=checkout" }, "Log in"),
+    ", and what is in your cart comes along.",
+  );
   const body = h("div", { class: "stack-l" });
-  const element = h("div", { class: "narrow-view checkout" }, h("div", { class: "page-head" }, heading("Check out"), welcome), contact.element, body);
+  const element = h(
+    "div",
+    { class: "narrow-view checkout" },
+    h("div", { class: "page-head" }, heading("Check out"), welcome),
+    contact.element,
+    body,
+  );
   const agreement = new Agreement();
   let agreementOf = session.user;
   let drawn = "";
@@ -35,7 +58,8 @@ export function checkoutView(shop) {
   function current() {
     const { error, cartThen } = checkout;
     const lines = cart.shown();
-    if (checkout.state !== "refused" || error.code !== "price_changed") return { lines, shipping: cart.shipping };
+    if (checkout.state !== "refused" || error.code !== "price_changed")
+      return { lines, shipping: cart.shipping };
     const { lines: newest = [], total } = error.details;
     const newer = new Map(newest.map((line) => [line.item, line.price]));
     const sent = total - totalOf(newest);
@@ -80,7 +104,8 @@ export function checkoutView(shop) {
     drawn = picture;
     const focused = document.activeElement?.dataset?.focus;
     fill(body, content());
-    if (focused) body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
+    if (focused)
+      body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
   }
 
   function content() {
@@ -94,11 +119,23 @@ export function checkoutView(shop) {
       go(addressOf(["orders", id], { placed: "1" }), { replace: true });
       return [];
     }
-    if (session.user === undefined && session.away) return h("div", { class: "card" }, unreachable());
-    if (session.user === undefined) return h("div", { class: "card card-pad stack skeleton" }, bones(60, 90, 40));
+    if (session.user === undefined && session.away)
+      return h("div", { class: "card" }, unreachable());
+    if (session.user === undefined)
+      return h("div", { class: "card card-pad stack skeleton" }, bones(60, 90, 40));
     if (session.user === null && session.expired === null) {
       if (shop.terms.guests) return nothing();
-      return h("div", { class: "card" }, empty("user", "Log in to check out", "Your order is kept in your account.", linkButton("/#/login?next=checkout", "Log in", "primary"), linkButton("/#/register?next=checkout", "Create an account")));
+      return h(
+        "div",
+        { class: "card" },
+        empty(
+          "user",
+          "Log in to check out",
+          "Your order is kept in your account.",
+          linkButton("/#/login?next=checkout", "Log in", "primary"),
+          linkButton("/#/register?next=checkout", "Create an account"),
+        ),
+      );
     }
     if (session.operates) return h("div", { class: "card" }, operatorCard());
     if (checkout.state === "unknown") return [unknown(checkout)];
@@ -119,13 +156,31 @@ export function checkoutView(shop) {
   }
 
   function nothing() {
-    return h("div", { class: "card" }, empty("bag", "There is nothing to check out", "Put something into the cart first.", linkButton("/", "Go to the shop", "primary"), linkButton("/#/orders", "Your orders")));
+    return h(
+      "div",
+      { class: "card" },
+      empty(
+        "bag",
+        "There is nothing to check out",
+        "Put something into the cart first.",
+        linkButton("/", "Go to the shop", "primary"),
+        linkButton("/#/orders", "Your orders"),
+      ),
+    );
   }
 
   function noCart() {
     if (cart.error?.passing) return h("div", { class: "card" }, unreachable());
-    if (cart.error) return problem(cart.error, { title: "The cart could not be loaded", retry: () => cart.load() });
-    return h("div", { class: "card card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" }, bones(60, 90, 40));
+    if (cart.error)
+      return problem(cart.error, {
+        title: "The cart could not be loaded",
+        retry: () => cart.load(),
+      });
+    return h(
+      "div",
+      { class: "card card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
+      bones(60, 90, 40),
+    );
   }
 
   // --- Review -------------------------------------------------------------------------
@@ -157,15 +212,29 @@ export function checkoutView(shop) {
             return;
           }
           if (!contact.check() || !accepting.check()) return;
-          checkout.confirm(agreed, total, seen, cart.takes.includes("contact") ? contact.value : undefined);
+          checkout.confirm(
+            agreed,
+            total,
+            seen,
+            cart.takes.includes("contact") ? contact.value : undefined,
+          );
         },
       },
-      busy ? "Placing the order…" : cart.settled && !ready ? "Place the order" : `Place the order for ${money(total)}`,
+      busy
+        ? "Placing the order…"
+        : cart.settled && !ready
+          ? "Place the order"
+          : `Place the order for ${money(total)}`,
     );
     return h(
       "section",
       { class: "card", "aria-labelledby": "review-title" },
-      h("div", { class: "card-head" }, h("h2", { id: "review-title", tabindex: "-1" }, "Review your order"), h("a", { href: "/#/cart", class: "small" }, "Change the cart")),
+      h(
+        "div",
+        { class: "card-head" },
+        h("h2", { id: "review-title", tabindex: "-1" }, "Review your order"),
+        h("a", { href: "/#/cart", class: "small" }, "Change the cart"),
+      ),
       h("ul", { class: "review-lines", role: "list" }, lines.map(reviewLine)),
       h(
         "div",
@@ -174,11 +243,28 @@ export function checkoutView(shop) {
           "div",
           { class: "stack-s" },
           shippingRow(shipping),
-          h("div", { class: "row between" }, h("span", { class: "cart-total-label" }, `Total, ${plural(cart.count, "piece")}`), h("strong", { class: "cart-total num" }, money(totalOf(lines, shipping)))),
-          taxesOf(lines, shipping, shop.inventory.items, shop.terms.tax).map(({ rate, amount }) => h("div", { class: "row between small muted tax" }, `Includes ${rate} % tax`, h("span", { class: "num" }, money(amount)))),
+          h(
+            "div",
+            { class: "row between" },
+            h("span", { class: "cart-total-label" }, `Total, ${plural(cart.count, "piece")}`),
+            h("strong", { class: "cart-total num" }, money(totalOf(lines, shipping))),
+          ),
+          taxesOf(lines, shipping, shop.inventory.items, shop.terms.tax).map(({ rate, amount }) =>
+            h(
+              "div",
+              { class: "row between small muted tax" },
+              `Includes ${rate} % tax`,
+              h("span", { class: "num" }, money(amount)),
+            ),
+          ),
         ),
         accepting.element,
-        (words || shop.terms.paid) && h("p", { class: "small muted" }, words || "You are charged exactly this total, or the order is not placed."),
+        (words || shop.terms.paid) &&
+          h(
+            "p",
+            { class: "small muted" },
+            words || "You are charged exactly this total, or the order is not placed.",
+          ),
         confirm,
         // Below the button, which so stays where the finger is.
         changed && changes(differences, { lines, shipping }, total),
@@ -190,7 +276,9 @@ export function checkoutView(shop) {
   function changes(differences, { lines, shipping }, before) {
     const words = (line, other) => {
       if (line === null) return "–";
-      return line.quantity !== (other?.quantity ?? 1) ? `${integer(line.quantity)} × ${money(line.price)}` : money(line.price);
+      return line.quantity !== (other?.quantity ?? 1)
+        ? `${integer(line.quantity)} × ${money(line.price)}`
+        : money(line.price);
     };
     const rows = differences.map(({ item, name, before: old, now }) =>
       h(
@@ -201,7 +289,9 @@ export function checkoutView(shop) {
         h("td", { class: "num" }, h("strong", {}, words(now, old))),
       ),
     );
-    const prices = differences.every(({ before: old, now }) => old && now && old.quantity === now.quantity);
+    const prices = differences.every(
+      ({ before: old, now }) => old && now && old.quantity === now.quantity,
+    );
     const elsewhere = !prices || checkout.error?.code === "cart_changed";
     const after = totalOf(lines, shipping);
     const accept = () => {
@@ -220,9 +310,56 @@ export function checkoutView(shop) {
       h(
         "div",
         { class: "stack grow" },
-        h("div", {}, h("h3", { class: "title", id: "changed-title" }, elsewhere ? ELSEWHERE : "Prices have changed"), h("p", { class: "muted" }, "Nothing was ordered. The total ", before === after ? "is still " : ["was ", h("s", {}, money(before)), " and is now "], h("strong", {}, money(after)), ".")),
-        h("table", { class: "table" }, h("thead", {}, h("tr", {}, h("th", { scope: "col" }, "Item"), h("th", { scope: "col", class: "num" }, "Old"), h("th", { scope: "col", class: "num" }, "New"))), h("tbody", {}, rows)),
-        h("div", {}, h("button", { type: "button", class: "button", id: "accept", "data-focus": "accept", onclick: accept }, before === after ? "Accept the cart as it is now" : `Accept the new total of ${money(after)}`)),
+        h(
+          "div",
+          {},
+          h(
+            "h3",
+            { class: "title", id: "changed-title" },
+            elsewhere ? ELSEWHERE : "Prices have changed",
+          ),
+          h(
+            "p",
+            { class: "muted" },
+            "Nothing was ordered. The total ",
+            before === after ? "is still " : ["was ", h("s", {}, money(before)), " and is now "],
+            h("strong", {}, money(after)),
+            ".",
+          ),
+        ),
+        h(
+          "table",
+          { class: "table" },
+          h(
+            "thead",
+            {},
+            h(
+              "tr",
+              {},
+              h("th", { scope: "col" }, "Item"),
+              h("th", { scope: "col", class: "num" }, "Old"),
+              h("th", { scope: "col", class: "num" }, "New"),
+            ),
+          ),
+          h("tbody", {}, rows),
+        ),
+        h(
+          "div",
+          {},
+          h(
+            "button",
+            {
+              type: "button",
+              class: "button",
+              id: "accept",
+              "data-focus": "accept",
+              onclick: accept,
+            },
+            before === after
+              ? "Accept the cart as it is now"
+              : `Accept the new total of ${money(after)}`,
+          ),
+        ),
       ),
     );
   }
@@ -230,13 +367,30 @@ export function checkoutView(shop) {
   function reviewLine(line) {
     // What is short is said once: above, where there has been a refusal; a new price below.
     const short = checkout.state === "refused" && checkout.error.code === "out_of_stock";
-    const notes = lineNotes(shop, short ? { ...line, stock: null, was: null } : { ...line, was: null });
+    const notes = lineNotes(
+      shop,
+      short ? { ...line, stock: null, was: null } : { ...line, was: null },
+    );
     return h(
       "li",
       { class: "review-line", "data-item": line.item },
       h("span", { class: "num review-count" }, `${integer(line.quantity)} ×`),
-      h("div", { class: "stack-s" }, h("span", { class: "review-name wrap-anywhere" }, line.name ?? line.item), notes, line.failed && h("p", { class: "field-error" }, wordsOf(line.failed.error))),
-      h("span", { class: "num" }, line.busy ? h("span", { class: "spinner" }) : line.price === null ? "–" : money(line.price * line.quantity)),
+      h(
+        "div",
+        { class: "stack-s" },
+        h("span", { class: "review-name wrap-anywhere" }, line.name ?? line.item),
+        notes,
+        line.failed && h("p", { class: "field-error" }, wordsOf(line.failed.error)),
+      ),
+      h(
+        "span",
+        { class: "num" },
+        line.busy
+          ? h("span", { class: "spinner" })
+          : line.price === null
+            ? "–"
+            : money(line.price * line.quantity),
+      ),
     );
   }
 
@@ -255,13 +409,22 @@ export function checkoutView(shop) {
   /** The cart has changed, where the review has no difference to show. */
   function changedElsewhere() {
     const { lines, shipping } = current();
-    if (lines.length > 0 && agreement.open && agreement.differences(lines, shipping).length > 0) return null;
-    const words = lines.length > 0 ? "Nothing was ordered. This is the cart as it is now: look through it, then place the order." : "It is empty now, and nothing was ordered here. If you have ordered there, it is in your orders.";
+    if (lines.length > 0 && agreement.open && agreement.differences(lines, shipping).length > 0)
+      return null;
+    const words =
+      lines.length > 0
+        ? "Nothing was ordered. This is the cart as it is now: look through it, then place the order."
+        : "It is empty now, and nothing was ordered here. If you have ordered there, it is in your orders.";
     return h(
       "section",
       { class: "notice warn", "aria-labelledby": "refused-title", id: "refused" },
       icon("alert"),
-      h("div", {}, h("h2", { class: "title", id: "refused-title" }, ELSEWHERE), h("p", { class: "muted" }, words)),
+      h(
+        "div",
+        {},
+        h("h2", { class: "title", id: "refused-title" }, ELSEWHERE),
+        h("p", { class: "muted" }, words),
+      ),
     );
   }
 
@@ -270,11 +433,21 @@ export function checkoutView(shop) {
     if (checkout.state === said) return;
     said = checkout.state;
     if (said === "sending") announce("Placing the order.");
-    if (said === "unknown") announce("We do not know yet whether the order was placed. We keep asking.");
-    if (said === "waiting") announceError("The shop cannot take your order for a moment. We try again.");
+    if (said === "unknown")
+      announce("We do not know yet whether the order was placed. We keep asking.");
+    if (said === "waiting")
+      announceError("The shop cannot take your order for a moment. We try again.");
     if (said === "refused" && fieldOf(checkout.error) !== null) contact.complain(checkout.error);
-    else if (said === "refused") announceError(`The order was not placed. ${checkout.error.code === "cart_changed" ? `${ELSEWHERE}.` : wordsOf(checkout.error)}`);
-    if (said === "placed") announce(checkout.order.status === "unpaid" ? "Everything is kept for you until you pay." : "The order is placed.");
+    else if (said === "refused")
+      announceError(
+        `The order was not placed. ${checkout.error.code === "cart_changed" ? `${ELSEWHERE}.` : wordsOf(checkout.error)}`,
+      );
+    if (said === "placed")
+      announce(
+        checkout.order.status === "unpaid"
+          ? "Everything is kept for you until you pay."
+          : "The order is placed.",
+      );
   }
 
   const drawSoon = oncePerFrame(() => {

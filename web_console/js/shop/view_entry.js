@@ -21,7 +21,8 @@ function loginForm({ merging, session }, id, label) {
       await merging.during(() => session.logIn(username.value, password.value));
       password.clear();
     },
-    problems: (error) => (error.code === "unauthenticated" ? [[null, WRONG]] : usernameProblems(username, error)),
+    problems: (error) =>
+      error.code === "unauthenticated" ? [[null, WRONG]] : usernameProblems(username, error),
   });
   return { element, username: username.input, password: password.input };
 }
@@ -29,7 +30,10 @@ function loginForm({ merging, session }, id, label) {
 function registerForm({ merging, session, terms }) {
   const username = usernameField("register-username", "A name, or your e-mail address");
   const password = passwordField("register-password", "Password", true);
-  const email = emailField("register-email", "For a link to a new password, should you forget yours");
+  const email = emailField(
+    "register-email",
+    "For a link to a new password, should you forget yours",
+  );
   const showEmail = () => {
     email.element.hidden = terms.mail === false; // There would be no mail.
   };
@@ -40,12 +44,17 @@ function registerForm({ merging, session, terms }) {
     label: "Create the account",
     failure: "The account was not made",
     submit: async (key) => {
-      const account = { username: username.value, password: password.value, ...(email.value && { email: email.value }) };
+      const account = {
+        username: username.value,
+        password: password.value,
+        ...(email.value && { email: email.value }),
+      };
       await merging.during(() => session.register(account, key));
       password.clear();
     },
     problems(error) {
-      if (error.code === "username_taken") return [[username, "That username is taken. Choose another one."]];
+      if (error.code === "username_taken")
+        return [[username, "That username is taken. Choose another one."]];
       return usernameProblems(username, error);
     },
   });
@@ -68,9 +77,25 @@ export function entryView(shop, fresh) {
     h(
       "div",
       { class: "card card-pad stack-l" },
-      h("div", { class: "stack-s" }, heading(fresh ? "Create an account" : "Log in"), h("p", { class: "muted" }, fresh ? "For a cart that is the same on all your devices, and for your orders." : "Your cart and your orders are waiting.")),
+      h(
+        "div",
+        { class: "stack-s" },
+        heading(fresh ? "Create an account" : "Log in"),
+        h(
+          "p",
+          { class: "muted" },
+          fresh
+            ? "For a cart that is the same on all your devices, and for your orders."
+            : "Your cart and your orders are waiting.",
+        ),
+      ),
       form.element,
-      h("div", { class: "stack-s muted" }, h("p", {}, fresh ? "You have one already? " : "New here? ", other), !fresh && h("p", {}, h("a", { href: "/#/forgot" }, "Forgot your password?"))),
+      h(
+        "div",
+        { class: "stack-s muted" },
+        h("p", {}, fresh ? "You have one already? " : "New here? ", other),
+        !fresh && h("p", {}, h("a", { href: "/#/forgot" }, "Forgot your password?")),
+      ),
     ),
   );
   session.subscribe(leaveIfIn);
@@ -104,8 +129,21 @@ export function askAgain(shop) {
   username.value = session.expired;
   const dialog = openDialog({
     title: "You have been logged out",
-    body: [h("p", { class: "muted" }, "Log in again to go on where you were. What you have typed is still there."), element],
-    actions: [h("button", { type: "button", class: "button quiet", onclick: () => dialog.close() }, "Not now")],
+    body: [
+      h(
+        "p",
+        { class: "muted" },
+        "Log in again to go on where you were. What you have typed is still there.",
+      ),
+      element,
+    ],
+    actions: [
+      h(
+        "button",
+        { type: "button", class: "button quiet", onclick: () => dialog.close() },
+        "Not now",
+      ),
+    ],
   });
   password.focus();
   const stop = session.subscribe(() => {

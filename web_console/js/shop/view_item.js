@@ -7,7 +7,16 @@ import { money, plural } from "../lib/format.js";
 import { pause } from "../lib/store.js";
 import { adding } from "./card.js";
 import { buyable, choiceOf, siblings, things } from "./catalogue.js";
-import { bones, empty, heading, linkButton, priceWords, stepper, stockBadge, stockWords } from "./parts.js";
+import {
+  bones,
+  empty,
+  heading,
+  linkButton,
+  priceWords,
+  stepper,
+  stockBadge,
+  stockWords,
+} from "./parts.js";
 import { pictureOf } from "./picture.js";
 import { addressOf, addressOfItem, rewrite, route } from "./router.js";
 
@@ -65,7 +74,9 @@ export function itemView(shop) {
 
   /** The item's description, or the first that there is of its family. */
   function said(family) {
-    const texts = [id, ...family.map((item) => item.id)].map((each) => described.get(each)?.description);
+    const texts = [id, ...family.map((item) => item.id)].map(
+      (each) => described.get(each)?.description,
+    );
     return texts.find(Boolean) ?? "";
   }
 
@@ -85,7 +96,14 @@ export function itemView(shop) {
     if (page?.key !== key) {
       page = { key, ...(item ? thingPage(item, family) : { update() {} }) };
       fill(body, item ? page.element : item === null ? unknown() : skeleton());
-      fill(trail, h("a", { href: "/" }, "Shop"), item?.category && ["›", h("a", { href: addressOf([], { category: item.category }) }, item.category)]);
+      fill(
+        trail,
+        h("a", { href: "/" }, "Shop"),
+        item?.category && [
+          "›",
+          h("a", { href: addressOf([], { category: item.category }) }, item.category),
+        ],
+      );
     }
     page.update(item, family);
     view.title = item ? nameOf(item) : item === null ? "Not sold here" : "Shop";
@@ -111,8 +129,18 @@ export function itemView(shop) {
     const conditions = h("p", { class: "small muted" });
     const options = optionsOf(family, choose);
     const buying = h("div");
-    const inCart = h("p", { class: "in-cart", hidden: true }, icon("check"), h("span"), h("a", { href: "/#/cart" }, "Go to the cart"));
-    const description = h("div", { class: "description stack typed", id: "description", dir: "auto" });
+    const inCart = h(
+      "p",
+      { class: "in-cart", hidden: true },
+      icon("check"),
+      h("span"),
+      h("a", { href: "/#/cart" }, "Go to the cart"),
+    );
+    const description = h("div", {
+      class: "description stack typed",
+      id: "description",
+      dir: "auto",
+    });
     const number = h("span", { class: "wrap-anywhere" });
     let form = null;
     let formOf; // the item's id, or null where none is chosen
@@ -149,7 +177,14 @@ export function itemView(shop) {
         const wanted = open ? null : item.id;
         if (formOf !== wanted) {
           formOf = wanted;
-          form = open ? options.asking() : adding(shop, item.id, () => ({ ...current, name: fullName(current) }), stepper({ label: fullName(item) }));
+          form = open
+            ? options.asking()
+            : adding(
+                shop,
+                item.id,
+                () => ({ ...current, name: fullName(current) }),
+                stepper({ label: fullName(item) }),
+              );
           fill(buying, form.element);
         }
         form.update();
@@ -168,7 +203,13 @@ export function itemView(shop) {
     const tax = Number(item.tax ?? terms.tax ?? 0);
     const { shipping, shipping_free_from: from } = terms;
     const free = from === null ? "" : `, free from ${money(from)}`;
-    return [tax > 0 && `Includes ${tax} % tax.`, shipping !== null && (shipping === 0 ? "Free shipping." : `Shipping ${money(shipping)}${free}.`)].filter(Boolean).join(" ");
+    return [
+      tax > 0 && `Includes ${tax} % tax.`,
+      shipping !== null &&
+        (shipping === 0 ? "Free shipping." : `Shipping ${money(shipping)}${free}.`),
+    ]
+      .filter(Boolean)
+      .join(" ");
   }
 
   const drawSoon = oncePerFrame(() => {
@@ -203,8 +244,14 @@ function fullName(item) {
 function setParagraphs(element, text) {
   if (element.dataset.text === text) return;
   element.dataset.text = text;
-  const paragraphs = text.split(/\n\s*\n/).map((part) => part.trim()).filter(Boolean);
-  fill(element, paragraphs.map((part) => h("p", {}, part)));
+  const paragraphs = text
+    .split(/\n\s*\n/)
+    .map((part) => part.trim())
+    .filter(Boolean);
+  fill(
+    element,
+    paragraphs.map((part) => h("p", {}, part)),
+  );
 }
 
 /** The sizes or colours that there are, of which one may be chosen; null where it is just one. */
@@ -212,7 +259,12 @@ function optionsOf(family, choose) {
   if (family.length < 2) return null;
   const prices = new Set(family.map((item) => item.price));
   const choices = family.map(({ id }) => {
-    const input = h("input", { type: "radio", name: "option", value: id, onchange: () => choose(id) });
+    const input = h("input", {
+      type: "radio",
+      name: "option",
+      value: id,
+      onchange: () => choose(id),
+    });
     const words = h("span", { class: "option-name wrap-anywhere" });
     const more = h("span", { class: "small muted num" });
     return { id, input, words, more, element: h("label", { class: "option" }, input, words, more) };
@@ -220,7 +272,17 @@ function optionsOf(family, choose) {
   const asked = choiceOf(family);
   const missing = h("p", { class: "field-error", role: "alert" });
   return {
-    element: h("fieldset", { class: "options" }, h("legend", { class: "label" }, asked), h("div", { class: "option-list" }, choices.map((choice) => choice.element)), missing),
+    element: h(
+      "fieldset",
+      { class: "options" },
+      h("legend", { class: "label" }, asked),
+      h(
+        "div",
+        { class: "option-list" },
+        choices.map((choice) => choice.element),
+      ),
+      missing,
+    ),
     /** Instead of what puts one into the cart: a button that leads to the choice. */
     asking() {
       const lead = () => {
@@ -228,10 +290,19 @@ function optionsOf(family, choose) {
         fill(missing, icon("alert"), `${asked} first.`);
         choices.find(({ element }) => !("soldOut" in element.dataset))?.input.focus();
       };
-      const button = h("button", { type: "button", class: "button primary large", onclick: lead }, asked);
+      const button = h(
+        "button",
+        { type: "button", class: "button primary large", onclick: lead },
+        asked,
+      );
       return {
         element: h("div", { class: "item-buy" }, button),
-        update: () => setAttribute(button, "aria-disabled", choices.every(({ element }) => "soldOut" in element.dataset) ? "true" : null),
+        update: () =>
+          setAttribute(
+            button,
+            "aria-disabled",
+            choices.every(({ element }) => "soldOut" in element.dataset) ? "true" : null,
+          ),
       };
     },
     update(chosen, items) {
@@ -240,7 +311,10 @@ function optionsOf(family, choose) {
         const item = items.get(id) ?? family[n];
         input.checked = id === chosen?.id;
         setText(words, item.option ?? item.name);
-        setText(more, item.stock === 0 ? stockWords(0)[1] : prices.size > 1 ? money(item.price) : "");
+        setText(
+          more,
+          item.stock === 0 ? stockWords(0)[1] : prices.size > 1 ? money(item.price) : "",
+        );
         setAttribute(element, "data-sold-out", item.stock === 0);
       }
     },
@@ -248,9 +322,24 @@ function optionsOf(family, choose) {
 }
 
 function unknown() {
-  return h("div", { class: "card narrow-view" }, h("h1", { tabindex: "-1", class: "visually-hidden" }, "Not sold here"), empty("search", "This is not sold here", "It may not be sold any more, or the address is mistyped.", linkButton("/", "Look through the shop", "primary")));
+  return h(
+    "div",
+    { class: "card narrow-view" },
+    h("h1", { tabindex: "-1", class: "visually-hidden" }, "Not sold here"),
+    empty(
+      "search",
+      "This is not sold here",
+      "It may not be sold any more, or the address is mistyped.",
+      linkButton("/", "Look through the shop", "primary"),
+    ),
+  );
 }
 
 function skeleton() {
-  return h("div", { class: "item-page skeleton", role: "status", "aria-label": "Loading" }, h("div", { class: "item-large bone" }), h("div", { class: "stack item-facts" }, bones(70, 30, 90, 80)));
+  return h(
+    "div",
+    { class: "item-page skeleton", role: "status", "aria-label": "Loading" },
+    h("div", { class: "item-large bone" }),
+    h("div", { class: "stack item-facts" }, bones(70, 30, 90, 80)),
+  );
 }

@@ -41,13 +41,29 @@ export function itemsView(shop) {
   const categories = h("nav", { class: "categories", "aria-label": "Categories", hidden: true });
   const list = h("ul", { class: "items", id: "items", role: "list" });
   const state = h("div");
-  const more = h("button", { type: "button", class: "button", hidden: true, onclick: () => showMore(true) }, "Show more");
+  const more = h(
+    "button",
+    { type: "button", class: "button", hidden: true, onclick: () => showMore(true) },
+    "Show more",
+  );
   const rows = new KeyedList(list, (thing) => thing.key, row);
   const element = h(
     "div",
     { class: "items-view" },
-    h("div", { class: "items-head" }, title, h("div", { class: "with-icon", role: "search" }, icon("search"), search)),
-    h("div", { class: "toolbar" }, categories, summary, sort, h("label", { class: "switch" }, inStock, "In stock")),
+    h(
+      "div",
+      { class: "items-head" },
+      title,
+      h("div", { class: "with-icon", role: "search" }, icon("search"), search),
+    ),
+    h(
+      "div",
+      { class: "toolbar" },
+      categories,
+      summary,
+      sort,
+      h("label", { class: "switch" }, inStock, "In stock"),
+    ),
     state,
     list,
     h("div", { class: "more" }, more),
@@ -55,7 +71,11 @@ export function itemsView(shop) {
 
   function row(thing) {
     const made = card(shop, thing);
-    const update = (now) => made.update(now, now.items.reduce((sum, { id }) => sum + (held.get(id) ?? 0), 0));
+    const update = (now) =>
+      made.update(
+        now,
+        now.items.reduce((sum, { id }) => sum + (held.get(id) ?? 0), 0),
+      );
     return { ...made, update };
   }
 
@@ -88,18 +108,32 @@ export function itemsView(shop) {
   function wanted() {
     if (everything.listing !== inventory.listing) {
       const items = [...inventory.items.values()];
-      everything = { listing: inventory.listing, things: things(items), categories: categoriesOf(items), pictured: items.some((item) => item.picture) };
+      everything = {
+        listing: inventory.listing,
+        things: things(items),
+        categories: categoriesOf(items),
+        pictured: items.some((item) => item.picture),
+      };
     }
     // Of many thousands, only what changes the list makes for a new search.
     const stocks = inStock.checked || sort.value !== "name" ? inventory.revision : "";
-    const key = JSON.stringify([search.value, sort.value, inStock.checked, category, inventory.listing, stocks]);
+    const key = JSON.stringify([
+      search.value,
+      sort.value,
+      inStock.checked,
+      category,
+      inventory.listing,
+      stocks,
+    ]);
     if (key !== sorted.key) sorted = { key, things: found(stocks !== "") };
     return sorted.things;
   }
 
   function found(byStock) {
     const sought = searchFor(search.value);
-    const known = byStock ? everything.things.map((thing) => renewed(thing, inventory.items)) : everything.things;
+    const known = byStock
+      ? everything.things.map((thing) => renewed(thing, inventory.items))
+      : everything.things;
     return known
       .filter((thing) => category === "" || thing.items.some((item) => item.category === category))
       .filter((thing) => (!inStock.checked || thing.stock > 0) && thing.items.some(sought))
@@ -142,7 +176,12 @@ export function itemsView(shop) {
     more.hidden = part.length === things.length;
     list.classList.toggle("pictured", everything.pictured);
     const all = everything.things.length;
-    setText(summary, things.length === all ? plural(all, "item") : `${integer(things.length)} of ${plural(all, "item")}`);
+    setText(
+      summary,
+      things.length === all
+        ? plural(all, "item")
+        : `${integer(things.length)} of ${plural(all, "item")}`,
+    );
     drawCategories();
     drawState(things.length, all);
   }
@@ -158,11 +197,30 @@ export function itemsView(shop) {
     listed = picture;
     categories.hidden = names.length === 0;
     if (names.length <= CATEGORIES_IN_A_ROW) {
-      fill(categories, ["", ...names].map((name) => h("a", { class: "category", href: to(name), "aria-current": name === category ? "true" : null }, name || "All")));
-      categories.querySelector("[aria-current]")?.scrollIntoView?.({ block: "nearest", inline: "center" });
+      fill(
+        categories,
+        ["", ...names].map((name) =>
+          h(
+            "a",
+            {
+              class: "category",
+              href: to(name),
+              "aria-current": name === category ? "true" : null,
+            },
+            name || "All",
+          ),
+        ),
+      );
+      categories
+        .querySelector("[aria-current]")
+        ?.scrollIntoView?.({ block: "nearest", inline: "center" });
       return;
     }
-    const choice = h("select", { class: "select", "aria-label": "Category", onchange: () => shop.go(to(choice.value)) }, ["", ...names].map((name) => h("option", { value: name }, name || "All categories")));
+    const choice = h(
+      "select",
+      { class: "select", "aria-label": "Category", onchange: () => shop.go(to(choice.value)) },
+      ["", ...names].map((name) => h("option", { value: name }, name || "All categories")),
+    );
     choice.value = category;
     fill(categories, choice);
   }
@@ -182,7 +240,9 @@ export function itemsView(shop) {
         draw();
         inventory.retry();
       };
-      drawOnce(inventory.error, () => problem(inventory.error, { title: "The items could not be loaded", retry }));
+      drawOnce(inventory.error, () =>
+        problem(inventory.error, { title: "The items could not be loaded", retry }),
+      );
       setText(summary, "");
     } else {
       drawOnce("waiting", skeleton);
@@ -192,9 +252,22 @@ export function itemsView(shop) {
 
   function drawState(found, all) {
     if (all === 0) {
-      drawOnce("none", () => empty("box", "Nothing for sale yet", "As soon as there is something, it appears here by itself."));
+      drawOnce("none", () =>
+        empty(
+          "box",
+          "Nothing for sale yet",
+          "As soon as there is something, it appears here by itself.",
+        ),
+      );
     } else if (found === 0) {
-      drawOnce("nothing found", () => empty("search", "Nothing matches", "Try fewer words, or look through everything.", h("button", { type: "button", class: "button", onclick: showAll }, "Show all items")));
+      drawOnce("nothing found", () =>
+        empty(
+          "search",
+          "Nothing matches",
+          "Try fewer words, or look through everything.",
+          h("button", { type: "button", class: "button", onclick: showAll }, "Show all items"),
+        ),
+      );
     } else {
       drawOnce(null, () => []);
     }
@@ -252,6 +325,17 @@ export function itemsView(shop) {
 }
 
 function skeleton() {
-  const bone = () => h("div", { class: "item card" }, h("div", { class: "item-picture bone" }), h("div", { class: "item-name" }, bones(70)), h("div", { class: "item-buy" }, bones(100)));
-  return h("div", { class: "items skeleton", role: "status", "aria-label": "Loading the items" }, Array.from({ length: 8 }, bone));
+  const bone = () =>
+    h(
+      "div",
+      { class: "item card" },
+      h("div", { class: "item-picture bone" }),
+      h("div", { class: "item-name" }, bones(70)),
+      h("div", { class: "item-buy" }, bones(100)),
+    );
+  return h(
+    "div",
+    { class: "items skeleton", role: "status", "aria-label": "Loading the items" },
+    Array.from({ length: 8 }, bone),
+  );
 }

@@ -33,7 +33,10 @@ export function ordersView(shop) {
     button.ariaBusy = "true";
     const first = orders.length;
     try {
-      const page = await api("GET", `/orders?limit=${PAGE_ORDERS}&before=${encodeURIComponent(next)}`);
+      const page = await api(
+        "GET",
+        `/orders?limit=${PAGE_ORDERS}&before=${encodeURIComponent(next)}`,
+      );
       older = [...older, ...page.orders];
       orders = [...orders, ...page.orders];
       next = page.next;
@@ -47,20 +50,51 @@ export function ordersView(shop) {
 
   function draw() {
     if (orders.length === 0) {
-      fill(body, h("div", { class: "card" }, empty("receipt", "No orders yet", "What you order appears here, and stays.", linkButton("/", "Go to the shop", "primary"))));
+      fill(
+        body,
+        h(
+          "div",
+          { class: "card" },
+          empty(
+            "receipt",
+            "No orders yet",
+            "What you order appears here, and stays.",
+            linkButton("/", "Go to the shop", "primary"),
+          ),
+        ),
+      );
       return;
     }
     fill(
       body,
       h("ul", { class: "orders", role: "list" }, orders.map(orderRow)),
-      next !== null && h("div", { class: "more" }, h("button", { type: "button", class: "button", "data-focus": "more", onclick: (event) => loadMore(event.currentTarget) }, "Show older orders")),
+      next !== null &&
+        h(
+          "div",
+          { class: "more" },
+          h(
+            "button",
+            {
+              type: "button",
+              class: "button",
+              "data-focus": "more",
+              onclick: (event) => loadMore(event.currentTarget),
+            },
+            "Show older orders",
+          ),
+        ),
     );
   }
 
   const view = loading(shop, body, { load, draw, next: () => soon(orders) });
   return {
     ...view,
-    element: h("div", { class: "narrow-view" }, h("div", { class: "page-head" }, heading("Orders")), body),
+    element: h(
+      "div",
+      { class: "narrow-view" },
+      h("div", { class: "page-head" }, heading("Orders")),
+      body,
+    ),
     title: "Orders",
     enter() {
       older = [];
@@ -70,15 +104,28 @@ export function ordersView(shop) {
 }
 
 function orderRow(order) {
-  const words = order.lines.map((line) => `${integer(line.quantity)} × ${isolated(line.name ?? line.item)}`).join(", ");
+  const words = order.lines
+    .map((line) => `${integer(line.quantity)} × ${isolated(line.name ?? line.item)}`)
+    .join(", ");
   const date = order.placed_at === null ? "On its way" : when(order.placed_at);
   return h(
     "li",
     { class: "card" },
     h(
       "a",
-      { class: "order-row", href: addressOf(["orders", order.id]), "data-order": order.id, "data-focus": order.id },
-      h("span", { class: "order-when" }, order.number ? [titleOf(order), h("span", { class: "small muted order-date" }, date)] : date),
+      {
+        class: "order-row",
+        href: addressOf(["orders", order.id]),
+        "data-order": order.id,
+        "data-focus": order.id,
+      },
+      h(
+        "span",
+        { class: "order-when" },
+        order.number
+          ? [titleOf(order), h("span", { class: "small muted order-date" }, date)]
+          : date,
+      ),
       status(order),
       h("span", { class: "order-words muted small truncate" }, words),
       h("strong", { class: "num order-sum" }, money(order.total, order)),
