@@ -1,15 +1,15 @@
-// Two live regions for screen readers. Each speaks at most once in two seconds; of what
-// comes faster, the newest is said, and errors are said all together.
+// Two ARIA live regions for screen readers. Each is updated at most once every two seconds. If
+// messages arrive faster, only the newest is announced, except that errors are combined.
 
 import { h } from "./dom.js";
 
 const PAUSE_MS = 2000;
 const ERRORS_MAX = 3;
 
-class Region {
-  constructor(politeness, kept) {
-    this.kept = kept;
-    this.waiting = [];
+class LiveRegion {
+  constructor(politeness, capacity) {
+    this.capacity = capacity;
+    this.queue = [];
     this.busy = false;
     this.element = h("div", {
       class: "visually-hidden",
@@ -20,32 +20,32 @@ class Region {
     document.body.append(this.element);
   }
 
-  say(text) {
-    if (!this.waiting.includes(text)) this.waiting.push(text);
-    this.waiting = this.waiting.slice(-this.kept);
-    if (!this.busy) this.speak();
+  enqueue(text) {
+    if (!this.queue.includes(text)) this.queue.push(text);
+    this.queue = this.queue.slice(-this.capacity);
+    if (!this.busy) this.flush();
   }
 
-  speak() {
-    this.busy = this.waiting.length > 0;
+  flush() {
+    this.busy = this.queue.length > 0;
     if (!this.busy) return;
-    this.element.textContent = this.waiting.join(" ");
-    this.waiting = [];
-    setTimeout(() => this.speak(), PAUSE_MS);
+    this.element.textContent = this.queue.join(" ");
+    this.queue = [];
+    setTimeout(() => this.flush(), PAUSE_MS);
   }
 }
 
 let polite = null;
 let assertive = null;
 
-/** Have something said when the reader has finished: stock, progress, what was done. */
+/** Announce `text` once the screen reader is idle. Use this for stock, progress and results. */
 export function announce(text) {
-  polite ??= new Region("polite", 1);
-  polite.say(text);
+  polite ??= new LiveRegion("polite", 1);
+  polite.enqueue(text);
 }
 
-/** Have something said at once: errors. */
+/** Announce an error immediately, interrupting the screen reader. */
 export function announceError(text) {
-  assertive ??= new Region("assertive", ERRORS_MAX);
-  assertive.say(text);
+  assertive ??= new LiveRegion("assertive", ERRORS_MAX);
+  assertive.enqueue(text);
 }

@@ -1,15 +1,15 @@
-// Calls over HTTP, and what can become of them.
+// The client for the HTTP API, and its error type.
 
 export const BASE = "/api/v1";
 const TIMEOUT_MS = 15_000;
 
 /**
- * A call that was not answered with success.
+ * A failed API call.
  *
- * `code` is one of the interface's (INTERFACES: bad_request, unavailable, ...), or
- * `network` where no answer came. `unknown` says that it may have been done all the
- * same: only the same key, or a look, finds out. `requestId` is what the log has it under,
- * null where there is nothing to look up: a refusal says itself what was wrong.
+ * `code` is an error code of the API (such as `bad_request`), or `network` if no response arrived.
+ * `outcomeUnknown` means that the call may have succeeded anyway; retry it with the same
+ * idempotency key to find out. `requestId` identifies the request in the server's log. It is null
+ * for a rejected request, whose message already explains the problem.
  */
 export class ApiError extends Error {
   constructor(code, message, { status = 0, details = {}, requestId = null } = {}) {
@@ -18,28 +18,28 @@ export class ApiError extends Error {
     this.code = code;
     this.status = status;
     this.details = details;
-    this.unknown = code === "timeout" || code === "internal" || code === "network";
-    this.requestId = this.passing ? requestId : null;
+    this.outcomeUnknown = code === "timeout" || code === "internal" || code === "network";
+    this.requestId = this.isTransient ? requestId : null;
     this.retryAfter = Number(details.retry_after) || null;
   }
 
-  /** Whether the cluster, not the request, is what is wrong: it may pass. */
-  get passing() {
-    return this.unknown || ["unavailable", "overloaded", "not_leader"].includes(this.code);
+  /** Whether the failure is temporary, so that the same request may succeed later. */
+  get isTransient() {
+    return this.outcomeUnknown || ["unavailable", "overloaded", "not_leader"].includes(this.code);
   }
 }
 
-/** A new idempotency key: 32 hexadecimal digits, 128 random bits. */
-export function newKey() {
-  // Not randomUUID: it is missing where the console is reached by plain http.
+/** Return a new idempotency key: 128 random bits as 32 hexadecimal digits. */
+export function newIdempotencyKey() {
+  // crypto.randomUUID() is unavailable on pages that are served over plain HTTP.
   const bytes = crypto.getRandomValues(new Uint8Array(16));
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /**
- * Call the API; resolves to its answer's JSON, null where it has none.
+ * Call the API, and resolve to the parsed JSON response, or to null if it is empty.
  *
- * @param path below /api/v1, with a leading slash; encode what comes from people
+ * @param path the path below /api/v1, with a leading slash; the caller must URL-encode user input
  * @param key the idempotency key of a write
  * @throws ApiError
  */
@@ -62,59 +62,69 @@ export async function api(method, path, { body, key, signal, timeout = TIMEOUT_M
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
-    heard.forEach((listener) => listener("network", method, path));
-    throw new ApiError("network", "No answer came. The connection may be down.");
+    notifyListeners("network", method, path);
+    throw new ApiError("network", "The server did not respond. Check your connection.");
   }
-  const answer = parsed(text);
+  const result = parseJson(text);
   if (response.ok) {
-    heard.forEach((listener) => listener(null, method, path));
-    return answer;
+    notifyListeners(null, method, path);
+    return result;
   }
-  const { code = "internal", message = "", details = {} } = answer?.error ?? {};
+  const { code = "internal", message = "", details = {} } = result?.error ?? {};
   const retryAfter = response.headers.get("Retry-After");
   if (retryAfter !== null) details.retry_after ??= Number(retryAfter);
-  heard.forEach((listener) => listener(code, method, path));
-  throw new ApiError(code, message || `The server answered ${response.status}.`, {
+  notifyListeners(code, method, path);
+  throw new ApiError(code, message || `The server responded with status ${response.status}.`, {
     status: response.status,
     details,
     requestId: details.request_id ?? response.headers.get("X-Request-Id"),
   });
 }
 
-/** Log in; resolves to the user. @throws ApiError, also where no cookie is kept. */
+/**
+ * Log in, and resolve to the username.
+ * @throws ApiError, also if the browser blocks cookies
+ */
 export async function logIn(username, password) {
   const { user } = await api("POST", "/session", { body: { username, password } });
-  return keptFor(user);
+  return checkCookie(user);
 }
 
-/** Shop without an account; resolves to the name that stands for one. @throws as above */
+/**
+ * Start a guest session, and resolve to the guest's generated username.
+ * @throws ApiError
+ */
 export async function logInAsGuest() {
-  const { user } = await api("POST", "/session/guest", { body: {}, key: newKey() });
-  return keptFor(user);
+  const { user } = await api("POST", "/session/guest", { body: {}, key: newIdempotencyKey() });
+  return checkCookie(user);
 }
 
-async function keptFor(user) {
-  let kept;
+async function checkCookie(user) {
+  let sessionUser;
   try {
-    kept = (await api("GET", "/session")).user;
+    sessionUser = (await api("GET", "/session")).user;
   } catch {
-    return user; // Whatever this passes by, the login was a success.
+    return user; // Only the cookie check failed. The login itself succeeded.
   }
-  if (kept !== null) return user;
+  if (sessionUser !== null) return user;
   throw new ApiError(
     "bad_request",
-    "Your browser keeps no cookies for this page. Allow them, then try again.",
+    "Your browser is blocking cookies for this site. Allow them and try again.",
   );
 }
 
-const heard = [];
+const listeners = [];
 
-/** Be told `(outcome, method, path)` of every call: null for success, or the code. */
+/** Call `listener(code, method, path)` after every API call. `code` is null on success. */
 export function onOutcome(listener) {
-  heard.push(listener);
+  listeners.push(listener);
 }
 
-function parsed(text) {
+function notifyListeners(code, method, path) {
+  for (const listener of listeners) listener(code, method, path);
+}
+
+function parseJson(text) {
   try {
     return text === "" ? null : JSON.parse(text);
   } catch {

@@ -1,11 +1,11 @@
-// Modal dialogs on <dialog>: Escape closes them, as does going to another place, and the
-// focus goes back where it was.
+// Modal dialogs built on <dialog>. Escape or navigation closes a dialog, and the focus then returns
+// to the element that had it before.
 
 import { h } from "./dom.js";
 
-let count = 0;
+let dialogCount = 0;
 
-// Before the page hears of its new address: behind a dialog nothing can get the focus.
+// Close dialogs before the router runs, because the new view cannot take the focus behind a modal.
 addEventListener(
   "popstate",
   () => {
@@ -17,28 +17,29 @@ addEventListener(
 );
 
 /**
- * Open a dialog.
+ * Open a modal dialog.
  *
- * @param title its heading
- * @param body elements under the heading
- * @param actions buttons at its foot
- * @param onclose called with the dialog's return value, "" after Escape
- * @returns the <dialog>; close it with `.close(value)`
+ * @param title the heading
+ * @param body the elements below the heading
+ * @param actions the buttons at the bottom
+ * @param onclose called with the dialog's return value, which is "" after Escape
+ * @returns the <dialog> element; close it with `.close(value)`
  */
 export function openDialog({ title, body = [], actions = [], onclose = null }) {
-  const id = `dialog-${(count += 1)}`;
+  dialogCount += 1;
+  const id = `dialog-${dialogCount}`;
   const dialog = h(
     "dialog",
     { class: "dialog", "aria-labelledby": id },
     h("div", { class: "dialog-body" }, h("h2", { id }, title), body),
     h("div", { class: "dialog-actions" }, actions),
   );
-  const before = document.activeElement;
+  const previousFocus = document.activeElement;
   dialog.addEventListener("close", () => {
     dialog.remove();
-    // It closed a moment ago: the person may have gone on to something else.
-    const idle = document.activeElement === document.body;
-    if (idle && before?.isConnected) before.focus({ preventScroll: true });
+    // The close event is asynchronous, so the user may have focused something else by now.
+    const nothingFocused = document.activeElement === document.body;
+    if (nothingFocused && previousFocus?.isConnected) previousFocus.focus({ preventScroll: true });
     onclose?.(dialog.returnValue);
   });
   document.body.append(dialog);
@@ -47,50 +48,51 @@ export function openDialog({ title, body = [], actions = [], onclose = null }) {
 }
 
 /**
- * Ask before something is done; resolves to whether it may be.
+ * Ask the user to confirm an action, and resolve to true if they do.
  *
- * @param text one string, or elements, that say what will happen
- * @param decline what the button says that leaves things as they are
- * @param typed where given, the word that has to be typed before the button works
+ * @param text a string or elements that explain what will happen
+ * @param confirmLabel the label of the button that confirms
+ * @param cancelLabel the label of the button that cancels
+ * @param requiredText text that the user must type before they can confirm, or null
  */
 export function confirmDialog({
   title,
   text,
-  confirm,
-  decline = "Cancel",
+  confirmLabel,
+  cancelLabel = "Cancel",
   danger = false,
-  typed = null,
+  requiredText = null,
 }) {
   return new Promise((resolve) => {
-    const yes = h(
+    const confirmButton = h(
       "button",
       {
         type: "button",
         class: `button ${danger ? "danger" : "primary"}`,
         onclick: () => {
-          if (yes.ariaDisabled !== "true") dialog.close("yes");
+          if (confirmButton.ariaDisabled !== "true") dialog.close("yes");
         },
       },
-      confirm,
+      confirmLabel,
     );
-    const no = h(
+    const cancelButton = h(
       "button",
       { type: "button", class: "button", onclick: () => dialog.close("no") },
-      decline,
+      cancelLabel,
     );
     const body = [typeof text === "string" ? h("p", { class: "muted" }, text) : text];
-    if (typed !== null) {
-      yes.ariaDisabled = "true";
+    if (requiredText !== null) {
+      confirmButton.ariaDisabled = "true";
       const input = h("input", {
         class: "input mono",
         id: "dialog-typed",
         autocomplete: "off",
         spellcheck: "false",
         oninput: () => {
-          yes.ariaDisabled = String(input.value.trim() !== typed);
+          confirmButton.ariaDisabled = String(input.value.trim() !== requiredText);
         },
         onkeydown: (event) => {
-          if (event.key === "Enter") yes.click();
+          if (event.key === "Enter") confirmButton.click();
         },
       });
       body.push(
@@ -101,7 +103,7 @@ export function confirmDialog({
             "label",
             { for: "dialog-typed" },
             "Type ",
-            h("strong", { class: "mono" }, typed),
+            h("strong", { class: "mono" }, requiredText),
             " to confirm",
           ),
           input,
@@ -111,9 +113,9 @@ export function confirmDialog({
     const dialog = openDialog({
       title,
       body,
-      actions: [no, yes],
+      actions: [cancelButton, confirmButton],
       onclose: (value) => resolve(value === "yes"),
     });
-    if (typed === null) (danger ? no : yes).focus();
+    if (requiredText === null) (danger ? cancelButton : confirmButton).focus();
   });
 }

@@ -1,8 +1,8 @@
-// Making elements, and keeping lists of them. Whatever comes from people becomes text.
+// Helpers that create and update DOM elements. Strings always become text nodes, never HTML.
 
 const SVG = "http://www.w3.org/2000/svg";
 
-// Drawn on 24 by 24, stroked (css/base.css, svg.icon).
+// Stroked icon paths on a 24 by 24 grid. See `svg.icon` in css/base.css.
 const ICONS = {
   alert: "M12 3.5 2.5 20h19L12 3.5ZM12 10v4.5M12 17.4v.1",
   arrow: "M5 12h14M13 6l6 6-6 6",
@@ -28,22 +28,22 @@ const ICONS = {
 };
 
 /**
- * An element.
+ * Create an HTML element.
  *
- * Of `properties`, `class` and names with a dash, as well as `role`, `for` and the like,
- * become attributes; names that begin with `on` listeners; undefined, null and false
- * leave theirs out. Of `children`, strings and numbers become text.
+ * A property whose name starts with `on` becomes an event listener, and any other becomes an
+ * attribute. Strings and numbers among `children` become text nodes. Properties and children that
+ * are undefined, null or false are skipped.
  */
 export function h(tag, properties = {}, ...children) {
-  return dress(document.createElement(tag), properties, children);
+  return populate(document.createElement(tag), properties, children);
 }
 
-/** An SVG element; all properties but listeners become attributes. */
+/** Create an SVG element. The arguments are the same as for `h`. */
 export function svg(tag, properties = {}, ...children) {
-  return dress(document.createElementNS(SVG, tag), properties, children);
+  return populate(document.createElementNS(SVG, tag), properties, children);
 }
 
-function dress(element, properties, children) {
+function populate(element, properties, children) {
   for (const [name, value] of Object.entries(properties)) {
     if (value === undefined || value === null || value === false) continue;
     if (name.startsWith("on")) {
@@ -58,7 +58,7 @@ function dress(element, properties, children) {
   return element;
 }
 
-/** One of the pictures above; it says nothing to a screen reader. */
+/** Create the icon with the given name. Screen readers ignore it. */
 export function icon(name) {
   return svg(
     "svg",
@@ -67,38 +67,39 @@ export function icon(name) {
   );
 }
 
-/** Set an element's text where it differs: an unchanged one is left alone. */
+/** Set an element's text, without touching the DOM if the text is unchanged. */
 export function setText(element, text) {
-  const wanted = String(text);
-  if (element.textContent !== wanted) element.textContent = wanted;
+  const newValue = String(text);
+  if (element.textContent !== newValue) element.textContent = newValue;
 }
 
-/** Set an attribute where it differs; null and false take it away. */
+/** Set an attribute if its value has changed. Null, undefined and false remove it. */
 export function setAttribute(element, name, value) {
   if (value === null || value === undefined || value === false) {
     element.removeAttribute(name);
   } else {
-    const wanted = value === true ? "" : String(value);
-    if (element.getAttribute(name) !== wanted) element.setAttribute(name, wanted);
+    const newValue = value === true ? "" : String(value);
+    if (element.getAttribute(name) !== newValue) element.setAttribute(name, newValue);
   }
 }
 
-/** Replace what an element holds. */
-export function fill(element, ...children) {
+/** Replace an element's children, skipping null, undefined and false. */
+export function setChildren(element, ...children) {
   element.replaceChildren(
     ...children.flat(Infinity).filter((c) => c !== null && c !== undefined && c !== false),
   );
 }
 
 /**
- * A list whose elements live as long as their keys: what is focused, selected or typed
- * in one stays when others come, go or change places.
+ * A list that keeps one DOM element per key. A row keeps its focus, selection and typed text when
+ * other rows are added, removed or reordered.
  */
 export class KeyedList {
   /**
-   * @param parent the element that holds the list, and nothing else
-   * @param key item -> its key
-   * @param create item -> { element, update(item) }, whatever else you like
+   * @param parent the element that contains the rows and nothing else
+   * @param key a function that returns an item's key
+   * @param create a function that returns an item's row: an object with at least `element` and
+   *   `update(item)`
    */
   constructor(parent, key, create) {
     this.parent = parent;
@@ -107,30 +108,30 @@ export class KeyedList {
     this.rows = new Map();
   }
 
-  /** The row made by `create` for a key, or undefined. */
+  /** Return the row for `key`, or undefined. */
   get(key) {
     return this.rows.get(key);
   }
 
-  /** Show exactly `items`, in this order. */
+  /** Update the list so that it shows exactly `items`, in this order. */
   show(items) {
     const focused = this.parent.contains(document.activeElement) ? document.activeElement : null;
-    const gone = new Set(this.rows.keys());
-    let after = null;
+    const removedKeys = new Set(this.rows.keys());
+    let previous = null;
     for (const item of items) {
       const key = this.key(item);
-      gone.delete(key);
+      removedKeys.delete(key);
       let row = this.rows.get(key);
       if (row === undefined) {
         row = this.create(item);
         this.rows.set(key, row);
       }
       row.update(item);
-      const next = after === null ? this.parent.firstChild : after.nextSibling;
-      if (next !== row.element) place(this.parent, row.element, next);
-      after = row.element;
+      const next = previous === null ? this.parent.firstChild : previous.nextSibling;
+      if (next !== row.element) moveRow(this.parent, row.element, next);
+      previous = row.element;
     }
-    for (const key of gone) {
+    for (const key of removedKeys) {
       this.rows.get(key).element.remove();
       this.rows.delete(key);
     }
@@ -140,8 +141,8 @@ export class KeyedList {
   }
 }
 
-// moveBefore keeps focus and state; where a browser lacks it, show() focuses again.
-function place(parent, element, next) {
+// Move or insert a row. moveBefore() keeps the focus; in browsers without it, show() restores it.
+function moveRow(parent, element, next) {
   if (element.parentNode === parent && parent.moveBefore) {
     parent.moveBefore(element, next);
   } else {
@@ -149,14 +150,14 @@ function place(parent, element, next) {
   }
 }
 
-/** Call `draw` once before the next frame, however often it is asked for. */
+/** Return a function that schedules `draw` for the next frame, at most once per frame. */
 export function oncePerFrame(draw) {
-  let asked = false;
+  let scheduled = false;
   return () => {
-    if (asked) return;
-    asked = true;
+    if (scheduled) return;
+    scheduled = true;
     requestAnimationFrame(() => {
-      asked = false;
+      scheduled = false;
       draw();
     });
   };

@@ -1,11 +1,11 @@
-// Numbers and times as people read them.
+// Formatting of prices, numbers, dates and times.
 
 import { api } from "./api.js";
-import { pause } from "./store.js";
+import { sleep } from "./store.js";
 
 const RETRY_MS = 1000;
 
-const group = new Intl.NumberFormat("en-US");
+const thousands = new Intl.NumberFormat("en-US");
 const dateTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
 const zoned = new Intl.DateTimeFormat(undefined, {
   year: "numeric",
@@ -21,21 +21,24 @@ const hourMinute = new Intl.DateTimeFormat(undefined, {
   hourCycle: "h23",
 });
 
-// The page comes with how the shop writes its prices.
-const { currency = null, decimals: given } = document.documentElement.dataset;
+// The server puts the shop's currency settings on the <html> element.
+const { currency = null, decimals: pageDecimals } = document.documentElement.dataset;
 
-/** How many digits of a price stand behind the point; null if the shop cannot say just now. */
-export const decimals = given === undefined ? await askForDecimals() : Number(given);
+/** The number of decimal places in a price, or null while the server cannot provide it. */
+export const decimals = pageDecimals === undefined ? await loadDecimals() : Number(pageDecimals);
 
-/** For a few currencies, the decimals depend on the shop's data and are not in the page. */
-async function askForDecimals() {
-  const answer = await tryForDecimals();
-  // The rest of the page must work while the inventory is down: its cluster view above all.
-  if (answer === null) reloadOnceKnown();
-  return answer;
+/**
+ * Fetch the decimals. For a few currencies they depend on the shop's data and are not in the HTML.
+ */
+async function loadDecimals() {
+  const result = await fetchDecimals();
+  // Do not wait: the rest of the page, above all the cluster view, must work while the inventory is
+  // down.
+  if (result === null) reloadOnceKnown();
+  return result;
 }
 
-async function tryForDecimals() {
+async function fetchDecimals() {
   try {
     return (await api("GET", "/shop")).decimals;
   } catch {
@@ -44,22 +47,22 @@ async function tryForDecimals() {
 }
 
 async function reloadOnceKnown() {
-  do await pause(RETRY_MS);
-  while ((await tryForDecimals()) === null);
+  do await sleep(RETRY_MS);
+  while ((await fetchDecimals()) === null);
   location.reload();
 }
 
-const signs = new Map([[null, ""]]);
+const prefixes = new Map([[null, ""]]);
 
-/** What stands before an amount: CHF and a blank, or a sign alone. */
-function signOf(code) {
-  if (!signs.has(code)) {
+/** Return the prefix of an amount in a currency: a code and a space ("CHF "), or a symbol. */
+function currencyPrefix(code) {
+  if (!prefixes.has(code)) {
     const parts = new Intl.NumberFormat("en-US", {
       style: "currency",
       currency: code,
     }).formatToParts(0);
     const first = parts.findIndex(({ type }) => type === "integer");
-    signs.set(
+    prefixes.set(
       code,
       parts
         .slice(0, first)
@@ -67,65 +70,68 @@ function signOf(code) {
         .join(""),
     );
   }
-  return signs.get(code);
+  return prefixes.get(code);
 }
 
 /**
- * An amount of the smallest unit as CHF 1,234.50. Null is a dash.
+ * Format an amount in minor units, for example as "CHF 1,234.50". Null becomes a dash.
  *
- * @param order if the amount is an order's, which keeps the currency that it was placed in
+ * @param order the order that the amount belongs to, if any; an order keeps its original currency
  */
-export function money(amount, order = {}) {
+export function formatMoney(amount, order = {}) {
   const [code, digits] =
     order.decimals === undefined ? [currency, decimals] : [order.currency ?? null, order.decimals];
   if (amount === null || amount === undefined || digits === null) return "–";
-  return `${amount < 0 ? "−" : ""}${signOf(code)}${number(Math.abs(amount), digits, true)}`;
+  return `${amount < 0 ? "−" : ""}${currencyPrefix(code)}${formatDecimal(Math.abs(amount), digits, true)}`;
 }
 
-/** The same as somebody would type it: 1234.50. */
-export function typed(amount) {
-  return `${amount < 0 ? "-" : ""}${number(Math.abs(amount), decimals, false)}`;
+/** Format an amount in minor units for an input field, for example as "1234.50". */
+export function formatAmount(amount) {
+  return `${amount < 0 ? "-" : ""}${formatDecimal(Math.abs(amount), decimals, false)}`;
 }
 
-// Exact for every integer.
-function number(amount, places, grouped) {
+// Insert the decimal point into an integer amount, without floating-point rounding.
+function formatDecimal(amount, places, grouped) {
   const digits = String(amount).padStart(places + 1, "0");
   const whole = digits.slice(0, digits.length - places);
-  const rest = places === 0 ? "" : `.${digits.slice(-places)}`;
-  return `${grouped ? group.format(BigInt(whole)) : whole}${rest}`;
+  const fraction = places === 0 ? "" : `.${digits.slice(-places)}`;
+  return `${grouped ? thousands.format(BigInt(whole)) : whole}${fraction}`;
 }
 
-/** A whole number with its thousands set apart. Null is a dash. */
-export function integer(value) {
-  return value === null || value === undefined ? "–" : group.format(value);
+/** Format an integer with thousands separators. Null becomes a dash. */
+export function formatInteger(value) {
+  return value === null || value === undefined ? "–" : thousands.format(value);
 }
 
-/** "1 item", "2 items". */
+/** Format a count with its noun: "1 item", "2 items". */
 export function plural(count, one, many = `${one}s`) {
-  return `${integer(count)} ${count === 1 ? one : many}`;
+  return `${formatInteger(count)} ${count === 1 ? one : many}`;
 }
 
-/** What somebody has named, so that marks of direction in it end with it. */
-export function isolated(text) {
+/**
+ * Wrap user-supplied text in Unicode isolates, so that its direction cannot affect the text around
+ * it.
+ */
+export function isolateText(text) {
   return `\u2068${text}\u2069`;
 }
 
-/** The local date and time of an instant in seconds since 1970. */
-export function when(seconds) {
+/** Format a Unix timestamp in seconds as a local date and time. */
+export function formatDateTime(seconds) {
   return dateTime.format(new Date(seconds * 1000));
 }
 
-/** The same with the name of the time zone, for a deadline. */
-export function deadline(seconds) {
+/** Format a Unix timestamp in seconds as a local date and time with the time zone's name. */
+export function formatDeadline(seconds) {
   return zoned.format(new Date(seconds * 1000));
 }
 
-/** The same instant in UTC, as 2026-11-23 16:02:04 UTC. */
-export function whenUtc(seconds) {
+/** Format a Unix timestamp in seconds as UTC, for example "2026-11-23 16:02:04 UTC". */
+export function formatUtc(seconds) {
   return `${new Date(seconds * 1000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 }
 
-/** The local hour and minute of a Date: 16:02. */
-export function clock(date) {
+/** Format a Date as the local hour and minute, for example "16:02". */
+export function formatTime(date) {
   return hourMinute.format(date);
 }

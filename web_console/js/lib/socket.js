@@ -1,39 +1,40 @@
-// One WebSocket to the console: calls, and watches that live on across reconnects.
+// The WebSocket connection to the server. It carries calls, and watches that survive reconnects.
 
 import { ApiError } from "./api.js";
-import { channel } from "./storage.js";
-import { pause } from "./store.js";
+import { openChannel } from "./storage.js";
+import { sleep } from "./store.js";
 
 const BACKOFF_MS_MIN = 500;
 const BACKOFF_MS_MAX = 15_000;
-const SILENCE_MS_MAX = 15_000; // Watches speak every five seconds, and so does our ping.
+const SILENCE_MS_MAX = 15_000; // Watches and our pings each produce a message every 5 seconds.
 const PING_MS = 5_000;
 const CALL_MS_MAX = 15_000;
 const PROBE_MS = 2_000;
-const SOCKETS_MAX = 5; // Of one session: more are refused (limits.py).
-const COUNTING_MS = 300;
+const SOCKETS_MAX = 5; // The server's limit per session (limits.py).
+const TAB_COUNT_MS = 300;
 const CROWDED_MS = 5_000;
-const PASSING = new Set(["unavailable", "overloaded", "not_leader", "timeout", "internal"]);
+const TRANSIENT_CODES = new Set(["unavailable", "overloaded", "not_leader", "timeout", "internal"]);
 const LOOPBACK = /^((.+\.)?localhost\.?|127(\.\d+){3}|\[::1\])$/;
 
-/** Whether the server is out of reach for lack of a network. One on this machine needs none. */
-function offline() {
+/** Return whether the browser has no network. A server on localhost is reachable without one. */
+function isOffline() {
   return navigator.onLine === false && !LOOPBACK.test(location.hostname);
 }
 
 /**
- * A connection that comes back by itself.
+ * A WebSocket connection that reconnects automatically.
  *
- * Events: `state`, whenever `state` has changed, and once a second while it counts down:
+ * It dispatches a `state` event when `state` changes, and once a second while it is disconnected.
+ * The states are:
  *
- * - `connecting`: the first attempt is under way;
- * - `live`: connected, and what is watched is current;
- * - `stale`: connected, but what is watched is as of `since` (a Date): no leader is heard;
- * - `unavailable`: connected, but a watch or (see `doubt`) a call is refused for now: no
- *   majority;
- * - `crowded`: not connected: this browser's other tabs have all that a session may have;
- * - `reconnecting`: not connected since `since`; the next attempt is in `seconds`;
- * - `offline`: not connected, the server is on another machine, and the browser has no network.
+ * - `connecting`: the first connection attempt is in progress.
+ * - `live`: connected, and all watches are up to date.
+ * - `stale`: connected, but the replica has no contact with a leader. The data dates from `since`.
+ * - `unavailable`: connected, but a watch or a call (see `markUnavailable`) failed because a group
+ *   has no majority.
+ * - `crowded`: disconnected, because other tabs use all of the session's connections.
+ * - `reconnecting`: disconnected since the Date `since`. The next attempt is in `seconds`.
+ * - `offline`: disconnected, because the browser has no network and the server is remote.
  */
 export class Socket extends EventTarget {
   constructor(path = "/ws") {
@@ -43,24 +44,24 @@ export class Socket extends EventTarget {
     this.state = "connecting";
     this.since = null;
     this.seconds = 0;
-    this.web = null;
+    this.webSocket = null;
     this.nextId = 1;
     this.calls = new Map();
     this.watches = new Set();
     this.running = new Map();
     this.attempts = 0;
     this.retryAt = 0;
-    this.heardAt = 0;
-    this.doubts = new Set();
+    this.lastMessageAt = 0;
+    this.unavailableResources = new Set();
     this.crowded = false;
-    this.others = 0;
-    this.channel = channel("cartnet.sockets", (data) => {
-      if (data === "here") this.others += 1;
+    this.otherTabCount = 0;
+    this.channel = openChannel("cartnet.sockets", (data) => {
+      if (data === "here") this.otherTabCount += 1;
       else if (this.open) this.channel.postMessage("here");
     });
     addEventListener("online", () => this.retryNow());
     addEventListener("offline", () => {
-      if (offline()) this.lost();
+      if (isOffline()) this.onDisconnect();
     });
     document.addEventListener("visibilitychange", () => {
       if (!document.hidden) this.retryNow();
@@ -70,33 +71,34 @@ export class Socket extends EventTarget {
   }
 
   get open() {
-    return this.web?.readyState === WebSocket.OPEN;
+    return this.webSocket?.readyState === WebSocket.OPEN;
   }
 
-  // --- What others do with it ---------------------------------------------------------
+  // --- Public interface --------------------------------------------------------------------------
 
   /**
-   * Watch something for as long as the page wants to.
+   * Start a watch, which restarts after every reconnect.
    *
-   * @param call such as "watch_inventory"
-   * @param argsFn () -> the arguments, asked at every (re)start: resume from here
+   * @param call the name of the call, such as "watch_inventory"
+   * @param getArgs returns the call's arguments; it is called at every restart, so a watch can
+   *   resume
    * @param onEvent called with each event
-   * @param onEnd called with an ApiError when the watch is refused for good (not logged
-   *   in, forbidden); it starts again with the next `reopen()`
-   * @param aside whether the page says itself how current this is: `state` does not
-   * @returns what stops it
+   * @param onEnd called with an ApiError if the watch is rejected permanently (not logged in, or
+   *   forbidden); the next `reopen()` restarts it
+   * @param ignoreState if true, this watch does not affect the socket's `state`
+   * @returns a function that stops the watch
    */
-  watch(call, argsFn, onEvent, onEnd = () => {}, { aside = false } = {}) {
+  watch(call, getArgs, onEvent, onEnd = () => {}, { ignoreState = false } = {}) {
     const watch = {
       call,
-      argsFn,
+      getArgs,
       onEvent,
       onEnd,
-      aside,
+      ignoreState,
       id: null,
-      events: 0,
+      eventCount: 0,
       stale: false,
-      held: false,
+      unavailable: false,
       timer: 0,
       failures: 0,
     };
@@ -109,89 +111,95 @@ export class Socket extends EventTarget {
         this.running.delete(watch.id);
         if (this.open) this.send({ id: this.nextId++, call: "cancel", args: { id: watch.id } });
       }
-      this.judge();
+      this.updateState();
     };
   }
 
-  /** Make one call, a write with its key; resolves to its answer. @throws ApiError */
+  /**
+   * Make a call, and resolve to its result. A write needs an idempotency `key`.
+   * @throws ApiError
+   */
   call(call, args = {}, { key } = {}) {
     return new Promise((resolve, reject) => {
       if (!this.open) {
-        reject(new ApiError("unavailable", "Not connected just now."));
+        reject(new ApiError("unavailable", "Not connected to the server."));
         return;
       }
       const id = this.nextId++;
       const timer = setTimeout(() => {
         this.calls.delete(id);
-        reject(new ApiError("timeout", "No answer came in time."));
+        reject(new ApiError("timeout", "The request timed out."));
       }, CALL_MS_MAX);
       this.calls.set(id, { resolve, reject, timer });
       this.send({ id, call, args, key });
     });
   }
 
-  /** Connect anew, as somebody else or nobody: after a login or logout. */
+  /** Reconnect, so that the socket uses the new session after a login or logout. */
   reopen() {
     this.attempts = 0;
     this.crowded = false;
-    this.drop();
+    this.disconnect();
     this.connect();
   }
 
-  /** Do not wait for the next attempt. */
+  /** Reconnect now instead of waiting for the next attempt. */
   retryNow() {
-    if (this.crowded || this.open || this.web?.readyState === WebSocket.CONNECTING) return;
+    if (this.crowded || this.open || this.webSocket?.readyState === WebSocket.CONNECTING) return;
     this.attempts = 0;
     this.connect();
   }
 
-  /** `what` was `unavailable`: say so until `probe()`, a promise of the same, succeeds. */
-  async doubt(what, probe) {
-    if (this.doubts.has(what)) return;
-    this.doubts.add(what);
-    this.judge();
-    for (let refused = true; refused; ) {
-      await pause(PROBE_MS);
+  /**
+   * Report the state `unavailable` for `resource`, and retry `probe()` until it stops failing
+   * temporarily.
+   */
+  async markUnavailable(resource, probe) {
+    if (this.unavailableResources.has(resource)) return;
+    this.unavailableResources.add(resource);
+    this.updateState();
+    for (let failing = true; failing; ) {
+      await sleep(PROBE_MS);
       try {
         await probe();
-        refused = false;
+        failing = false;
       } catch (error) {
-        refused = error.passing === true;
+        failing = error.isTransient === true;
       }
     }
-    this.doubts.delete(what);
-    this.judge();
+    this.unavailableResources.delete(resource);
+    this.updateState();
   }
 
-  // --- Its life -----------------------------------------------------------------------
+  // --- Connection management ---------------------------------------------------------------------
 
   connect() {
     this.retryAt = 0;
-    const web = new WebSocket(this.url);
-    this.web = web;
-    this.heardAt = performance.now();
+    const webSocket = new WebSocket(this.url);
+    this.webSocket = webSocket;
+    this.lastMessageAt = performance.now();
     let opened = false;
-    web.onopen = () => {
+    webSocket.onopen = () => {
       opened = true;
-      this.heardAt = performance.now();
+      this.lastMessageAt = performance.now();
       for (const watch of this.watches) this.start(watch);
-      this.judge();
+      this.updateState();
     };
-    web.onmessage = (event) => {
-      this.heardAt = performance.now();
+    webSocket.onmessage = (event) => {
+      this.lastMessageAt = performance.now();
       this.receive(JSON.parse(event.data));
     };
-    web.onclose = () => {
-      if (this.web !== web) return;
-      this.lost();
-      if (!opened) this.waitForRoom();
+    webSocket.onclose = () => {
+      if (this.webSocket !== webSocket) return;
+      this.onDisconnect();
+      if (!opened) this.waitForFreeConnection();
     };
   }
 
-  drop() {
-    const web = this.web;
-    this.web = null;
-    web?.close();
+  disconnect() {
+    const webSocket = this.webSocket;
+    this.webSocket = null;
+    webSocket?.close();
     this.running.clear();
     for (const watch of this.watches) {
       clearTimeout(watch.timer);
@@ -199,41 +207,41 @@ export class Socket extends EventTarget {
     }
     for (const { reject, timer } of this.calls.values()) {
       clearTimeout(timer);
-      reject(new ApiError("network", "The connection was lost before the answer came."));
+      reject(new ApiError("network", "The connection was lost before the server responded."));
     }
     this.calls.clear();
   }
 
-  lost() {
-    this.drop();
+  onDisconnect() {
+    this.disconnect();
     this.attempts += 1;
-    // Jittered, so that a server that is back is not met by everyone at once.
+    // Add jitter, so that clients do not all reconnect at once when the server returns.
     const ceiling = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** this.attempts);
     const wait = BACKOFF_MS_MIN + Math.random() * (ceiling - BACKOFF_MS_MIN);
     this.retryAt = performance.now() + wait;
     setTimeout(() => {
-      if (this.web === null && this.retryAt && performance.now() >= this.retryAt - 20)
+      if (this.webSocket === null && this.retryAt && performance.now() >= this.retryAt - 20)
         this.connect();
     }, wait);
-    this.judge();
+    this.updateState();
   }
 
-  /** How many of this browser's other tabs are connected: the session is the same. */
-  async countOthers() {
-    this.others = 0;
+  /** Count this browser's other connected tabs, which share the session. */
+  async countOtherTabs() {
+    this.otherTabCount = 0;
     this.channel.postMessage("who");
-    await pause(COUNTING_MS);
-    return this.others;
+    await sleep(TAB_COUNT_MS);
+    return this.otherTabCount;
   }
 
-  /** Where the session has all the connections that it may have, do not try until not. */
-  async waitForRoom() {
-    // A refusal's reason is hidden from scripts: the tabs tell each other.
-    while (!this.open && (await this.countOthers()) >= SOCKETS_MAX) {
+  /** Suspend reconnecting while other tabs use all of the session's connections. */
+  async waitForFreeConnection() {
+    // Browsers hide the reason for a refused handshake from scripts, so ask the other tabs.
+    while (!this.open && (await this.countOtherTabs()) >= SOCKETS_MAX) {
       this.retryAt = 0;
       this.crowded = true;
-      this.judge();
-      await pause(CROWDED_MS);
+      this.updateState();
+      await sleep(CROWDED_MS);
     }
     if (!this.crowded) return;
     this.crowded = false;
@@ -241,39 +249,41 @@ export class Socket extends EventTarget {
   }
 
   tick() {
-    if (this.web !== null && performance.now() - this.heardAt > SILENCE_MS_MAX) {
-      this.lost();
-    } else if (this.open && performance.now() - this.heardAt > PING_MS) {
+    if (this.webSocket !== null && performance.now() - this.lastMessageAt > SILENCE_MS_MAX) {
+      this.onDisconnect();
+    } else if (this.open && performance.now() - this.lastMessageAt > PING_MS) {
       this.call("ping").catch(() => {});
     }
-    if (this.web === null) this.judge(true);
+    if (this.webSocket === null) this.updateState(true);
   }
 
   send(message) {
-    this.web.send(JSON.stringify(message));
+    this.webSocket.send(JSON.stringify(message));
   }
 
   start(watch) {
     if (watch.id !== null) this.running.delete(watch.id);
     watch.id = this.nextId++;
-    watch.events = 0;
+    watch.eventCount = 0;
     this.running.set(watch.id, watch);
-    this.send({ id: watch.id, call: watch.call, args: watch.argsFn() });
+    this.send({ id: watch.id, call: watch.call, args: watch.getArgs() });
   }
 
   receive({ id, ok, error, event }) {
     const watch = this.running.get(id);
     if (watch !== undefined) {
       if (error) {
-        this.refused(watch, error);
+        this.onWatchError(watch, error);
       } else if (event) {
-        watch.events += 1;
-        // The first may be what a minority has: after trouble only the next one proves.
+        watch.eventCount += 1;
+        // The first event may come from a minority, so only a later one proves that the group has
+        // recovered.
         if (event.stale === true) watch.stale = true;
-        else if (watch.events > 1) Object.assign(watch, { stale: false, held: false, failures: 0 });
+        else if (watch.eventCount > 1)
+          Object.assign(watch, { stale: false, unavailable: false, failures: 0 });
         watch.onEvent(event);
         this.attempts = 0;
-        this.judge();
+        this.updateState();
       }
       return;
     }
@@ -288,11 +298,11 @@ export class Socket extends EventTarget {
     }
   }
 
-  refused(watch, { code, message, details = {} }) {
+  onWatchError(watch, { code, message, details = {} }) {
     this.running.delete(watch.id);
     watch.id = null;
-    if (PASSING.has(code)) {
-      watch.held = true;
+    if (TRANSIENT_CODES.has(code)) {
+      watch.unavailable = true;
       watch.failures += 1;
       const ceiling = Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** watch.failures);
       watch.timer = setTimeout(
@@ -304,21 +314,22 @@ export class Socket extends EventTarget {
     } else {
       watch.onEnd(new ApiError(code, message, { details }));
     }
-    this.judge();
+    this.updateState();
   }
 
-  judge(counting = false) {
-    const watches = [...this.watches].filter((watch) => !watch.aside);
+  updateState(isCountdown = false) {
+    const watches = [...this.watches].filter((watch) => !watch.ignoreState);
     let state = "live";
-    if (this.crowded && this.web === null) state = "crowded";
-    else if (this.web === null) state = offline() ? "offline" : "reconnecting";
+    if (this.crowded && this.webSocket === null) state = "crowded";
+    else if (this.webSocket === null) state = isOffline() ? "offline" : "reconnecting";
     else if (!this.open) state = this.state === "connecting" ? "connecting" : "reconnecting";
-    else if (this.doubts.size > 0 || watches.some((watch) => watch.held)) state = "unavailable";
+    else if (this.unavailableResources.size > 0 || watches.some((watch) => watch.unavailable))
+      state = "unavailable";
     else if (watches.some((watch) => watch.stale)) state = "stale";
     this.seconds = this.retryAt
       ? Math.max(0, Math.ceil((this.retryAt - performance.now()) / 1000))
       : 0;
-    if (state === this.state && !counting) return;
+    if (state === this.state && !isCountdown) return;
     if (state === "live" || state === "connecting") this.since = null;
     else this.since ??= new Date();
     this.state = state;

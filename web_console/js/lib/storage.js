@@ -1,21 +1,21 @@
-// What this browser remembers, and its tabs tell each other. Storage may be full or denied:
-// then a page remembers for as long as it is open.
+// Values in localStorage, and messages between tabs. If storage is full or blocked, values are kept
+// in memory until the page is closed.
 
-const kept = new Map(); // What storage did not take, as JSON.
+const inMemory = new Map(); // JSON values that localStorage refused to store.
 
-/** The value kept under `name`, or `fallback` where there is none that can be read. */
-export function recall(name, fallback = null) {
+/** Return the value stored under `name`, or `fallback` if it is missing or unreadable. */
+export function readStored(name, fallback = null) {
   try {
-    const text = kept.get(name) ?? localStorage.getItem(`cartnet.${name}`);
+    const text = inMemory.get(name) ?? localStorage.getItem(`cartnet.${name}`);
     return text === null ? fallback : JSON.parse(text);
   } catch {
     return fallback;
   }
 }
 
-/** Keep `value` (as JSON) under `name`; undefined forgets it. */
-export function remember(name, value) {
-  kept.delete(name);
+/** Store `value` as JSON under `name`. Undefined deletes the entry. */
+export function writeStored(name, value) {
+  inMemory.delete(name);
   try {
     if (value === undefined) {
       localStorage.removeItem(`cartnet.${name}`);
@@ -23,23 +23,26 @@ export function remember(name, value) {
       localStorage.setItem(`cartnet.${name}`, JSON.stringify(value));
     }
   } catch {
-    if (value !== undefined) kept.set(name, JSON.stringify(value));
+    if (value !== undefined) inMemory.set(name, JSON.stringify(value));
   }
 }
 
-/** Call `listener(value)` when another tab has changed what is kept under `name`. */
-export function onElsewhere(name, listener) {
+/** Call `listener(value)` when another tab changes the value stored under `name`. */
+export function onStorageChange(name, listener) {
   addEventListener("storage", (event) => {
-    if (event.key === `cartnet.${name}`) listener(recall(name));
+    if (event.key === `cartnet.${name}`) listener(readStored(name));
   });
 }
 
-/** What posts messages to other tabs, and `listener` theirs; alone where that is denied. */
-export function channel(name, listener) {
+/**
+ * Open a BroadcastChannel to other tabs. If the browser blocks that, return a stub that does
+ * nothing.
+ */
+export function openChannel(name, listener) {
   try {
-    const opened = new BroadcastChannel(name);
-    opened.onmessage = ({ data }) => listener(data);
-    return opened;
+    const channel = new BroadcastChannel(name);
+    channel.onmessage = ({ data }) => listener(data);
+    return channel;
   } catch {
     return { postMessage() {} };
   }

@@ -1,9 +1,9 @@
-// State that tells those who show it when it has changed.
+// A base class for observable state, and a sleep function.
 
 export class Store {
   #listeners = new Set();
 
-  /** Call `listener` after every change; returns what ends that. */
+  /** Call `listener` after every change. Returns a function that unsubscribes it. */
   subscribe(listener) {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -14,8 +14,8 @@ export class Store {
   }
 }
 
-/** Resolves after `ms` milliseconds. */
-export function pause(ms) {
+/** Resolve after `ms` milliseconds. */
+export function sleep(ms) {
   return new Promise((resolve) => {
     setTimeout(resolve, ms);
   });

@@ -1,15 +1,15 @@
-// The switch between light, dark and what the system says.
+// The switch between the light, dark and system themes.
 
 import { h, icon } from "./dom.js";
 
 const THEMES = [
   ["light", "sun", "Light theme"],
-  ["system", "screen", "The system's theme"],
+  ["system", "screen", "System theme"],
   ["dark", "moon", "Dark theme"],
 ];
 
-// Kept as bare text, not as JSON: theme_early.js reads it, too.
-function chosen() {
+// Return the stored theme. It is plain text, not JSON, because theme_early.js reads it too.
+function storedTheme() {
   try {
     return localStorage.getItem("cartnet.theme") ?? "system";
   } catch {
@@ -17,12 +17,12 @@ function chosen() {
   }
 }
 
-/** Make `theme` (light, dark or system) hold, here and in this browser's other tabs. */
+/** Set the theme (light, dark or system) in this tab and in the browser's other tabs. */
 export function setTheme(theme) {
   try {
     localStorage.setItem("cartnet.theme", theme);
   } catch {
-    // It holds until the page is left.
+    // Without storage, the theme lasts only until the page is closed.
   }
   apply(theme);
 }
@@ -38,16 +38,16 @@ function apply(theme) {
   }
 }
 
-/** A group of three buttons, of which one is pressed. */
+/** Create the group of three theme buttons. */
 export function themeSwitch() {
-  const current = chosen();
+  const current = storedTheme();
   addEventListener("storage", (event) => {
-    if (event.key === "cartnet.theme") apply(chosen());
+    if (event.key === "cartnet.theme") apply(storedTheme());
   });
   return h(
     "div",
     { class: "segmented", role: "group", "aria-label": "Theme" },
-    THEMES.map(([theme, picture, label]) =>
+    THEMES.map(([theme, iconName, label]) =>
       h(
         "button",
         {
@@ -58,7 +58,7 @@ export function themeSwitch() {
           "data-theme-choice": theme,
           onclick: () => setTheme(theme),
         },
-        icon(picture),
+        icon(iconName),
       ),
     ),
   );

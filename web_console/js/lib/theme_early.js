@@ -1,9 +1,9 @@
-// Loaded before anything is painted, so that the chosen theme never flashes.
+// Applies the stored theme before the first paint, so that the page never flashes in another theme.
 try {
   const theme = localStorage.getItem("cartnet.theme");
   if (theme === "light" || theme === "dark") {
     document.documentElement.dataset.theme = theme;
   }
 } catch {
-  // Storage may be forbidden; the system's theme is a good one.
+  // Storage is blocked, so keep the system theme.
 }

@@ -1,21 +1,25 @@
-// Short messages at the foot of the page. They wait while pointed at or focused.
+// Short notifications at the bottom of the page. A toast stays while it is hovered or focused.
 
-import { h, icon } from "./dom.js";
 import { announce } from "./announce.js";
+import { h, icon } from "./dom.js";
 
 const SHOWN_MS = 8000;
 const TOASTS_MAX = 3;
-let shelf = null;
+let container = null;
 
 /**
- * Show `text` for eight seconds, with a button where `action` is `[label, what to do]`;
- * where it `stays`, until it is taken away. Returns what does that.
+ * Show `text` for eight seconds, and return a function that dismisses the toast.
+ *
+ * @param action `[label, callback]` for a button, or null
+ * @param persistent if true, the toast stays until it is dismissed
  */
-export function toast(text, action = null, { stays = false } = {}) {
-  shelf ??= document.body.appendChild(h("section", { class: "toasts", "aria-label": "Messages" }));
-  while (shelf.children.length >= TOASTS_MAX) shelf.firstChild.remove();
+export function toast(text, action = null, { persistent = false } = {}) {
+  container ??= document.body.appendChild(
+    h("section", { class: "toasts", "aria-label": "Notifications" }),
+  );
+  while (container.children.length >= TOASTS_MAX) container.firstChild.remove();
   let timer = 0;
-  const leave = () => {
+  const dismiss = () => {
     clearTimeout(timer);
     element.remove();
   };
@@ -30,7 +34,7 @@ export function toast(text, action = null, { stays = false } = {}) {
           type: "button",
           class: "link-button",
           onclick: () => {
-            leave();
+            dismiss();
             action[1]();
           },
         },
@@ -38,22 +42,22 @@ export function toast(text, action = null, { stays = false } = {}) {
       ),
     h(
       "button",
-      { type: "button", class: "link-button", "aria-label": "Dismiss", onclick: leave },
+      { type: "button", class: "link-button", "aria-label": "Dismiss", onclick: dismiss },
       icon("close"),
     ),
   );
-  const wait = () => clearTimeout(timer);
-  const goOn = () => {
+  const stopTimer = () => clearTimeout(timer);
+  const startTimer = () => {
     clearTimeout(timer);
-    if (stays || element.matches(":hover, :focus-within")) return;
-    timer = setTimeout(leave, SHOWN_MS);
+    if (persistent || element.matches(":hover, :focus-within")) return;
+    timer = setTimeout(dismiss, SHOWN_MS);
   };
-  element.addEventListener("pointerenter", wait);
-  element.addEventListener("pointerleave", goOn);
-  element.addEventListener("focusin", wait);
-  element.addEventListener("focusout", () => setTimeout(goOn));
-  shelf.append(element);
-  goOn();
+  element.addEventListener("pointerenter", stopTimer);
+  element.addEventListener("pointerleave", startTimer);
+  element.addEventListener("focusin", stopTimer);
+  element.addEventListener("focusout", () => setTimeout(startTimer));
+  container.append(element);
+  startTimer();
   announce(action ? `${text} ${action[0]} is at the end of the page.` : text);
-  return leave;
+  return dismiss;
 }

@@ -1,7 +1,7 @@
-// A line chart in SVG: crosshair for pointers and keys, and the same numbers as a table.
+// An SVG line chart with a crosshair for pointer and keyboard, and a table view of the same data.
 
 import { h, setText, svg } from "../lib/dom.js";
-import { greatest, linePath, niceStep, timeStep, valueAt } from "./scale.js";
+import { linePath, maxValue, niceStep, timeStep, valueAt } from "./scale.js";
 
 const HEIGHT = 190;
 const MARGIN = { top: 10, right: 12, bottom: 24, left: 52 };
@@ -16,31 +16,33 @@ const clock = new Intl.DateTimeFormat(undefined, {
   hourCycle: "h23",
 });
 
-/** A time of the server as this machine's clock shows it. */
-export function clockTime(seconds) {
+/** Format a Unix timestamp in seconds as a local time. */
+export function formatClockTime(seconds) {
   return clock.format(new Date(seconds * 1000));
 }
 
 const date = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 
-/** The same, with its day where that is not today. */
-export function dayAndTime(seconds) {
+/** Format a Unix timestamp in seconds as a local time, with the date unless it is today. */
+export function formatDayAndTime(seconds) {
   const at = new Date(seconds * 1000);
   const today = new Date().toDateString() === at.toDateString();
-  return `${today ? "" : `${date.format(at)}, `}${clockTime(seconds)}`;
+  return `${today ? "" : `${date.format(at)}, `}${formatClockTime(seconds)}`;
 }
 
-/** One chart.
+/**
+ * A line chart. Its options include:
  *
- *  `series()` gives `[{key, label, slot}]`, at most six, slot 0 to 5 its colour and
- *  dashes; `points(key)` the past of one; `format(value)` a number with its unit;
- *  `steps` draws values that hold until they change; `whole` has no fractions on the
- *  axis.
+ * - `series()` returns up to six `{ key, label, slot }`. `slot` (0 to 5) selects the line's style.
+ * - `points(key)` returns the points of one series.
+ * - `format(value)` formats a value with its unit.
+ * - `steps` draws a step line, for values that hold until they change.
+ * - `integerAxis` limits the y-axis labels to integers.
  */
 export class Chart {
   #options;
   #cursor = null;
-  #drawn = null;
+  #lastDraw = null;
   #tableShown = false;
   #width = 0;
 
@@ -57,13 +59,13 @@ export class Chart {
         hidden: true,
         tabindex: "0",
         role: "slider",
-        "aria-label": `${title}: a moment in the chart, arrow keys move`,
+        "aria-label": `${title}: use the arrow keys to move through time`,
         "aria-orientation": "horizontal",
       },
       this.svg,
       this.tip,
     );
-    this.empty = h("p", { class: "plot-empty muted" }, "Nothing measured yet.");
+    this.empty = h("p", { class: "plot-empty muted" }, "No data yet.");
     this.body = h("tbody");
     this.head = h("tr");
     this.table = h(
@@ -112,25 +114,25 @@ export class Chart {
     this.#listen();
   }
 
-  /** Draw the `seconds` before `now`, a time of the server. */
+  /** Draw the `seconds` before `now`, which is a timestamp from the server. */
   draw(now, seconds) {
     const series = this.#options.series();
-    this.#drawn = { now, seconds, series, from: now - seconds };
+    this.#lastDraw = { now, seconds, series, from: now - seconds };
     if (!this.element.isConnected) return;
     this.#width = this.plot.clientWidth;
-    const any = series.some(
+    const hasData = series.some(
       ({ key }) =>
         this.#options
           .points(key)
           .some((point) => point.value !== null && point.at >= now - seconds - GAP_SECONDS) ||
         (this.#options.steps && this.#options.points(key).length > 0),
     );
-    this.empty.hidden = any;
-    this.plot.hidden = !any || this.#tableShown;
-    this.table.hidden = !any || !this.#tableShown;
+    this.empty.hidden = hasData;
+    this.plot.hidden = !hasData || this.#tableShown;
+    this.table.hidden = !hasData || !this.#tableShown;
     this.#drawLegend();
     if (this.#tableShown) this.#drawTable();
-    else if (any && this.#width > 0) this.#drawPlot();
+    else if (hasData && this.#width > 0) this.#drawPlot();
   }
 
   #value(key, at) {
@@ -138,12 +140,12 @@ export class Chart {
     return valueAt(this.#options.points(key), at, gap);
   }
 
-  #said(value) {
+  #formatValue(value) {
     return value === null || value === undefined ? "–" : this.#options.format(value);
   }
 
   #drawLegend() {
-    const { series, now } = this.#drawn;
+    const { series, now } = this.#lastDraw;
     while (this.legend.children.length > series.length) this.legend.lastChild.remove();
     series.forEach(({ key, label, slot }, index) => {
       let item = this.legend.children[index];
@@ -164,17 +166,17 @@ export class Chart {
       const [swatch, name, value] = item.children;
       swatch.firstChild.setAttribute("class", `line series-${slot}`);
       setText(name, label);
-      setText(value, this.#said(this.#value(key, now)));
+      setText(value, this.#formatValue(this.#value(key, now)));
     });
   }
 
   #drawPlot() {
-    const { now, seconds, from, series } = this.#drawn;
-    const { points, steps, whole, axis } = this.#options;
+    const { now, seconds, from, series } = this.#lastDraw;
+    const { points, steps, integerAxis, axis } = this.#options;
     const width = this.#width;
-    const most = Math.max(0, ...series.map(({ key }) => greatest(points(key), from, now)));
-    const step = niceStep(most * 1.05, 4, whole);
-    const top = step * Math.max(1, Math.ceil((most * 1.02) / step));
+    const maximum = Math.max(0, ...series.map(({ key }) => maxValue(points(key), from, now)));
+    const step = niceStep(maximum * 1.05, 4, integerAxis);
+    const top = step * Math.max(1, Math.ceil((maximum * 1.02) / step));
     const right = width - MARGIN.right;
     const bottom = HEIGHT - MARGIN.bottom;
     const x = (at) => round(MARGIN.left + ((at - from) / seconds) * (right - MARGIN.left));
@@ -195,13 +197,17 @@ export class Chart {
         ),
       );
     }
-    const every = timeStep(seconds, Math.max(2, Math.floor(width / 110)));
+    const interval = timeStep(seconds, Math.max(2, Math.floor(width / 110)));
     const zone = new Date(now * 1000).getTimezoneOffset() * 60;
-    for (let at = Math.ceil((from - zone) / every) * every + zone; at <= now; at += every) {
+    for (
+      let at = Math.ceil((from - zone) / interval) * interval + zone;
+      at <= now;
+      at += interval
+    ) {
       if (x(at) < MARGIN.left + 24 || x(at) > right - 24) continue;
       const label =
-        every < DAY_SECONDS
-          ? clockTime(at).slice(0, every < 60 ? 8 : 5)
+        interval < DAY_SECONDS
+          ? formatClockTime(at).slice(0, interval < 60 ? 8 : 5)
           : date.format((at + DAY_SECONDS / 2) * 1000);
       grid.append(
         svg("line", { class: "tick", x1: x(at), x2: x(at), y1: bottom, y2: bottom + 4 }),
@@ -222,8 +228,8 @@ export class Chart {
   }
 
   #drawCursor() {
-    if (!this.#drawn || !this.scale || !this.cross) return;
-    const { now, from, series } = this.#drawn;
+    if (!this.#lastDraw || !this.scale || !this.cross) return;
+    const { now, from, series } = this.#lastDraw;
     if (this.#cursor !== null && this.#cursor < from) this.#cursor = from;
     const at = this.#cursor ?? now;
     const shown = series.map(({ key, label, slot }) => ({
@@ -236,9 +242,10 @@ export class Chart {
     this.plot.setAttribute("aria-valuenow", Math.round(at));
     this.plot.setAttribute(
       "aria-valuetext",
-      [dayAndTime(at), ...shown.map(({ label, value }) => `${label} ${this.#said(value)}`)].join(
-        ", ",
-      ),
+      [
+        formatDayAndTime(at),
+        ...shown.map(({ label, value }) => `${label} ${this.#formatValue(value)}`),
+      ].join(", "),
     );
     this.tip.hidden = this.#cursor === null;
     if (this.#cursor === null) {
@@ -261,7 +268,7 @@ export class Chart {
         ),
     );
     this.tip.replaceChildren(
-      h("div", { class: "plot-tip-time" }, dayAndTime(at)),
+      h("div", { class: "plot-tip-time" }, formatDayAndTime(at)),
       ...shown.map(({ label, slot, value }) =>
         h(
           "div",
@@ -272,26 +279,26 @@ export class Chart {
             svg("path", { class: `line series-${slot}`, d: "M1 4H21" }),
           ),
           h("span", {}, label),
-          h("b", {}, this.#said(value)),
+          h("b", {}, this.#formatValue(value)),
         ),
       ),
     );
-    const room = this.tip.offsetWidth + 12;
-    const place = left + room > right ? left - room : left + 12;
-    this.tip.style.transform = `translate(${Math.max(0, place)}px, ${MARGIN.top}px)`;
+    const tipWidth = this.tip.offsetWidth + 12;
+    const tipLeft = left + tipWidth > right ? left - tipWidth : left + 12;
+    this.tip.style.transform = `translate(${Math.max(0, tipLeft)}px, ${MARGIN.top}px)`;
   }
 
   #drawTable() {
-    const { now, seconds, series } = this.#drawn;
-    const every = seconds / TABLE_ROWS;
-    const newest = Math.floor(now / every) * every;
+    const { now, seconds, series } = this.#lastDraw;
+    const interval = seconds / TABLE_ROWS;
+    const newest = Math.floor(now / interval) * interval;
     replaceCells(this.head, "th", ["Time", ...series.map(({ label }) => label)], "col");
     for (let row = 0; row < TABLE_ROWS; row += 1) {
-      const at = newest - row * every;
+      const at = newest - row * interval;
       const line = this.body.children[row] ?? this.body.appendChild(h("tr"));
       replaceCells(line, "td", [
-        dayAndTime(at),
-        ...series.map(({ key }) => this.#said(this.#value(key, at))),
+        formatDayAndTime(at),
+        ...series.map(({ key }) => this.#formatValue(this.#value(key, at))),
       ]);
     }
   }
@@ -304,44 +311,44 @@ export class Chart {
       "aria-label",
       `${this.#options.title} as a ${shown ? "chart" : "table"}`,
     );
-    if (this.#drawn) this.draw(this.#drawn.now, this.#drawn.seconds);
+    if (this.#lastDraw) this.draw(this.#lastDraw.now, this.#lastDraw.seconds);
   }
 
   #listen() {
     this.plot.addEventListener("pointermove", (event) => {
-      if (!this.#drawn) return;
-      const { from, now, seconds } = this.#drawn;
+      if (!this.#lastDraw) return;
+      const { from, now, seconds } = this.#lastDraw;
       const box = this.plot.getBoundingClientRect();
       const span = this.#width - MARGIN.left - MARGIN.right;
-      const share = (event.clientX - box.left - MARGIN.left) / span;
-      this.#moveTo(Math.min(now, Math.max(from, from + share * seconds)));
+      const fraction = (event.clientX - box.left - MARGIN.left) / span;
+      this.#moveTo(Math.min(now, Math.max(from, from + fraction * seconds)));
     });
-    this.plot.addEventListener("pointerleave", () => this.#leave());
-    this.plot.addEventListener("blur", () => this.#leave());
+    this.plot.addEventListener("pointerleave", () => this.#hideCursor());
+    this.plot.addEventListener("blur", () => this.#hideCursor());
     this.plot.addEventListener("keydown", (event) => {
-      if (!this.#drawn) return;
-      const { from, now, seconds } = this.#drawn;
+      if (!this.#lastDraw) return;
+      const { from, now, seconds } = this.#lastDraw;
       const at = this.#cursor ?? now;
-      const small = seconds / 60;
+      const smallStep = seconds / 60;
       const moves = {
-        ArrowLeft: at - small,
-        ArrowDown: at - small,
-        ArrowRight: at + small,
-        ArrowUp: at + small,
+        ArrowLeft: at - smallStep,
+        ArrowDown: at - smallStep,
+        ArrowRight: at + smallStep,
+        ArrowUp: at + smallStep,
         PageDown: at - seconds / 6,
         PageUp: at + seconds / 6,
         Home: from,
         End: now,
       };
-      if (event.key === "Escape") this.#leave();
+      if (event.key === "Escape") this.#hideCursor();
       else if (event.key in moves) {
         event.preventDefault();
         this.#moveTo(Math.min(now, Math.max(from, moves[event.key])));
       }
     });
     new ResizeObserver(() => {
-      if (this.#drawn && this.plot.clientWidth !== this.#width) {
-        this.draw(this.#drawn.now, this.#drawn.seconds);
+      if (this.#lastDraw && this.plot.clientWidth !== this.#width) {
+        this.draw(this.#lastDraw.now, this.#lastDraw.seconds);
       }
     }).observe(this.element);
   }
@@ -351,13 +358,13 @@ export class Chart {
     this.#drawCursor();
   }
 
-  #leave() {
+  #hideCursor() {
     this.#cursor = null;
     this.#drawCursor();
   }
 }
 
-/** Make a row's cells say `texts`, touching only those that differ. */
+/** Set a row's cells to `texts`, changing only those that differ. */
 function replaceCells(row, tag, texts, scope) {
   while (row.children.length > texts.length) row.lastChild.remove();
   texts.forEach((text, index) => {

@@ -1,17 +1,20 @@
-// The charts: operations, latency, lag and stock over minutes or days.
+// The Charts view: operations, latency, replication lag and stock over minutes or days.
 
 import { h, setText } from "../lib/dom.js";
-import { integer } from "../lib/format.js";
+import { formatInteger } from "../lib/format.js";
 import { Chart } from "./chart.js";
-import { History, KEPT_SECONDS } from "./history.js";
+import { History, RETENTION_SECONDS } from "./history.js";
 import { HISTORY_SECONDS } from "./model.js";
-import { milliseconds, rate } from "./numbers.js";
+import { formatMilliseconds, formatRate } from "./numbers.js";
 
-const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, KEPT_SECONDS];
+const RANGES = [60, 300, HISTORY_SECONDS, 6 * 3600, 86400, RETENTION_SECONDS];
 const LINES_MAX = 6;
 const REDRAW_MS = 900;
 
-/** The view. What this page has seen is by the second, what was before by the minute. */
+/**
+ * The Charts view. Data since the page was opened has one point a second, and older data one a
+ * minute.
+ */
 export class Charts {
   title = "Charts";
   #seconds = RANGES[0];
@@ -21,26 +24,27 @@ export class Charts {
     this.history = new History(socket, () => this.draw(true));
     this.note = h("p", { class: "muted small" });
     this.model = model;
-    this.stockOf = h("select", {
+    this.stockSelect = h("select", {
       class: "select small-select",
       "aria-label": "Stock of",
       onchange: () => this.draw(true),
     });
-    const points = (key) => this.history.before(model.past(key), ({ values }) => values[key]);
+    const points = (key) =>
+      this.history.prependTo(model.metricPoints(key), ({ values }) => values[key]);
     this.charts = [
       new Chart({
         name: "operations",
-        title: "Operations a second",
-        format: rate,
-        axis: short,
+        title: "Operations per second",
+        format: formatRate,
+        axis: formatShort,
         points,
         series: () => this.#operations(),
       }),
       new Chart({
         name: "latency",
-        title: "Latency of requests",
-        format: milliseconds,
-        axis: ms,
+        title: "Request latency",
+        format: formatMilliseconds,
+        axis: formatAxisMs,
         points,
         series: () => [
           { key: "p99", label: "p99", slot: 1 },
@@ -49,23 +53,23 @@ export class Charts {
       }),
       new Chart({
         name: "lag",
-        title: "Lag: entries the last replica is behind",
-        whole: true,
-        format: integer,
-        axis: short,
+        title: "Replication lag in log entries",
+        integerAxis: true,
+        format: formatInteger,
+        axis: formatShort,
         points,
         series: () => this.#groups("lag"),
       }),
       new Chart({
         name: "stock",
         title: "Stock",
-        whole: true,
+        integerAxis: true,
         steps: true,
-        format: integer,
-        axis: short,
-        tools: this.stockOf,
+        format: formatInteger,
+        axis: formatShort,
+        tools: this.stockSelect,
         points: (key) =>
-          this.history.before(model.stockOf(key), ({ stock }) =>
+          this.history.prependTo(model.stockPoints(key), ({ stock }) =>
             Object.hasOwn(stock, key) ? stock[key] : null,
           ),
         series: () => this.#stock(),
@@ -79,7 +83,7 @@ export class Charts {
           "aria-pressed": String(seconds === this.#seconds),
           onclick: () => this.#setRange(seconds),
         },
-        span(seconds),
+        formatRange(seconds),
       ),
     );
     this.element = h(
@@ -99,22 +103,22 @@ export class Charts {
     );
   }
 
-  draw(now = false) {
+  draw(force = false) {
     const { report } = this.model;
-    if (!report || (!now && performance.now() - this.#drawnAt < REDRAW_MS)) return;
+    if (!report || (!force && performance.now() - this.#drawnAt < REDRAW_MS)) return;
     this.#drawnAt = performance.now();
-    this.history.want(this.#seconds);
+    this.history.load(this.#seconds);
     setText(
       this.note,
       this.history.failed
-        ? "What was before this page was opened cannot be read at the moment."
+        ? "Earlier data is temporarily unavailable."
         : "Measured by this console, and kept for a week.",
     );
-    this.#offerItems();
+    this.#updateItemOptions();
     for (const chart of this.charts) chart.draw(report.at, this.#seconds);
   }
 
-  /** Draw at once: the view has just been opened. */
+  /** Draw immediately when the view is opened. */
   opened() {
     this.draw(true);
   }
@@ -140,11 +144,11 @@ export class Charts {
   }
 
   #stock() {
-    const chosen = this.stockOf.value;
-    if (chosen === "all") return [{ key: "", label: "all items", slot: 0 }];
+    const selected = this.stockSelect.value;
+    if (selected === "all") return [{ key: "", label: "all products", slot: 0 }];
     const { items } = this.model;
-    if (chosen.startsWith("item ")) {
-      const id = chosen.slice("item ".length);
+    if (selected.startsWith("item ")) {
+      const id = selected.slice("item ".length);
       return [{ key: id, label: items.get(id)?.name ?? id, slot: 0 }];
     }
     return [...items.values()]
@@ -154,19 +158,19 @@ export class Charts {
       .map(({ id, name }, slot) => ({ key: id, label: name, slot }));
   }
 
-  #offerItems() {
+  #updateItemOptions() {
     const items = [...this.model.items.values()];
-    const offered = items.map(({ id, name }) => `${id} ${name}`).join("\n");
-    if (this.stockOf.dataset.offered === offered) return;
-    this.stockOf.dataset.offered = offered;
-    const before = this.stockOf.value;
-    this.stockOf.replaceChildren(
-      h("option", { value: "lowest" }, "the lowest six"),
-      h("option", { value: "all" }, "all together"),
+    const signature = items.map(({ id, name }) => `${id} ${name}`).join("\n");
+    if (this.stockSelect.dataset.signature === signature) return;
+    this.stockSelect.dataset.signature = signature;
+    const before = this.stockSelect.value;
+    this.stockSelect.replaceChildren(
+      h("option", { value: "lowest" }, "Lowest six"),
+      h("option", { value: "all" }, "Total"),
       ...items.map(({ id, name }) => h("option", { value: `item ${id}` }, name)),
     );
-    this.stockOf.value = before;
-    if (this.stockOf.selectedIndex < 0) this.stockOf.selectedIndex = 0;
+    this.stockSelect.value = before;
+    if (this.stockSelect.selectedIndex < 0) this.stockSelect.selectedIndex = 0;
   }
 
   #setRange(seconds) {
@@ -178,17 +182,17 @@ export class Charts {
   }
 }
 
-function span(seconds) {
+function formatRange(seconds) {
   if (seconds < 3600) return `${seconds / 60} min`;
   return seconds <= 86400 ? `${seconds / 3600} h` : `${seconds / 86400} d`;
 }
 
-function short(value) {
+function formatShort(value) {
   if (value >= 1e6) return `${+(value / 1e6).toFixed(1)}M`;
   if (value >= 1e4) return `${+(value / 1e3).toFixed(1)}k`;
   return String(+value.toFixed(2));
 }
 
-function ms(value) {
+function formatAxisMs(value) {
   return value >= 1000 ? `${+(value / 1000).toFixed(1)} s` : `${+value.toFixed(2)} ms`;
 }

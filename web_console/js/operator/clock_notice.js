@@ -1,12 +1,12 @@
-// What is left of clocks that were wrong.
+// The notice that a group's log time is ahead, because the clocks were once wrong.
 
-import { fill, h } from "../lib/dom.js";
-import { duration } from "./numbers.js";
-import { picture } from "./pictures.js";
+import { h, setChildren } from "../lib/dom.js";
+import { icon } from "./icons.js";
+import { formatDuration } from "./numbers.js";
 
-/** A notice while groups' log time is ahead of their clocks; otherwise nothing. */
+/** A notice that is visible only while a group's log time is ahead of its clocks. */
 export class ClockNotice {
-  #said = "";
+  #shownText = "";
 
   constructor() {
     this.element = h("section", { "aria-labelledby": "clock-title", hidden: true });
@@ -15,24 +15,25 @@ export class ClockNotice {
   show(groups) {
     const ahead = groups
       .filter((group) => group.ahead_seconds)
-      .map((group) => `${group.name} by ${duration(group.ahead_seconds)}`);
-    const said = ahead.join(", ");
-    if (said === this.#said) return;
-    this.#said = said;
-    this.element.hidden = said === "";
-    fill(
+      .map((group) => `${group.name} by ${formatDuration(group.ahead_seconds)}`);
+    const text = ahead.join(", ");
+    if (text === this.#shownText) return;
+    this.#shownText = text;
+    this.element.hidden = text === "";
+    setChildren(
       this.element,
       h(
         "div",
         { class: "notice accent" },
-        picture("question"),
+        icon("question"),
         h(
           "p",
           {},
           h("span", { class: "title", id: "clock-title" }, "Log time is ahead of the clocks:"),
-          ` ${said}. `,
-          "Most clocks were wrong once. Sessions and keys last as long as ever, and dates are " +
-            "right: nothing needs to be done.",
+          ` ${text}. `,
+          "A majority of the clocks were set too far ahead at some point. Sessions and " +
+            "idempotency keys still last as long as usual, and dates are correct. No action is " +
+            "needed.",
         ),
       ),
     );

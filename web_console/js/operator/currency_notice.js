@@ -1,9 +1,9 @@
 // Warns that prices were not converted when the shop's currency has changed.
 
-import { fill, h } from "../lib/dom.js";
-import { money } from "../lib/format.js";
-import { recall, remember } from "../lib/storage.js";
-import { picture } from "./pictures.js";
+import { h, setChildren } from "../lib/dom.js";
+import { formatMoney } from "../lib/format.js";
+import { readStored, writeStored } from "../lib/storage.js";
+import { icon } from "./icons.js";
 
 const EXAMPLE_PRICE = 1250;
 
@@ -12,9 +12,9 @@ export async function showCurrencyNotice(shop, element) {
   await shop.ready;
   if (shop.info === null) return;
   const now = { currency: shop.info.currency, decimals: shop.info.decimals };
-  const before = recall("currency", now);
+  const before = readStored("currency", now);
   const accept = () => {
-    remember("currency", now);
+    writeStored("currency", now);
     element.replaceChildren();
   };
   // Naming the currency for the first time does not change what a price means.
@@ -22,12 +22,12 @@ export async function showCurrencyNotice(shop, element) {
     accept();
     return;
   }
-  fill(
+  setChildren(
     element,
     h(
       "div",
       { class: "notice warn", role: "status" },
-      picture("warning"),
+      icon("warning"),
       h(
         "div",
         { class: "stack-s" },
@@ -35,8 +35,9 @@ export async function showCurrencyNotice(shop, element) {
         h(
           "p",
           {},
-          `What cost ${money(EXAMPLE_PRICE, before)} now costs ${money(EXAMPLE_PRICE, now)}.` +
-            " Check all prices and shipping. Existing orders keep their currency.",
+          `A product that cost ${formatMoney(EXAMPLE_PRICE, before)} now ` +
+            `costs ${formatMoney(EXAMPLE_PRICE, now)}. Check all prices and shipping. Existing ` +
+            "orders keep their currency.",
         ),
         h(
           "div",
@@ -44,7 +45,7 @@ export async function showCurrencyNotice(shop, element) {
           h(
             "button",
             { type: "button", class: "button small", onclick: accept },
-            "I have checked them",
+            "I have checked the prices",
           ),
         ),
       ),

@@ -1,15 +1,15 @@
-// A place that takes files: chosen, dropped, or pasted.
+// An area that accepts a file from the file picker, by drag and drop, or by pasting.
 
 import { h } from "../lib/dom.js";
 
 /**
- * @param accept what the browser offers to choose from
- * @param label of the button that opens the choice
- * @param taken called with each file
+ * @param accept the file types that the file picker offers
+ * @param label the label of the button that opens the file picker
+ * @param onFile called with each file
  */
 export class DropZone {
-  constructor({ accept, label, taken, children = [], ...properties }) {
-    this.taken = taken;
+  constructor({ accept, label, onFile, children = [], ...properties }) {
+    this.onFile = onFile;
     this.input = h("input", {
       type: "file",
       accept,
@@ -17,8 +17,8 @@ export class DropZone {
       tabindex: "-1",
       "aria-hidden": "true",
       onchange: () => {
-        this.#take(this.input.files);
-        this.input.value = ""; // So that the same file can be chosen again.
+        this.#acceptFiles(this.input.files);
+        this.input.value = ""; // Allow the same file to be chosen again.
       },
     });
     this.button = h(
@@ -46,7 +46,7 @@ export class DropZone {
         ondrop: (event) => {
           event.preventDefault();
           this.element.classList.remove("over");
-          this.#take(event.dataTransfer.files);
+          this.#acceptFiles(event.dataTransfer.files);
         },
       },
       children,
@@ -55,15 +55,15 @@ export class DropZone {
     );
   }
 
-  /** Take what is pasted anywhere on the page, while this is shown. */
-  paste = (event) => {
+  /** Accept a file that is pasted anywhere on the page while this zone is shown. */
+  onPaste = (event) => {
     if (this.element.isConnected && event.clipboardData.files.length) {
       event.preventDefault();
-      this.#take(event.clipboardData.files);
+      this.#acceptFiles(event.clipboardData.files);
     }
   };
 
-  #take(files) {
-    if (files.length) this.taken(files[0]);
+  #acceptFiles(files) {
+    if (files.length) this.onFile(files[0]);
   }
 }

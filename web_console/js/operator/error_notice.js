@@ -1,24 +1,27 @@
-// An error as people can use it.
+// The notice that shows an API error to staff.
 
 import { h } from "../lib/dom.js";
-import { picture } from "./pictures.js";
-import { sentence } from "./quorum.js";
+import { icon } from "./icons.js";
+import { capitalise } from "./quorum.js";
 
-/** What went wrong, whether it may have been done all the same (no `read` has), and the request's id. */
+/**
+ * Create a notice with the error's message and request id. Unless the request was a `read`, it also
+ * warns if the request may have succeeded anyway.
+ */
 export function errorNotice(error, { read = false } = {}) {
   return h(
     "div",
     { class: "notice bad" },
-    picture("warning"),
+    icon("warning"),
     h(
       "div",
       { class: "wrap-anywhere" },
-      h("p", {}, sentence(error.message)),
-      error.unknown && !read
+      h("p", {}, capitalise(error.message)),
+      error.outcomeUnknown && !read
         ? h(
             "p",
             { class: "small muted" },
-            "It may have been done all the same: look at what is shown now.",
+            "The change may have been saved anyway. Check before you try again.",
           )
         : null,
       error.requestId ? h("p", { class: "small faint" }, `Request ${error.requestId}`) : null,

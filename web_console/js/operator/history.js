@@ -1,10 +1,10 @@
-// What the console has kept from before this page was opened.
+// The metrics and timeline that the console recorded before this page was opened.
 
-export const KEPT_SECONDS = 7 * 86400;
-const RENEW_MS = 60000;
+export const RETENTION_SECONDS = 7 * 86400;
+const REFRESH_MS = 60000;
 const RETRY_MS = 3000;
 
-/** The kept past of one view; `changed()` is called when it has come, or has not. */
+/** The recorded history for one view. `changed()` is called after each load, successful or not. */
 export class History {
   timeline = [];
   failed = false;
@@ -17,32 +17,35 @@ export class History {
     this.changed = changed;
   }
 
-  /** Have the last `seconds`; the console is asked once a minute. */
-  async want(seconds) {
+  /** Load the last `seconds` of history. The same range is reloaded at most once a minute. */
+  async load(seconds) {
     if (seconds === this.#seconds && performance.now() < this.#due) return;
     this.#seconds = seconds;
-    this.#due = performance.now() + RENEW_MS;
-    const past = await this.socket.call("get_history", { seconds }).catch(() => null);
+    this.#due = performance.now() + REFRESH_MS;
+    const history = await this.socket.call("get_history", { seconds }).catch(() => null);
     if (seconds !== this.#seconds) return;
-    this.failed = past === null;
-    if (past === null) this.#due = performance.now() + RETRY_MS;
-    else ({ samples: this.#samples, timeline: this.timeline } = past);
+    this.failed = history === null;
+    if (history === null) this.#due = performance.now() + RETRY_MS;
+    else ({ samples: this.#samples, timeline: this.timeline } = history);
     this.changed();
   }
 
-  /** The `live` points, behind those that `valueOf(sample)` gives of the time before. */
-  before(live, valueOf) {
+  /**
+   * Return the `live` points, preceded by the older points that `getValue(sample)` extracts from
+   * the history.
+   */
+  prependTo(live, getValue) {
     const end = live[0]?.at ?? Infinity;
-    const kept = this.#samples
+    const recorded = this.#samples
       .filter(({ at }) => at < end)
       .flatMap((sample) => {
-        const value = valueOf(sample) ?? null;
+        const value = getValue(sample) ?? null;
         const until = Math.min(sample.until, end);
         return [
           { at: sample.at, value, until },
           { at: until, value },
         ];
       });
-    return [...kept, ...live];
+    return [...recorded, ...live];
   }
 }

@@ -1,36 +1,43 @@
-// The import of a catalogue: a file, what would come of it, and then that.
+// The product import page: choose a file, preview the changes, then apply them.
 
-import { ApiError } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
-import { fill, h, setText } from "../lib/dom.js";
-import { integer, plural } from "../lib/format.js";
+import { ApiError } from "../lib/api.js";
+import { h, setChildren, setText } from "../lib/dom.js";
+import { formatInteger, plural } from "../lib/format.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
-import { FILES, importFile, takeBrought } from "./import_file.js";
-import { columnsOf, itemsTable, leftOut, noticesOf, stockKept, troubles } from "./import_report.js";
+import { icon } from "./icons.js";
+import { IdempotencyKeys } from "./idempotency.js";
+import { FILE_TYPES, importFile, takePendingFile } from "./import_file.js";
+import {
+  columnMapping,
+  errorList,
+  importNotices,
+  itemsTable,
+  keepStockField,
+  skippedList,
+} from "./import_report.js";
 import { ItemField } from "./item_fields.js";
-import { Once } from "./once.js";
-import { picture } from "./pictures.js";
-import { sentence } from "./quorum.js";
+import { capitalise } from "./quorum.js";
 
-/** The view. */
+/** The import view. */
 export class ImportPage {
-  title = "Import items";
+  title = "Import products";
   #file = null;
   #options = {};
-  #stock = null; // The field for that of new items, where there is one.
-  #turn = 0;
-  #once = new Once();
+  #stockInput = null; // The field for the stock of new items, or null if it is not shown.
+  #previewId = 0;
+  #idempotency = new IdempotencyKeys();
 
   constructor(model) {
     this.model = model;
-    this.lead = h("a", { class: "back-link", href: "#items" }, picture("back"), "Items");
-    this.said = h("div", {});
+    this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
+    this.fileInfo = h("div", {});
     this.zone = new DropZone({
-      accept: FILES,
+      accept: FILE_TYPES,
       label: "Choose a file",
-      taken: (file) => this.#take(file),
-      children: [this.said],
+      onFile: (file) => this.#setFile(file),
+      children: [this.fileInfo],
     });
     this.problem = h("div", { role: "alert" });
     this.report = h("div", { class: "stack" });
@@ -41,7 +48,7 @@ export class ImportPage {
       this.problem,
       this.report,
     );
-    this.#describe();
+    this.#describeFile();
   }
 
   draw() {}
@@ -51,21 +58,21 @@ export class ImportPage {
   }
 
   opened() {
-    document.addEventListener("paste", this.zone.paste);
-    const file = takeBrought();
-    if (file) this.#take(file);
+    document.addEventListener("paste", this.zone.onPaste);
+    const file = takePendingFile();
+    if (file) this.#setFile(file);
   }
 
   stop() {
-    document.removeEventListener("paste", this.zone.paste);
+    document.removeEventListener("paste", this.zone.onPaste);
   }
 
-  #describe(report = null) {
+  #describeFile(report = null) {
     const { name } = this.#file ?? {};
     this.zone.element.classList.toggle("slim", Boolean(name));
-    setText(this.zone.button, name ? "Choose another" : "Choose a file");
-    fill(
-      this.said,
+    setText(this.zone.button, name ? "Choose another file" : "Choose a file");
+    setChildren(
+      this.fileInfo,
       name
         ? [
             h("p", { class: "wrap-anywhere" }, h("strong", {}, name)),
@@ -76,146 +83,147 @@ export class ImportPage {
                 ? [report.source && `from ${report.source}`, report.format, report.encoding]
                     .filter(Boolean)
                     .join(" · ")
-                : "Reading it …",
+                : "Reading file …",
             ),
           ]
         : [
-            picture("up"),
-            h("h2", {}, "Drop your catalogue here"),
+            icon("up"),
+            h("h2", {}, "Drop your product file here"),
             h(
               "p",
               { class: "muted" },
-              "A spreadsheet (CSV, Excel), or what Shopify, WooCommerce or another shop has" +
-                " exported. Nothing changes before you have seen what would come of it.",
+              "Use a spreadsheet (CSV or Excel), or an export from Shopify, WooCommerce or " +
+                "another shop. You can preview the changes before you import.",
             ),
           ],
     );
   }
 
-  #take(file) {
+  #setFile(file) {
     this.#file = file;
     this.#options = {};
     this.zone.element.hidden = false;
-    this.#describe();
+    this.#describeFile();
     this.report.replaceChildren();
-    this.#check();
+    this.#preview();
   }
 
-  /** Ask what would come of the file, with what somebody has said of it. */
-  async #check(options = {}) {
+  /** Preview the import, with `options` added to the options that the user has already chosen. */
+  async #preview(options = {}) {
     this.#options = { ...this.#options, ...options };
     if (!this.#options.columns) delete this.#options.columns;
-    const turn = (this.#turn += 1);
+    this.#previewId += 1;
+    const previewId = this.#previewId;
     this.report.setAttribute("aria-busy", "true");
     this.problem.replaceChildren();
     try {
       const report = await importFile(this.#file, this.#options);
-      if (turn !== this.#turn) return;
-      this.#describe(report);
+      if (previewId !== this.#previewId) return;
+      this.#describeFile(report);
       this.#show(report);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (turn !== this.#turn) return;
-      fill(
+      if (previewId !== this.#previewId) return;
+      setChildren(
         this.problem,
         errorNotice(error),
-        error.passing &&
+        error.isTransient &&
           h(
             "button",
             {
               type: "button",
               class: "button",
-              onclick: () => this.#check(),
+              onclick: () => this.#preview(),
             },
             "Try again",
           ),
       );
     } finally {
-      if (turn === this.#turn) this.report.removeAttribute("aria-busy");
+      if (previewId === this.#previewId) this.report.removeAttribute("aria-busy");
     }
   }
 
   #show(report) {
-    const { added, changed, unchanged, removed, errors_count: wrong } = report;
+    const { added, changed, unchanged, removed, errors_count: errorCount } = report;
     const count = added + changed;
-    const words = [
+    const counts = [
       [added, "new"],
       [changed, "changed"],
-      [unchanged, "as they are"],
+      [unchanged, "unchanged"],
       [removed, "removed"],
-      [report.rows_left_out_count, "left out"],
+      [report.rows_left_out_count, "skipped"],
     ].filter(([number]) => number > 0);
-    const check = (options) => this.#check(options);
+    const preview = (options) => this.#preview(options);
     const focused = document.activeElement?.id;
-    this.go = h(
+    this.importButton = h(
       "button",
       {
         type: "button",
         class: "button primary block",
         onclick: () => this.#import(),
       },
-      count || !removed ? `Import ${plural(count, "item")}` : `Remove ${plural(removed, "item")}`,
+      count || !removed
+        ? `Import ${plural(count, "product")}`
+        : `Remove ${plural(removed, "product")}`,
     );
-    fill(
+    setChildren(
       this.report,
-      wrong > 0 && troubles(report),
-      noticesOf(report, check),
+      errorCount > 0 && errorList(report),
+      importNotices(report, preview),
       h(
         "div",
         { class: "two-columns side-first" },
         h(
           "section",
-          { class: "card card-pad stack", "aria-label": "What would come of it" },
+          { class: "card card-pad stack", "aria-label": "Import preview" },
           h(
             "ul",
             { class: "import-counts" },
-            words.map(([number, what]) => h("li", {}, h("strong", {}, integer(number)), what)),
+            counts.map(([number, label]) =>
+              h("li", {}, h("strong", {}, formatInteger(number)), label),
+            ),
           ),
           this.#stockField(report),
-          stockKept(report, this.#options, check),
+          keepStockField(report, this.#options, preview),
           this.#replaceField(removed),
-          wrong > 0
-            ? h(
-                "p",
-                { class: "muted" },
-                "Mend the file, or say which column is which. Then it can come in.",
-              )
+          errorCount > 0
+            ? h("p", { class: "muted" }, "Fix the file or adjust the column mapping to continue.")
             : count + removed > 0
-              ? this.go
-              : h("p", {}, "The shop has all of this already."),
+              ? this.importButton
+              : h("p", {}, "Your products already match this file."),
         ),
         h(
           "div",
           {},
           itemsTable(report, this.model.items),
-          columnsOf(report, this.#options, check),
-          leftOut(report),
+          columnMapping(report, this.#options, preview),
+          skippedList(report),
         ),
       ),
     );
     if (focused) document.getElementById(focused)?.focus();
     announce(
-      wrong
-        ? `${plural(wrong, "row")} cannot be read.`
-        : `${words.map(([number, what]) => `${integer(number)} ${what}`).join(", ")}.`,
+      errorCount
+        ? `${plural(errorCount, "row")} cannot be read.`
+        : `${counts.map(([number, label]) => `${formatInteger(number)} ${label}`).join(", ")}.`,
     );
   }
 
-  /** Where the file names none for some new items. */
+  /** Create the field for the initial stock, if the file has no stock for some new items. */
   #stockField({ notices }) {
     const unstocked = notices.find(({ options = {} }) => options.stock);
-    this.#stock = null;
+    this.#stockInput = null;
     if (!unstocked && this.#options.stock === undefined) return null;
-    const field = new ItemField("stock", "Stock of new items", {
-      hint: unstocked ? sentence(unstocked.text) : "Where the file names none.",
+    const field = new ItemField("stock", "Stock for new products", {
+      hint: unstocked ? capitalise(unstocked.text) : "Used if the file gives no stock.",
       onchange: () => {
         const stock = field.read();
-        if (stock !== null) this.#check({ stock });
+        if (stock !== null) this.#preview({ stock });
       },
     });
     field.hint.classList.add("wrap-anywhere");
-    field.follow(this.#options.stock ?? 0);
-    this.#stock = field;
+    field.showValue(this.#options.stock ?? 0);
+    this.#stockInput = field;
     return field.element;
   }
 
@@ -224,79 +232,75 @@ export class ImportPage {
       type: "checkbox",
       id: "import-replace",
       checked: this.#options.replace === "true",
-      onchange: () => this.#check({ replace: String(replace.checked) }),
+      onchange: () => this.#preview({ replace: String(replace.checked) }),
     });
     return h(
       "div",
       {},
-      h("label", { class: "check" }, replace, "Remove what is not in the file"),
+      h("label", { class: "check" }, replace, "Remove products that are not in the file"),
       removed > 0 &&
         (replace.checked
-          ? h("p", { class: "field-error" }, `${plural(removed, "item")} will go.`)
+          ? h("p", { class: "field-error" }, `${plural(removed, "product")} will be removed.`)
           : h(
               "p",
               { class: "hint" },
-              "A, B and C, which were there to try the shop, go by themselves.",
+              "The sample products A, B and C will be removed automatically.",
             )),
     );
   }
 
   async #import() {
-    if (this.go.ariaBusy === "true") return;
-    if (this.#stock?.read() === null) {
-      this.#stock.input.focus();
+    if (this.importButton.ariaBusy === "true") return;
+    if (this.#stockInput?.read() === null) {
+      this.#stockInput.input.focus();
       return;
     }
-    this.go.ariaBusy = "true";
+    this.importButton.ariaBusy = "true";
     this.problem.replaceChildren();
     try {
-      const { key } = this.#once.of([this.#turn, this.#options]);
-      this.#done(await importFile(this.#file, this.#options, key));
+      const { key } = this.#idempotency.keyFor([this.#previewId, this.#options]);
+      this.#showResult(await importFile(this.#file, this.#options, key));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      this.#once.failed(error);
-      fill(this.problem, errorNotice(error));
+      this.#idempotency.recordFailure(error);
+      setChildren(this.problem, errorNotice(error));
       this.problem.scrollIntoView({ block: "center" });
     } finally {
-      this.go.ariaBusy = "false";
+      this.importButton.ariaBusy = "false";
     }
   }
 
-  #done({ added, changed, removed }) {
+  #showResult({ added, changed, removed }) {
     this.#file = null;
-    this.#describe();
+    this.#describeFile();
     this.zone.element.hidden = true;
-    const see = h("a", { class: "button primary", href: "#items" }, "See them");
+    const viewLink = h("a", { class: "button primary", href: "#items" }, "View products");
     const parts = [
-      `${integer(added)} new`,
-      `${integer(changed)} changed`,
-      removed && `${integer(removed)} removed`,
+      `${formatInteger(added)} new`,
+      `${formatInteger(changed)} changed`,
+      removed && `${formatInteger(removed)} removed`,
     ];
-    fill(
+    setChildren(
       this.report,
       h(
         "section",
         { class: "card empty", "aria-label": "Imported" },
-        picture("check"),
-        h(
-          "h2",
-          {},
-          `${plural(added + changed, "item")} ${added + changed === 1 ? "is" : "are"} in the shop.`,
-        ),
+        icon("check"),
+        h("h2", {}, `${plural(added + changed, "product")} imported.`),
         h("p", {}, parts.filter(Boolean).join(", ")),
         h(
           "div",
           { class: "row" },
-          see,
-          h("a", { class: "button", href: "/" }, "To the shop"),
+          viewLink,
+          h("a", { class: "button", href: "/" }, "View shop"),
           h(
             "button",
             { type: "button", class: "button quiet", onclick: () => this.zone.button.click() },
-            "Import another",
+            "Import another file",
           ),
         ),
       ),
     );
-    see.focus();
+    viewLink.focus();
   }
 }

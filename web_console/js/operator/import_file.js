@@ -1,31 +1,34 @@
-// A catalogue's file, on its way to the page that shows what would come of it.
+// Hands a product file to the import page, and uploads it.
 
-import { upload } from "./uploading.js";
+import { upload } from "./upload.js";
 
-export const FILES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,text/csv";
+export const FILE_TYPES = ".csv,.tsv,.txt,.xlsx,.xls,.ods,text/csv";
 
-let brought = null;
+let pendingFile = null;
 
-/** Go to the import with a file. */
-export function bring(file) {
-  brought = file;
+/** Open the import page with `file`. */
+export function openImport(file) {
+  pendingFile = file;
   location.hash = "#import";
 }
 
-/** The file that somebody came with, once. */
-export function takeBrought() {
-  const file = brought;
-  brought = null;
+/** Return the file that was passed to `openImport`, and clear it. */
+export function takePendingFile() {
+  const file = pendingFile;
+  pendingFile = null;
   return file;
 }
 
-/** What would come of a file, or, with a key, what has. @throws ApiError */
+/**
+ * Upload a file. With an idempotency `key` it is imported; without one, only previewed.
+ * @throws ApiError
+ */
 export function importFile(file, options, key) {
   const query = new URLSearchParams({
     name: file.name,
     ...options,
     ...(key === undefined && { check: true }),
   });
-  // Its own type says nothing: spreadsheets' files come with many.
+  // Drop the file's MIME type, because browsers report many different ones for spreadsheets.
   return upload(`/catalogue?${query}`, new Blob([file]), { key });
 }

@@ -1,20 +1,20 @@
-// What would come of a catalogue's file, in words and tables.
+// The parts of the import preview: errors, notices, the product table and the column mapping.
 
 import { h } from "../lib/dom.js";
-import { decimals, integer, money, plural } from "../lib/format.js";
-import { amountOf } from "../lib/typing.js";
-import { picture } from "./pictures.js";
+import { decimals, formatInteger, formatMoney, plural } from "../lib/format.js";
+import { parseAmount } from "../lib/input.js";
+import { icon } from "./icons.js";
 
-/** What a column can be. */
+/** The item fields that a column can be mapped to, with their labels. */
 const FIELDS = {
-  id: "Article number",
+  id: "SKU",
   name: "Name",
   price: "Price",
   stock: "Stock",
   description: "Description",
   category: "Category",
-  picture: "Picture",
-  group: "Group (sizes together)",
+  picture: "Image",
+  group: "Variant group",
   option: "Size or colour",
   tax: "Tax",
   hidden: "Hidden",
@@ -22,33 +22,33 @@ const FIELDS = {
 
 const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
-/** What another way to read the file is called. */
-const OTHERWISE = {
-  prices: { whole: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
+/** Button labels for alternative interpretations of the file, by option name and value. */
+const ALTERNATIVES = {
+  prices: { integerAxis: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
 };
 
-/** The label of the button that applies a notice's option, if it has one. */
+/** Return the label of the button that applies a notice's option, if it has one. */
 function optionLabel(name, value) {
-  return name === "columns" ? "Use these amounts unconverted" : OTHERWISE[name]?.[value];
+  return name === "columns" ? "Use these amounts unconverted" : ALTERNATIVES[name]?.[value];
 }
 
-/** Why the file cannot come in: by row and cause. */
-export function troubles({ errors, errors_count: count }) {
+/** Create the list of errors that block the import. */
+export function errorList({ errors, errors_count: count }) {
   return h(
     "div",
     { class: "notice bad", role: "alert" },
-    picture("warning"),
+    icon("warning"),
     h(
       "div",
       { class: "grow" },
-      h("p", { class: "title" }, "It cannot come in yet, so nothing would change."),
-      reasons(errors, count),
+      h("p", { class: "title" }, "This file cannot be imported yet. Nothing has been changed."),
+      reasonList(errors, count),
     ),
   );
 }
 
-/** The rows that would be left out, and why. */
-export function leftOut({
+/** Create the list of skipped rows and columns. */
+export function skippedList({
   rows_left_out: rows,
   rows_left_out_count: count,
   columns_left_out: columns,
@@ -61,7 +61,7 @@ export function leftOut({
       "summary",
       {},
       [
-        "What is left out",
+        "Skipped",
         count > 0 && plural(count, "row"),
         columns.length > 0 && plural(columns.length, "column"),
       ]
@@ -71,18 +71,14 @@ export function leftOut({
     h(
       "div",
       { class: "stack-s" },
-      count > 0 && reasons(rows, count),
+      count > 0 && reasonList(rows, count),
       columns.length > 0 &&
-        h(
-          "p",
-          { class: "muted wrap-anywhere" },
-          `Columns that nobody here knows: ${columns.join(", ")}`,
-        ),
+        h("p", { class: "muted wrap-anywhere" }, `Unrecognised columns: ${columns.join(", ")}`),
     ),
   );
 }
 
-function reasons(list, count) {
+function reasonList(list, count) {
   return h(
     "ul",
     { class: "reasons wrap-anywhere" },
@@ -90,17 +86,18 @@ function reasons(list, count) {
       h(
         "li",
         {},
-        row !== null && h("strong", {}, `Row ${integer(row)}`),
+        row !== null && h("strong", {}, `Row ${formatInteger(row)}`),
         column ? `, ${column}: ` : row === null ? "" : ": ",
         reason,
       ),
     ),
-    count > list.length && h("li", { class: "muted" }, `and ${integer(count - list.length)} more`),
+    count > list.length &&
+      h("li", { class: "muted" }, `and ${formatInteger(count - list.length)} more`),
   );
 }
 
-/** What the owner should know, with a button for what they may mean otherwise. */
-export function noticesOf({ notices }, check) {
+/** Create the import's notices, each with buttons for any alternative interpretation. */
+export function importNotices({ notices }, preview) {
   return notices
     .filter(({ options = {} }) => !options.stock)
     .map(({ text, options = {} }) => {
@@ -121,7 +118,7 @@ export function noticesOf({ notices }, check) {
                 {
                   type: "button",
                   class: "button small",
-                  onclick: () => check({ [name]: value }),
+                  onclick: () => preview({ [name]: value }),
                 },
                 optionLabel(name, value),
               ),
@@ -132,23 +129,23 @@ export function noticesOf({ notices }, check) {
     });
 }
 
-/** The first items as they would be; `known` are those of the shop, by their ids. */
-export function itemsTable({ items, added, changed }, known) {
+/** Create the preview table of the first items. `existing` maps ids to the shop's current items. */
+export function itemsTable({ items, added, changed }, existing) {
   if (!items.length) return null;
   const more = added + changed - items.length;
   return h(
     "section",
-    { class: "card list", "aria-label": "Items in the file" },
+    { class: "card list", "aria-label": "Products in the file" },
     h(
       "table",
-      { class: "table", "aria-label": "Items in the file" },
+      { class: "table", "aria-label": "Products in the file" },
       h(
         "thead",
         {},
         h(
           "tr",
           {},
-          ["Item", "Price", "Stock", "Change"].map((head, index) =>
+          ["Product", "Price", "Stock", "Change"].map((head, index) =>
             h("th", { scope: "col", class: index === 1 || index === 2 ? "num" : null }, head),
           ),
         ),
@@ -157,7 +154,7 @@ export function itemsTable({ items, added, changed }, known) {
         "tbody",
         {},
         items.map(({ id, name, price, stock, change, hidden }) => {
-          const [word, tone] = CHANGES[change];
+          const [label, tone] = CHANGES[change];
           return h(
             "tr",
             {},
@@ -167,91 +164,99 @@ export function itemsTable({ items, added, changed }, known) {
               h("bdi", {}, name),
               h("div", { class: "item-id mono" }, id),
             ),
-            h("td", { class: "num" }, money(amountOf(price, decimals))),
-            h("td", { class: "num" }, stockChange(known.get(id)?.stock, stock)),
+            h("td", { class: "num" }, formatMoney(parseAmount(price, decimals))),
+            h("td", { class: "num" }, stockChange(existing.get(id)?.stock, stock)),
             h(
               "td",
               {},
-              h("span", { class: `badge ${tone}` }, word),
+              h("span", { class: `badge ${tone}` }, label),
               hidden && [" ", h("span", { class: "badge" }, "Hidden")],
             ),
           );
         }),
       ),
     ),
-    more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more item")}`),
+    more > 0 && h("p", { class: "card-pad muted small" }, `and ${plural(more, "more product")}`),
   );
 }
 
 function stockChange(before, now) {
   return before === undefined || before === now
-    ? integer(now)
-    : [h("span", { class: "muted" }, `${integer(before)} → `), h("strong", {}, integer(now))];
+    ? formatInteger(now)
+    : [
+        h("span", { class: "muted" }, `${formatInteger(before)} → `),
+        h("strong", {}, formatInteger(now)),
+      ];
 }
 
-/** A box that leaves the stock alone, where the file would replace it. */
-export function stockKept({ columns, changed }, { columns: said = "" }, check) {
-  const kept = columnsSaid(said).get("stock") === "";
+/** Create the checkbox that keeps the current stock, if the file would overwrite it. */
+export function keepStockField({ columns, changed }, { columns: mapping = "" }, preview) {
+  const kept = parseMapping(mapping).get("stock") === "";
   if (!kept && !(changed && columns.some(({ field }) => field === "stock"))) return null;
   const keep = h("input", {
     type: "checkbox",
     id: "import-keep-stock",
     checked: kept,
     "aria-describedby": "import-keep-stock-hint",
-    onchange: () => check({ columns: withColumn(said, "stock", keep.checked ? "" : null) }),
+    onchange: () => preview({ columns: withColumn(mapping, "stock", keep.checked ? "" : null) }),
   });
   return h(
     "div",
     {},
-    h("label", { class: "check" }, keep, "Leave the stock as it is"),
+    h("label", { class: "check" }, keep, "Keep current stock"),
     h(
       "p",
       { class: "hint", id: "import-keep-stock-hint" },
       kept
-        ? "The file's stock is left out."
-        : "The file's stock replaces today's: what was sold since it was written would be for sale again.",
+        ? "The stock in the file will be ignored."
+        : "The stock in the file will replace the current stock. Units sold since the file was " +
+            "created will be for sale again.",
     ),
   );
 }
 
-/** What somebody has said of columns: their titles by field, "" for none. */
-function columnsSaid(said) {
+/**
+ * Parse the `columns` option into a map from field to column title. An empty title means no column.
+ */
+function parseMapping(mapping) {
   return new Map(
-    said
+    mapping
       .split(",")
       .filter(Boolean)
       .map((each) => each.split("=", 2)),
   );
 }
 
-/** The same with another title for a field; null: whatever its name tells. */
-function withColumn(said, field, title) {
-  const columns = columnsSaid(said);
+/**
+ * Return the `columns` option with `field` mapped to `title`. Null restores automatic detection.
+ */
+function withColumn(mapping, field, title) {
+  const columns = parseMapping(mapping);
   if (title === null) columns.delete(field);
   else columns.set(field, title);
   return [...columns].map((pair) => pair.join("=")).join(",");
 }
 
-/** Which column was taken for what, to be changed. */
-export function columnsOf(
-  { columns, columns_left_out: others, errors_count: wrong },
-  { columns: said = "" },
-  check,
+/** Create the editor for the mapping of columns to fields. */
+export function columnMapping(
+  { columns, columns_left_out: others, errors_count: errorCount },
+  { columns: mapping = "" },
+  preview,
 ) {
-  const found = Map.groupBy(columns, ({ field }) => field);
+  const columnsByField = Map.groupBy(columns, ({ field }) => field);
   const titles = [...new Set([...columns.map(({ title }) => title), ...others])];
   const choice = (field, label) => {
-    const used = (found.get(field) ?? []).map(({ title }) => title);
+    const used = (columnsByField.get(field) ?? []).map(({ title }) => title);
     const id = `column-${field}`;
     const select = h(
       "select",
       {
         class: "select",
         id,
-        onchange: () => check({ columns: withColumn(said, field, select.value) }),
+        onchange: () => preview({ columns: withColumn(mapping, field, select.value) }),
       },
       h("option", { value: "" }, "–"),
-      // Several may make one: a size and a colour.
+      // Several columns can form one field, such as a size and a colour.
       used.length > 1 && h("option", { selected: true, disabled: true }, used.join(" + ")),
       titles.map((title) =>
         h("option", { value: title, selected: used.length === 1 && used[0] === title }, title),
@@ -261,8 +266,8 @@ export function columnsOf(
   };
   return h(
     "details",
-    { class: "card card-pad", open: wrong > 0 || Boolean(said) },
-    h("summary", {}, `Which column is what · ${columns.length} of ${titles.length} are known`),
+    { class: "card card-pad", open: errorCount > 0 || Boolean(mapping) },
+    h("summary", {}, `Column mapping · ${columns.length} of ${titles.length} mapped`),
     h(
       "div",
       { class: "columns" },

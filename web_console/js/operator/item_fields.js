@@ -1,8 +1,8 @@
-// The fields of an item, and what may be in them.
+// The fields of the product form, and their validation.
 
 import { h, setText } from "../lib/dom.js";
-import { decimals, integer, money, typed } from "../lib/format.js";
-import { amountOf, rateOf, wholeOf } from "../lib/typing.js";
+import { decimals, formatAmount, formatInteger, formatMoney } from "../lib/format.js";
+import { parseAmount, parseInteger, parseRate } from "../lib/input.js";
 
 const PRICE_MAX = 90_000_000;
 const STOCK_MAX = 1_000_000_000;
@@ -10,46 +10,54 @@ const ID_MAX = 64;
 const TEXT_MAX = 100;
 const DESCRIPTION_MAX = 5_000;
 
-/** Of a text: `[value]`, or `[null, what would be right]`. */
-const CHECKS = {
+/**
+ * Parsers for each kind of field. Each returns `[value]`, or `[null, description of a valid
+ * value]`.
+ */
+const PARSERS = {
   id: (text) =>
-    text !== "" && fits(text, ID_MAX)
-      ? [text]
-      : [null, `1 to ${ID_MAX} characters, as on your labels`],
+    text !== "" && isValidText(text, ID_MAX) ? [text] : [null, `1 to ${ID_MAX} characters`],
   name: (text) =>
-    text !== "" && fits(text, TEXT_MAX) ? [text] : [null, `1 to ${TEXT_MAX} characters`],
-  label: (text) => (fits(text, TEXT_MAX) ? [text] : [null, `at most ${TEXT_MAX} characters`]),
+    text !== "" && isValidText(text, TEXT_MAX) ? [text] : [null, `1 to ${TEXT_MAX} characters`],
+  label: (text) =>
+    isValidText(text, TEXT_MAX) ? [text] : [null, `at most ${TEXT_MAX} characters`],
   description: (text) =>
     [...text].length <= DESCRIPTION_MAX
       ? [text.replace(/\r\n?/g, "\n").replace(/\t/g, " ")]
       : [null, `at most ${DESCRIPTION_MAX} characters`],
   price: (text) => {
-    const amount = amountOf(text, decimals);
+    const amount = parseAmount(text, decimals);
     return amount !== null && amount <= PRICE_MAX
       ? [amount]
-      : [null, `an amount such as ${typed(1250)}, at most ${money(PRICE_MAX)}`];
+      : [null, `an amount such as ${formatAmount(1250)}, at most ${formatMoney(PRICE_MAX)}`];
   },
   stock: (text) => {
-    const stock = wholeOf(text);
+    const stock = parseInteger(text);
     return stock !== null && stock <= STOCK_MAX
       ? [stock]
-      : [null, `a whole number from 0 to ${integer(STOCK_MAX)}`];
+      : [null, `a whole number from 0 to ${formatInteger(STOCK_MAX)}`];
   },
-  tax: (text) => [text && rateOf(text), "per cent, such as 8.1; below one with its sign: 0.5 %"],
+  tax: (text) => [
+    text && parseRate(text),
+    "a percentage such as 8.1. Below 1, include the sign: 0.5 %",
+  ],
 };
 
-function fits(text, most) {
-  return [...text].length <= most && !/\p{Cc}/u.test(text);
+function isValidText(text, maxLength) {
+  return [...text].length <= maxLength && !/\p{Cc}/u.test(text);
 }
 
-/** How a field shows a value of an item. */
-const SHOWN = { price: typed, tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate) };
+/** Formatters for the fields whose values are not shown as plain strings. */
+const FORMATTERS = {
+  price: formatAmount,
+  tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate),
+};
 
 /**
- * One labelled field. What nobody has touched follows the item.
+ * A labelled field. Until the user edits it, it tracks the item's live value.
  *
- * @param check one of those above, where it is not the field's name
- * @param options that may be chosen from: () -> texts
+ * @param check the key of its parser in `PARSERS`, which defaults to the field's name
+ * @param options an array of suggested values
  */
 export class ItemField {
   touched = false;
@@ -94,27 +102,28 @@ export class ItemField {
     );
   }
 
-  /** Show what the item has, unless somebody is changing that. */
-  follow(value) {
+  /** Show the item's current value, unless the user has edited the field. */
+  showValue(value) {
     if (this.touched) return;
-    const text = value === undefined || value === null ? "" : (SHOWN[this.name] ?? String)(value);
+    const text =
+      value === undefined || value === null ? "" : (FORMATTERS[this.name] ?? String)(value);
     if (this.input.value !== text) this.input.value = text;
   }
 
-  /** Its value; null where it is wrong, which is said. */
+  /** Return the parsed value. If it is invalid, show the error and return null. */
   read() {
     const text = this.input.value.trim();
-    const [value, right] = CHECKS[this.check](text);
-    const wrong = value === null ? `It must be ${right}.` : text ? null : this.missing;
-    setText(this.error, wrong ?? "");
-    if (wrong) this.input.setAttribute("aria-invalid", "true");
+    const [value, expected] = PARSERS[this.check](text);
+    const error = value === null ? `Enter ${expected}.` : text ? null : this.missing;
+    setText(this.error, error ?? "");
+    if (error) this.input.setAttribute("aria-invalid", "true");
     else this.input.removeAttribute("aria-invalid");
-    return wrong ? null : value;
+    return error ? null : value;
   }
 }
 
-/** Whether an item can be seen in the shop: a switch, on for those that can. */
-export class ShownField {
+/** The "For sale" switch, which is the inverse of the item's `hidden` field. */
+export class VisibilityField {
   name = "hidden";
   touched = false;
 
@@ -131,11 +140,15 @@ export class ShownField {
       "div",
       {},
       h("label", { class: "switch" }, this.input, "For sale"),
-      h("p", { class: "hint", id: "item-shown-hint" }, "Off: only you and your staff see it."),
+      h(
+        "p",
+        { class: "hint", id: "item-shown-hint" },
+        "When this is off, only you and your staff can see the product.",
+      ),
     );
   }
 
-  follow(hidden) {
+  showValue(hidden) {
     if (!this.touched) this.input.checked = !hidden;
   }
 
@@ -144,10 +157,10 @@ export class ShownField {
   }
 }
 
-/** Read all fields; null where one is wrong, which then has the focus. */
+/** Return the values of all fields. If one is invalid, focus it and return null. */
 export function readAll(fields) {
   const values = Object.fromEntries(fields.map((field) => [field.name, field.read()]));
-  const wrong = fields.find(({ name }) => values[name] === null);
-  wrong?.input.focus();
-  return wrong ? null : values;
+  const invalid = fields.find(({ name }) => values[name] === null);
+  invalid?.input.focus();
+  return invalid ? null : values;
 }

@@ -1,25 +1,25 @@
-// Items as people look for them: in their order, sizes and colours together.
+// Helpers that sort items, find their variants and generate their ids.
 
 const collator = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" });
 
-export function itemAddress(id) {
+export function itemUrl(id) {
   return `#items/${encodeURIComponent(id)}`;
 }
 
-/** A text without accents and capitals. */
-function plain(text) {
+/** Return the text in lower case and without accents. */
+function foldText(text) {
   return text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
 }
 
-/** The items that share a page with one, itself among them. */
-export function sameGroup(items, { id, group }) {
+/** Return all variants of an item's product, including the item itself. */
+export function variantsOf(items, { id, group }) {
   return [...items.values()]
     .filter((each) => (group ? each.group === group : each.id === id))
     .sort((a, b) => collator.compare(a.id, b.id));
 }
 
-/** Sort items by name, those of a group behind each other under the group's. */
-export function inOrder(items) {
+/** Sort items by name, keeping the variants of a group together under the group's name. */
+export function sortItems(items) {
   return items.sort(
     (a, b) =>
       collator.compare(a.group ?? a.name, b.group ?? b.name) ||
@@ -28,10 +28,10 @@ export function inOrder(items) {
   );
 }
 
-/** A number for a new item out of what it is called, that no other one has. */
+/** Generate an unused item id from a name. */
 export function newItemId(text, items) {
-  const words = plain(text).match(/[\p{L}\p{N}]+/gu) ?? [];
-  const stem = [...words.join("-")].slice(0, 40).join("").replace(/-$/, "");
+  const parts = foldText(text).match(/[\p{L}\p{N}]+/gu) ?? [];
+  const stem = [...parts.join("-")].slice(0, 40).join("").replace(/-$/, "");
   let id = stem;
   for (let count = 2; stem && items.has(id); count += 1) id = `${stem}-${count}`;
   return id;

@@ -1,21 +1,21 @@
-// A row of the list of items: what an item is, and its stock, which can be changed there.
+// The rows of the product list. An item's stock can be edited in its row.
 
-import { newKey } from "../lib/api.js";
 import { announceError } from "../lib/announce.js";
+import { newIdempotencyKey } from "../lib/api.js";
 import { h, setAttribute, setText } from "../lib/dom.js";
-import { integer, money } from "../lib/format.js";
+import { formatInteger, formatMoney } from "../lib/format.js";
+import { normaliseText, parseInteger } from "../lib/input.js";
 import { toast } from "../lib/toast.js";
-import { tidied, wholeOf } from "../lib/typing.js";
-import { pictureUrl } from "./item_calls.js";
-import { itemAddress } from "./item_groups.js";
-import { picture as icon } from "./pictures.js";
-import { sentence } from "./quorum.js";
+import { icon } from "./icons.js";
+import { pictureUrl } from "./item_api.js";
+import { itemUrl } from "./item_groups.js";
+import { capitalise } from "./quorum.js";
 
 export const LOW_STOCK = 10;
 
-let forget = () => {}; // Takes away what could be undone: the last change alone can.
+let dismissUndo = () => {}; // Dismisses the undo toast. Only the last change can be undone.
 
-/** The heading of some items that share a page. */
+/** The heading row above the variants of one product. */
 export class GroupRow {
   constructor() {
     this.name = h("span", { class: "wrap-anywhere", dir: "auto" });
@@ -27,18 +27,22 @@ export class GroupRow {
     );
   }
 
-  update({ group, of }) {
+  update({ group, variants }) {
     setText(this.name, group);
     setText(
       this.count,
-      `${of.length} sizes or colours, ${integer(of.reduce((sum, { stock }) => sum + stock, 0))} in stock`,
+      `${variants.length} ` +
+        `variants, ${formatInteger(variants.reduce((sum, { stock }) => sum + stock, 0))} in stock`,
     );
   }
 }
 
-/** A row; `restock(id, by, key)` changes the stock by so many, and resolves to the item. */
+/**
+ * The row of one item. `restock(id, delta, key)` changes its stock and resolves to the updated
+ * item.
+ */
 export class ItemRow {
-  #seen = null; // The stock when somebody began to type another.
+  #stockAtEdit = null; // The stock when the user began to edit it.
   #pending = false;
 
   constructor(item, restock) {
@@ -55,7 +59,7 @@ export class ItemRow {
         this.image.hidden = true;
       },
     });
-    this.name = h("a", { href: itemAddress(id), dir: "auto" });
+    this.name = h("a", { href: itemUrl(id), dir: "auto" });
     this.hidden = h("span", { class: "badge" }, "Hidden");
     this.category = h("span", { class: "wrap-anywhere", dir: "auto" });
     this.price = h("span", {});
@@ -64,13 +68,13 @@ export class ItemRow {
       inputmode: "numeric",
       autocomplete: "off",
       "aria-label": `Stock of ${id}`,
-      title: "Type what there is, or +12 for what has come in",
+      title: "Enter the stock, or +12 to add 12 units",
       oninput: () => {
-        this.#seen ??= this.item.stock;
+        this.#stockAtEdit ??= this.item.stock;
       },
-      onchange: () => this.#typed(),
+      onchange: () => this.#onStockEntered(),
       onkeydown: (event) => {
-        if (event.key === "Escape") this.#follow();
+        if (event.key === "Escape") this.#showStock();
       },
     });
     this.note = h("div", { class: "item-note", hidden: true });
@@ -109,8 +113,8 @@ export class ItemRow {
     this.hidden.hidden = !item.hidden;
     this.element.classList.toggle("in-group", Boolean(item.group));
     setText(this.category, item.category ?? "");
-    setText(this.price, money(item.price));
-    if (this.#seen === null) this.#follow();
+    setText(this.price, formatMoney(item.price));
+    if (this.#stockAtEdit === null) this.#showStock();
     if (before.stock !== item.stock) this.#flash();
     const source = item.picture ? pictureUrl(item.picture) : null;
     if (source !== this.image.getAttribute("src")) {
@@ -119,10 +123,10 @@ export class ItemRow {
     }
   }
 
-  /** Show the stock that there is. */
-  #follow() {
+  /** Show the item's current stock in the input. */
+  #showStock() {
     const { stock } = this.item;
-    this.#seen = null;
+    this.#stockAtEdit = null;
     this.stock.value = stock;
     this.stock.dataset.level = stock === 0 ? "out" : stock < LOW_STOCK ? "low" : "";
     this.stock.removeAttribute("aria-invalid");
@@ -130,83 +134,89 @@ export class ItemRow {
 
   #flash() {
     this.stock.classList.remove("changed");
-    void this.stock.offsetWidth; // Begins the animation anew.
+    void this.stock.offsetWidth; // Force a reflow to restart the animation.
     this.stock.classList.add("changed");
   }
 
-  /** Change the stock by as much as what is typed is more than what was seen: it is sold. */
-  #typed() {
-    const [, sign, figure] = /^([-+−–]?)(.*)$/.exec(tidied(this.stock.value));
-    const count = wholeOf(figure);
+  /**
+   * Send the edit as a difference from the stock that the user saw, so that concurrent sales still
+   * count.
+   */
+  #onStockEntered() {
+    const [, sign, digits] = /^([-+−–]?)(.*)$/.exec(normaliseText(this.stock.value));
+    const count = parseInteger(digits);
     if (count === null) {
       this.stock.setAttribute("aria-invalid", "true");
-      this.#say("A whole number, or one such as +12 for what has come in.");
+      this.#showError("Enter a whole number, or +12 to add 12 units.");
       return;
     }
-    const by =
-      sign === "" ? count - (this.#seen ?? this.item.stock) : sign === "+" ? count : -count;
-    this.#say(null);
-    if (by !== 0) this.#change(by);
-    else this.#follow();
+    const delta =
+      sign === "" ? count - (this.#stockAtEdit ?? this.item.stock) : sign === "+" ? count : -count;
+    this.#showError(null);
+    if (delta !== 0) this.#change(delta);
+    else this.#showStock();
   }
 
-  #change(by) {
-    const key = newKey();
+  #change(delta) {
+    const key = newIdempotencyKey();
     this.#attempt(async () => {
-      this.item = (await this.restock(this.item.id, by, key)) ?? this.item;
-      forget();
-      forget = toast(`${this.item.name}: ${by > 0 ? "+" : "−"}${integer(Math.abs(by))} in stock.`, [
-        "Undo",
-        () => {
-          this.stock.focus();
-          this.#change(-by);
-        },
-      ]);
+      this.item = (await this.restock(this.item.id, delta, key)) ?? this.item;
+      dismissUndo();
+      dismissUndo = toast(
+        `${this.item.name}: ${delta > 0 ? "+" : "−"}${formatInteger(Math.abs(delta))} in stock.`,
+        [
+          "Undo",
+          () => {
+            this.stock.focus();
+            this.#change(-delta);
+          },
+        ],
+      );
     });
   }
 
-  /** Do `write`, showing that it is under way and, in the row, what went wrong. */
+  /** Run `write`, marking the row as busy and showing any error in it. */
   async #attempt(write) {
     if (this.#pending) return;
-    this.#mark(true);
-    this.#say(null);
+    this.#setPending(true);
+    this.#showError(null);
     try {
       await write();
     } catch (error) {
       if (error.code === undefined) throw error;
-      const words = error.unknown
-        ? "We do not know whether it was done."
-        : sentence(error.message).replace(/\.?$/, ".");
-      // With the same key it has one effect, however often it is sent.
-      this.#say(
-        words,
-        error.passing
-          ? [error.unknown ? "Find out" : "Try again", () => this.#attempt(write)]
+      const text = error.outcomeUnknown
+        ? "The change may not have been saved."
+        : capitalise(error.message).replace(/\.?$/, ".");
+      // Retrying is safe, because `write` reuses its idempotency key.
+      this.#showError(
+        text,
+        error.isTransient
+          ? [error.outcomeUnknown ? "Check again" : "Try again", () => this.#attempt(write)]
           : null,
       );
     } finally {
-      this.#mark(false);
-      this.#follow();
+      this.#setPending(false);
+      this.#showStock();
     }
   }
 
-  #mark(pending) {
+  #setPending(pending) {
     this.#pending = pending;
     this.element.classList.toggle("pending", pending);
     this.element.setAttribute("aria-busy", String(pending));
   }
 
-  /** Whether there is something to read that must not go away. */
-  get telling() {
+  /** Whether the row has a pending change or an error, and must therefore stay visible. */
+  get hasMessage() {
     return this.#pending || !this.note.hidden;
   }
 
-  #say(words, action = null) {
-    this.note.hidden = words === null;
+  #showError(text, action = null) {
+    this.note.hidden = text === null;
     this.note.replaceChildren();
-    if (words === null) return;
-    announceError(`${this.item.id}: ${words}`);
-    this.note.append(icon("warning"), h("span", { class: "wrap-anywhere" }, words));
+    if (text === null) return;
+    announceError(`${this.item.id}: ${text}`);
+    this.note.append(icon("warning"), h("span", { class: "wrap-anywhere" }, text));
     if (action) {
       this.note.append(
         h(

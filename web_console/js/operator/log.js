@@ -1,16 +1,16 @@
-// The end of a replica's log: refreshed while one looks, filtered, paused.
+// Shows the end of a replica's log, with automatic refresh, a filter and a pause button.
 
 import { ApiError } from "../lib/api.js";
-import { fill, h, setText } from "../lib/dom.js";
+import { h, setChildren, setText } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { errorNotice } from "./error_notice.js";
-import { picture } from "./pictures.js";
+import { icon } from "./icons.js";
 
 const REFRESH_MS = 2000;
 const LEVEL = /^\S+ (debug|info|warn|error|critical)\s/;
 
-/** The log of the replica `name`; it asks from `start()` until `stop()`. */
-export class Log {
+/** The log viewer for the replica `name`. It polls between `start()` and `stop()`. */
+export class LogViewer {
   #timer = 0;
   #paused = false;
   #lines = [];
@@ -24,7 +24,7 @@ export class Log {
       type: "search",
       id: "log-filter",
       autocomplete: "off",
-      placeholder: "leads",
+      placeholder: "leader",
       oninput: () => this.#draw(),
     });
     this.count = h(
@@ -45,10 +45,10 @@ export class Log {
         "aria-pressed": "false",
         onclick: () => this.#setPaused(!this.#paused),
       },
-      picture("pause"),
+      icon("pause"),
       "Pause",
     );
-    this.said = h("p", { class: "faint small" }, "Reading the log …");
+    this.summary = h("p", { class: "faint small" }, "Loading log …");
     this.problem = h("div", {});
     this.list = h("div", {
       class: "log",
@@ -73,7 +73,7 @@ export class Log {
       ),
       this.problem,
       this.list,
-      h("div", { class: "log-foot" }, this.said),
+      h("div", { class: "log-foot" }, this.summary),
     );
   }
 
@@ -101,19 +101,19 @@ export class Log {
       this.#draw();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      // While the connection is down, what was read stays; the pill says why.
-      if (this.socket.open) fill(this.problem, errorNotice(error));
+      // While disconnected, keep the old lines. The connection badge already shows the problem.
+      if (this.socket.open) setChildren(this.problem, errorNotice(error));
     }
   }
 
   #draw() {
-    const wanted = this.filter.value.trim().toLowerCase();
-    const lines = wanted
-      ? this.#lines.filter((line) => line.toLowerCase().includes(wanted))
+    const query = this.filter.value.trim().toLowerCase();
+    const lines = query
+      ? this.#lines.filter((line) => line.toLowerCase().includes(query))
       : this.#lines;
     setText(
-      this.said,
-      wanted
+      this.summary,
+      query
         ? `${plural(lines.length, "line")} of ${this.#lines.length}`
         : plural(lines.length, "line"),
     );
@@ -122,7 +122,7 @@ export class Log {
     this.#shown = text;
     const box = this.list;
     const atEnd = box.scrollTop + box.clientHeight >= box.scrollHeight - 8;
-    fill(
+    setChildren(
       box,
       lines.map((line) => {
         const level = LEVEL.exec(line)?.[1] ?? "";
@@ -135,7 +135,7 @@ export class Log {
   #setPaused(paused) {
     this.#paused = paused;
     this.pause.setAttribute("aria-pressed", String(paused));
-    fill(this.pause, picture(paused ? "play" : "pause"), paused ? "Go on" : "Pause");
+    setChildren(this.pause, icon(paused ? "play" : "pause"), paused ? "Resume" : "Pause");
     if (!paused) this.#refresh();
   }
 }

@@ -1,24 +1,24 @@
-// How to get in: a form, and what those see who have no rights here.
+// The login form, and the page for users who have no staff permissions.
 
 import { ApiError, api, logIn } from "../lib/api.js";
 import { h, setText } from "../lib/dom.js";
-import { remember } from "../lib/storage.js";
-import { tidied } from "../lib/typing.js";
-import { picture } from "./pictures.js";
-import { OPERATOR } from "./who.js";
+import { normaliseText } from "../lib/input.js";
+import { writeStored } from "../lib/storage.js";
+import { OPERATOR } from "./account.js";
+import { icon } from "./icons.js";
 
-/** End this browser's session; its other tabs hear of it. */
+/** End the session, and notify the browser's other tabs. */
 export async function logOut() {
   try {
     await api("DELETE", "/session");
   } catch (error) {
     if (error.code !== "unauthenticated") throw error;
   }
-  remember("session", Date.now());
+  writeStored("session", Date.now());
 }
 
-/** The form to log in with; `onlogin()` when that has been done. */
-export function loginView(onlogin, ended = false) {
+/** Create the login form. `onlogin()` is called after a successful login. */
+export function loginView(onlogin, expired = false) {
   const username = h("input", {
     class: "input",
     id: "username",
@@ -45,9 +45,12 @@ export function loginView(onlogin, ended = false) {
   const submit = async (event) => {
     event.preventDefault();
     if (busy) return;
-    const user = tidied(username.value);
+    const user = normaliseText(username.value);
     const missing = !user ? username : !password.value ? password : null;
-    setText(problem, missing ? `Type the ${missing === username ? "username" : "password"}.` : "");
+    setText(
+      problem,
+      missing ? `Enter your ${missing === username ? "username" : "password"}.` : "",
+    );
     if (missing) {
       missing.focus();
       return;
@@ -56,11 +59,11 @@ export function loginView(onlogin, ended = false) {
     button.setAttribute("aria-busy", "true");
     try {
       await logIn(user, password.value);
-      remember("session", Date.now());
+      writeStored("session", Date.now());
       onlogin();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      setText(problem, said(error, user));
+      setText(problem, loginErrorText(error, user));
       password.focus();
       password.select();
     } finally {
@@ -79,9 +82,9 @@ export function loginView(onlogin, ended = false) {
       h(
         "p",
         { class: "hint", id: "username-hint" },
-        "The owner is ",
+        "The owner logs in as ",
         h("code", {}, OPERATOR),
-        "; staff log in as in the shop.",
+        ". Staff use their shop account.",
       ),
     ),
     h("div", { class: "field" }, h("label", { for: "password" }, "Password"), password),
@@ -94,25 +97,27 @@ export function loginView(onlogin, ended = false) {
     h(
       "div",
       { class: "card card-pad stack" },
-      h("div", { class: "gate-mark" }, picture("layers")),
-      h("h2", {}, "Log in to run the shop"),
-      ended ? h("p", { class: "notice warn" }, "The session has ended. Log in to go on.") : null,
+      h("div", { class: "gate-mark" }, icon("layers")),
+      h("h2", {}, "Log in to manage the shop"),
+      expired
+        ? h("p", { class: "notice warn" }, "Your session has expired. Log in to continue.")
+        : null,
       form,
       h(
         "p",
         { class: "hint" },
-        "The operator's first password is in the file ",
+        "The operator's initial password is in the file ",
         h("code", {}, "operator-password"),
         " in the cluster's data folder.",
       ),
     ),
-    h("p", { class: "small" }, h("a", { href: "/" }, "To the shop")),
+    h("p", { class: "small" }, h("a", { href: "/" }, "View shop")),
   );
   return { element, focus: () => password.focus() };
 }
 
-/** What a shopper sees here whom nobody has given any rights. */
-export function notYoursView(user, onlogout) {
+/** Create the page for a logged-in customer who has no staff permissions. */
+export function noAccessView(user, onlogout) {
   const problem = h("p", { class: "field-error", role: "alert" });
   return h(
     "div",
@@ -120,16 +125,15 @@ export function notYoursView(user, onlogout) {
     h(
       "div",
       { class: "card card-pad stack" },
-      h("div", { class: "gate-mark" }, picture("layers")),
-      h("h2", {}, "This page is for those who run the shop"),
+      h("div", { class: "gate-mark" }, icon("layers")),
+      h("h2", {}, "This page is for staff only"),
       h(
         "p",
         { class: "muted wrap-anywhere" },
         "You are logged in as ",
         h("strong", {}, user),
-        ", who can shop, but has no part in running it yet. If you" +
-          " should have one, ask the owner: under People they can give you rights by your" +
-          " username. Then load this page again.",
+        ", but this account has no staff permissions. Ask the owner to add your username under " +
+          "Customers, Staff. Then reload this page.",
       ),
       h("a", { class: "button primary large block", href: "/" }, "Back to the shop"),
       h(
@@ -142,50 +146,48 @@ export function notYoursView(user, onlogout) {
               await logOut();
               onlogout();
             } catch (error) {
-              setText(problem, said(error));
+              setText(problem, loginErrorText(error));
             }
           },
         },
-        "Log out, then log in as somebody else",
+        "Switch account",
       ),
       problem,
       h(
         "p",
         { class: "hint" },
-        "The pages of one browser share one login. To shop and" +
-          " run the shop side by side, open this page in a private window",
-        secondDoor(),
+        "All tabs of a browser share one login. To shop and manage the shop at the same time, " +
+          "open this page in a private window",
+        alternateHostLink(),
         ".",
       ),
     ),
   );
 }
 
-/** On this machine the console has two names, and a browser keeps a login for each. */
-function secondDoor() {
+/** Offer a link to the other loopback host name, for which the browser keeps a separate session. */
+function alternateHostLink() {
   const other = { "127.0.0.1": "localhost", localhost: "127.0.0.1" }[location.hostname];
   if (!other) return null;
-  const door = new URL("/operator", location.href);
-  door.hostname = other;
+  const url = new URL("/operator", location.href);
+  url.hostname = other;
   return [
-    ", or as ",
-    h("a", { href: door.href, target: "_blank", rel: "noopener" }, door.href),
-    ", which has a login of its own",
+    " or at ",
+    h("a", { href: url.href, target: "_blank", rel: "noopener" }, url.href),
+    ", which has a separate login",
   ];
 }
 
-function said(error, user) {
+function loginErrorText(error, user) {
   if (error.code === "unauthenticated") {
-    return user === OPERATOR
-      ? "This is not the operator's password."
-      : "There is no such username with this password.";
+    return user === OPERATOR ? "Incorrect operator password." : "Incorrect username or password.";
   }
   if (error.code === "rate_limited") {
     const wait = error.retryAfter ? ` Try again in ${Math.ceil(error.retryAfter)} s.` : "";
     return `Too many attempts.${wait}`;
   }
   if (error.code === "unavailable" && user === OPERATOR) {
-    return "The inventory group, which knows the operator, has no leader just now.";
+    return "The operator cannot log in right now, because the inventory group has no leader.";
   }
   return error.message;
 }

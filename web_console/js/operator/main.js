@@ -1,28 +1,28 @@
-// The operator's page: who is it, which place, and the two watches that feed it.
+// The entry point of the operator's page: login, routing, and the inventory and cluster watches.
 
 import { announce } from "../lib/announce.js";
 import { onOutcome } from "../lib/api.js";
-import { fill, h, setAttribute, setText } from "../lib/dom.js";
-import { clock, plural } from "../lib/format.js";
-import { connectionPill } from "../lib/pill.js";
+import { connectionBadge } from "../lib/connection_badge.js";
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatTime, plural } from "../lib/format.js";
 import { Socket } from "../lib/socket.js";
-import { onElsewhere } from "../lib/storage.js";
+import { onStorageChange } from "../lib/storage.js";
 import { themeSwitch } from "../lib/theme.js";
 import { toast } from "../lib/toast.js";
-import { clockTime } from "./chart.js";
+import { loadAccount } from "./account.js";
+import { formatClockTime } from "./chart.js";
 import { showCurrencyNotice } from "./currency_notice.js";
-import { logOut, loginView, notYoursView } from "./login.js";
-import { Model, inDatabase } from "./model.js";
-import { picture } from "./pictures.js";
-import { Places } from "./places.js";
-import { followSettings } from "./settings.js";
+import { icon } from "./icons.js";
+import { loginView, logOut, noAccessView } from "./login.js";
+import { Model, usesPostgres } from "./model.js";
+import { Navigation } from "./navigation.js";
+import { PackingSlips } from "./packing_slips.js";
+import { watchSettings } from "./settings.js";
+import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
-import { Setup } from "./setup.js";
-import { Slips } from "./slips.js";
 import { Views } from "./views.js";
-import { whoIsHere } from "./who.js";
 
-const TOLD = [
+const ANNOUNCED_KINDS = [
   "leader",
   "no_leader",
   "died",
@@ -32,84 +32,84 @@ const TOLD = [
   "upgraded",
   "members",
 ];
-const STOCKED = ["items", "cluster"]; // The places that show stock.
-const { shop: NAME = "cartnet" } = document.documentElement.dataset;
-const part = (id) => document.getElementById(id);
+const STOCK_TABS = ["items", "cluster"]; // The tabs that show stock.
+const { shop: SHOP_NAME = "cartnet" } = document.documentElement.dataset;
+const byId = (id) => document.getElementById(id);
 
-class Page {
-  #person = null;
+class OperatorPage {
+  #account = null;
   #views = null;
-  #stops = [];
-  #told = null;
-  #first = true;
+  #stopWatches = [];
+  #announcedUntil = null;
+  #isFirstRoute = true;
 
   constructor() {
     this.model = new Model();
     this.socket = new Socket();
     this.shop = new Shop();
-    this.slips = new Slips(this.shop);
-    this.places = new Places(part("nav"), part("cluster-nav"));
-    setText(part("shop-name"), NAME);
-    part("theme").append(themeSwitch());
-    part("theme-below").append(themeSwitch()); // Narrow headers have no room for it.
-    part("connect").addEventListener("click", () => this.socket.retryNow());
+    this.slips = new PackingSlips(this.shop);
+    this.navigation = new Navigation(byId("nav"), byId("cluster-nav"));
+    setText(byId("shop-name"), SHOP_NAME);
+    byId("theme").append(themeSwitch());
+    byId("theme-below").append(themeSwitch()); // Used when the header is too narrow.
+    byId("connect").addEventListener("click", () => this.socket.retryNow());
     this.socket.addEventListener("state", () => {
-      if (this.#stops.length) this.#date();
+      if (this.#stopWatches.length) this.#updateSubtitle();
     });
-    followSettings(this.socket, this.shop, () => this.#views?.unsaved);
+    watchSettings(this.socket, this.shop, () => this.#views?.unsaved);
     addEventListener("hashchange", () => this.#route());
-    onElsewhere("session", () => this.#beginAnew());
-    onOutcome((code, method, path) => {
-      // A wrong password is answered so, too.
-      const ended = code === "unauthenticated" && !path.includes("password");
-      if (ended && this.#stops.length) this.#logIn(true);
+    onStorageChange("session", () => this.#restart());
+    onOutcome((code, _method, path) => {
+      // A wrong password causes the same error code.
+      const expired = code === "unauthenticated" && !path.includes("password");
+      if (expired && this.#stopWatches.length) this.#showLogin(true);
     });
     this.model.subscribe(() => {
       this.#views?.current?.draw();
-      this.#tell();
+      this.#onReport();
     });
     setInterval(() => {
-      const { report, isOld, stockIsOld } = this.model;
-      if (report && (isOld || stockIsOld)) this.model.touch();
+      const { report, isStale, isStockStale } = this.model;
+      if (report && (isStale || isStockStale)) this.model.notify();
     }, 1000);
-    part("skip").addEventListener("click", (event) => {
+    byId("skip").addEventListener("click", (event) => {
       event.preventDefault();
-      part("main").focus();
+      byId("main").focus();
     });
-    fill(
-      part("view"),
+    setChildren(
+      byId("view"),
       h(
         "p",
         { class: "muted" },
         h("span", { class: "spinner", "aria-hidden": "true" }),
-        " Asking the inventory group, which knows the operator, who this is …",
+        " Checking your session …",
       ),
     );
-    this.#begin();
+    this.#start();
   }
 
-  async #begin() {
-    const person = await whoIsHere();
-    if (person === null) this.#logIn();
-    else if (this.places.openTo(person)) this.#open(person);
-    else this.#notYours(person.user);
+  async #start() {
+    const account = await loadAccount();
+    if (account === null) this.#showLogin();
+    else if (this.navigation.showTabsFor(account)) this.#open(account);
+    else this.#showNoAccess(account.user);
   }
 
-  /** The session has changed, and the connection still has the old one. */
-  #beginAnew() {
+  /** Start again after a login or logout. The socket must reconnect to use the new session. */
+  #restart() {
     this.socket.reopen();
-    return this.#begin();
+    return this.#start();
   }
 
-  #open(person) {
-    if (this.#stops.length) return;
-    fill(part("pill"), connectionPill(this.socket));
-    fill(
-      part("account"),
+  #open(account) {
+    if (this.#stopWatches.length) return;
+    setChildren(byId("pill"), connectionBadge(this.socket));
+    setChildren(
+      byId("account"),
       h(
         "a",
         { class: "button small quiet", href: "/" },
-        picture("shop"),
+        icon("shop"),
         h("span", { class: "word" }, "Shop"),
       ),
       h(
@@ -117,28 +117,31 @@ class Page {
         {
           type: "button",
           class: "button small quiet",
-          onclick: () => this.#leave(),
+          onclick: () => this.#logOut(),
         },
-        picture("exit"),
+        icon("exit"),
         h("span", { class: "word" }, "Log out"),
       ),
     );
-    if (person.user !== this.#person?.user) {
-      this.#views = new Views(this, person);
-      this.setup = person.isOperator ? new Setup(this.model, this.shop) : null;
-      fill(part("setup"), this.setup?.element);
-      showCurrencyNotice(this.shop, part("currency"));
+    if (account.user !== this.#account?.user) {
+      this.#views = new Views(this, account);
+      this.setup = account.isOperator ? new SetupChecklist(this.model, this.shop) : null;
+      setChildren(byId("setup"), this.setup?.element);
+      showCurrencyNotice(this.shop, byId("currency"));
     }
-    this.#person = person;
-    this.#stops = this.#watches(person);
+    this.#account = account;
+    this.#stopWatches = this.#startWatches(account);
     this.#route();
   }
 
-  /** Be told of items, and of the cluster where that is somebody's affair. */
-  #watches(person) {
+  /**
+   * Watch the inventory, and also the cluster if the user has permission. Returns the stop
+   * functions.
+   */
+  #startWatches(account) {
     const { model, socket } = this;
-    // Hidden items are for those who can change them.
-    const all = person.may("catalogue") ? { all: true } : {};
+    // Only users who can edit products see hidden ones.
+    const all = account.hasPermission("catalogue") ? { all: true } : {};
     const stops = [
       socket.watch(
         "watch_inventory",
@@ -146,21 +149,21 @@ class Page {
           const { revision } = model.inventory;
           return revision === null ? all : { ...all, from_revision: revision };
         },
-        (event) => model.takeInventory(event),
+        (event) => model.applyInventory(event),
         undefined,
-        { aside: true },
+        { ignoreState: true },
       ),
     ];
-    if (person.may("cluster")) {
+    if (account.hasPermission("cluster")) {
       stops.push(
         socket.watch(
           "watch_cluster",
           () => {
-            model.expectWhole();
+            model.expectFullTimeline();
             return {};
           },
-          (report) => model.takeReport(report),
-          (error) => this.#ended(error),
+          (report) => model.applyReport(report),
+          (error) => this.#onWatchEnd(error),
         ),
       );
     }
@@ -168,131 +171,135 @@ class Page {
   }
 
   #close() {
-    for (const stop of this.#stops) stop();
-    this.#stops = [];
+    for (const stop of this.#stopWatches) stop();
+    this.#stopWatches = [];
     this.#views?.leave(false);
-    this.places.hide();
-    part("setup").hidden = true;
-    this.#date();
-    part("pill").replaceChildren();
-    part("account").replaceChildren();
+    this.navigation.hide();
+    byId("setup").hidden = true;
+    this.#updateSubtitle();
+    byId("pill").replaceChildren();
+    byId("account").replaceChildren();
   }
 
-  #ended(error) {
-    if (error.code === "forbidden") this.#begin();
-    else this.#logIn(true);
+  #onWatchEnd(error) {
+    if (error.code === "forbidden") this.#start();
+    else this.#showLogin(true);
   }
 
-  #logIn(ended = false) {
+  #showLogin(expired = false) {
     this.#close();
-    this.#head("Operator");
-    const { element, focus } = loginView(() => this.#beginAnew(), ended);
-    fill(part("view"), element);
+    this.#setHeader("Operator");
+    const { element, focus } = loginView(() => this.#restart(), expired);
+    setChildren(byId("view"), element);
     focus();
   }
 
-  #notYours(user) {
+  #showNoAccess(user) {
     this.#close();
-    this.#head("Operator");
-    fill(
-      part("view"),
-      notYoursView(user, () => this.#beginAnew()),
+    this.#setHeader("Operator");
+    setChildren(
+      byId("view"),
+      noAccessView(user, () => this.#restart()),
     );
   }
 
-  async #leave() {
+  async #logOut() {
     try {
       await logOut();
     } catch (error) {
-      toast(`Not logged out: ${error.message}`);
+      toast(`Could not log out: ${error.message}`);
       return;
     }
     location.reload();
   }
 
   #route() {
-    if (!this.#stops.length) return;
-    const found = this.places.find(location.hash);
+    if (!this.#stopWatches.length) return;
+    const route = this.navigation.find(location.hash);
     const before = this.#views.current;
-    const { view, within } = this.#views.show(found);
+    const { view, isSubpage } = this.#views.show(route);
     if (view === before) {
-      view.opened?.(found.query); // It stays, and so does what is focused in it.
+      view.opened?.(route.query); // The view is unchanged, so keep its DOM and focus.
       return;
     }
-    this.places.show(found.name, within);
-    part("setup").hidden = within || found.name !== "orders";
-    this.#head(view.title, view);
-    fill(part("view"), view.element);
-    this.#date();
+    this.navigation.show(route.name, isSubpage);
+    byId("setup").hidden = isSubpage || route.name !== "orders";
+    this.#setHeader(view.title, view);
+    setChildren(byId("view"), view.element);
+    this.#updateSubtitle();
     view.draw();
-    view.opened?.(found.query);
-    if (!this.#first) {
+    view.opened?.(route.query);
+    if (!this.#isFirstRoute) {
       scrollTo(0, 0);
-      part("title").focus({ preventScroll: true });
+      byId("title").focus({ preventScroll: true });
     }
-    this.#first = false;
+    this.#isFirstRoute = false;
   }
 
-  /** A view's title has become known, or another. */
+  /** Update the heading after a view has changed its title. */
   retitle = (view) => {
-    if (view === this.#views.current) this.#entitle(view.title);
+    if (view === this.#views.current) this.#setTitle(view.title);
   };
 
-  #head(title, { lead, beside, actions } = {}) {
-    fill(part("lead"), lead);
-    fill(part("beside"), beside);
-    fill(part("actions"), actions);
-    this.#entitle(title);
+  #setHeader(title, { backLink: lead, badges: beside, actions } = {}) {
+    setChildren(byId("lead"), lead);
+    setChildren(byId("beside"), beside);
+    setChildren(byId("actions"), actions);
+    this.#setTitle(title);
   }
 
-  #entitle(title) {
-    setText(part("title"), title);
-    document.title = `${title} · ${NAME}`;
+  #setTitle(title) {
+    setText(byId("title"), title);
+    document.title = `${title} · ${SHOP_NAME}`;
   }
 
-  /** Say under the title what this is, or since when it is old, or its stock is. */
-  #date() {
-    const { report, isOld, stockIsOld, inventory } = this.model;
-    const open = this.#stops.length > 0;
+  /** Update the subtitle, and the warnings about out-of-date cluster or stock data. */
+  #updateSubtitle() {
+    const { report, isStale, isStockStale, inventory } = this.model;
+    const open = this.#stopWatches.length > 0;
     const { state } = this.socket;
-    const ofCluster = open && this.places.current === "cluster";
-    const old = ofCluster && report !== null && isOld;
-    setText(part("subtitle"), ofCluster ? this.#subtitle() : "");
-    setAttribute(part("subtitle"), "class", old ? "badge warn" : "muted small");
-    part("connect").hidden = !open || (state !== "reconnecting" && state !== "offline");
-    part("stock-as-of").hidden =
-      !open || old || !stockIsOld || !STOCKED.includes(this.places.current);
+    const onClusterTab = open && this.navigation.current === "cluster";
+    const old = onClusterTab && report !== null && isStale;
+    setText(byId("subtitle"), onClusterTab ? this.#subtitle() : "");
+    setAttribute(byId("subtitle"), "class", old ? "badge warn" : "muted small");
+    byId("connect").hidden = !open || (state !== "reconnecting" && state !== "offline");
+    byId("stock-as-of").hidden =
+      !open || old || !isStockStale || !STOCK_TABS.includes(this.navigation.current);
     setText(
-      part("stock-as-of"),
-      inventory.currentAt ? `Stock as of ${clock(inventory.currentAt)}` : "Stock may be old",
+      byId("stock-as-of"),
+      inventory.currentAt
+        ? `Stock as of ${formatTime(inventory.currentAt)}`
+        : "Stock may be out of date",
     );
   }
 
   #subtitle() {
-    const { report, isOld } = this.model;
+    const { report, isStale } = this.model;
     if (!report) return "Waiting for the first report …";
     const { cluster, replicas, groups, at } = report;
-    if (isOld) return `No report since ${clockTime(at)}: what you see is old.`;
-    const size = inDatabase(report)
+    if (isStale) return `No report since ${formatClockTime(at)}. This page is out of date.`;
+    const size = usesPostgres(report)
       ? `a database, ${plural(replicas.length, "balancer")}`
       : `${plural(groups.length, "group")} · ${plural(replicas.length, "replica")}`;
     return `Cluster ${cluster} · ${size}`;
   }
 
-  /** Say to a screen reader what has happened since the last report, in short. */
-  #tell() {
+  /** Update the status displays, and announce new timeline events to screen readers. */
+  #onReport() {
     const { report, timeline } = this.model;
     if (!report) return;
-    this.#date();
-    this.places.warn(trouble(report));
+    this.#updateSubtitle();
+    this.navigation.warn(clusterProblem(report));
     const newest = timeline.at(-1);
-    const before = this.#told;
-    this.#told = newest?.at ?? 0;
+    const before = this.#announcedUntil;
+    this.#announcedUntil = newest?.at ?? 0;
     if (before === null) return;
-    const news = timeline.filter(({ at, kind }) => at > before && TOLD.includes(kind));
-    if (news.length)
+    const newEntries = timeline.filter(
+      ({ at, kind }) => at > before && ANNOUNCED_KINDS.includes(kind),
+    );
+    if (newEntries.length)
       announce(
-        news
+        newEntries
           .slice(-3)
           .map(({ text }) => `${text}.`)
           .join(" "),
@@ -300,12 +307,14 @@ class Page {
   }
 }
 
-/** What is wrong in the cluster, for those who look at the shop; null where nothing is. */
-function trouble({ groups, replicas }) {
+/**
+ * Summarise cluster problems as `[tone, text]` for the Cluster tab. Returns null if there are none.
+ */
+function clusterProblem({ groups, replicas }) {
   const stopped = groups.filter(({ alive, majority }) => alive < majority);
   if (stopped.length) return ["bad", `no majority: ${stopped.map(({ name }) => name).join(", ")}`];
-  const away = replicas.filter(({ state }) => state !== "alive");
-  return away.length ? ["warn", `not there: ${away.map(({ name }) => name).join(", ")}`] : null;
+  const down = replicas.filter(({ state }) => state !== "alive");
+  return down.length ? ["warn", `unavailable: ${down.map(({ name }) => name).join(", ")}`] : null;
 }
 
-new Page();
+new OperatorPage();

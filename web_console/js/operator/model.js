@@ -1,33 +1,34 @@
-// What this page knows of the cluster: the newest report, the timeline, 15 minutes past.
+// The page's data: the items, the latest cluster report, the timeline and 15 minutes of metrics.
 
 export const HISTORY_SECONDS = 15 * 60;
 const TIMELINE_MAX = 2000;
 const FRESH_SECONDS = 3;
-const STOCK_FRESH_SECONDS = 12; // Its watch speaks every five.
+const STOCK_FRESH_SECONDS = 12; // The inventory watch sends an event every 5 seconds.
 
-/** Whether a database has the shop's objects: then only balancers have replicas. */
-export function inDatabase({ groups }) {
+/** Return whether the shop runs on PostgreSQL. In that case only the balancers have replicas. */
+export function usesPostgres({ groups }) {
   return !groups.some(({ kind }) => kind === "inventory");
 }
 
-/** Points in time, oldest first, none older than the history. */
-class Past {
+/** A time series, oldest point first, that covers the last `HISTORY_SECONDS`. */
+class TimeSeries {
   points = [];
 
-  /** Append; a second point within the same second replaces the first. */
+  /** Append a point. It replaces the previous point if both fall in the same second. */
   put(at, value) {
     const last = this.points.at(-1);
     if (last && Math.floor(last.at) === Math.floor(at)) this.points.pop();
     this.points.push({ at, value });
     const oldest = at - HISTORY_SECONDS - 5;
-    let old = 0;
-    // The last one that is too old says what a step began with.
-    while (old + 1 < this.points.length && this.points[old + 1].at < oldest) old += 1;
-    if (old) this.points.splice(0, old);
+    let expiredCount = 0;
+    // Keep the newest expired point, because a step line starts at its value.
+    while (expiredCount + 1 < this.points.length && this.points[expiredCount + 1].at < oldest)
+      expiredCount += 1;
+    if (expiredCount) this.points.splice(0, expiredCount);
   }
 }
 
-/** The page's memory. `changed` is called, at most once a frame, after any change. */
+/** The page's data. Subscribers are notified of changes at most once per frame. */
 export class Model {
   report = null;
   timeline = [];
@@ -37,46 +38,48 @@ export class Model {
   samples = new Map();
   stock = new Map();
   reportAt = 0;
-  beats = 0;
-  #timelineIsFresh = false;
+  reportCount = 0;
+  #replaceTimeline = false;
   #listeners = new Set();
   #frame = 0;
 
-  /** Call `listener(model)` after changes; returns how to stop. */
+  /** Call `listener(model)` after changes. Returns a function that unsubscribes it. */
   subscribe(listener) {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** The next report's timeline is complete: it replaces what is here. */
-  expectWhole() {
-    this.#timelineIsFresh = true;
+  /**
+   * Replace the timeline with that of the next report, because a restarted watch sends all of it.
+   */
+  expectFullTimeline() {
+    this.#replaceTimeline = true;
   }
 
-  takeReport(report) {
-    if (this.#timelineIsFresh) this.timeline = [];
-    this.#timelineIsFresh = false;
-    this.#takeEntries(report.timeline);
+  applyReport(report) {
+    if (this.#replaceTimeline) this.timeline = [];
+    this.#replaceTimeline = false;
+    this.#mergeEntries(report.timeline);
     this.report = report;
     this.reportAt = performance.now();
-    this.beats += 1;
+    this.reportCount += 1;
     const { at, load } = report;
-    this.#sample("requests", at, load.requests_per_second);
-    this.#sample("errors", at, load.errors_per_second);
-    this.#sample("p50", at, load.p50_ms);
-    this.#sample("p99", at, load.p99_ms);
+    this.#recordSample("requests", at, load.requests_per_second);
+    this.#recordSample("errors", at, load.errors_per_second);
+    this.#recordSample("p50", at, load.p50_ms);
+    this.#recordSample("p99", at, load.p99_ms);
     for (const group of report.groups) {
-      this.#sample(`writes ${group.name}`, at, group.writes_per_second);
-      this.#sample(`lag ${group.name}`, at, worstLag(report, group.name));
+      this.#recordSample(`writes ${group.name}`, at, group.writes_per_second);
+      this.#recordSample(`lag ${group.name}`, at, worstLag(report, group.name));
     }
     for (const replica of report.replicas) {
-      this.#sample(`lag ${replica.name}`, at, replica.lag);
+      this.#recordSample(`lag ${replica.name}`, at, replica.lag);
     }
-    if (!this.stock.size) this.#noteStock();
+    if (!this.stock.size) this.#recordStock();
     this.#schedule();
   }
 
-  takeInventory(event) {
+  applyInventory(event) {
     if (event.full) this.items.clear();
     for (const id of event.removed ?? []) this.items.delete(id);
     for (const item of event.items) this.items.set(item.id, item);
@@ -88,17 +91,17 @@ export class Model {
       currentAt: stale ? this.inventory.currentAt : new Date(),
     };
     if (!stale) this.#stockAt = performance.now();
-    this.#noteStock();
+    this.#recordStock();
     this.#schedule();
   }
 
-  /** The points of a sample such as "p99" or "lag s1r0". */
-  past(name) {
+  /** Return the points of a metric such as "p99" or "lag s1r0". */
+  metricPoints(name) {
     return this.samples.get(name)?.points ?? [];
   }
 
-  /** The points of an item's stock, or, for "", of all of it. */
-  stockOf(item) {
+  /** Return the stock history of an item, or of all items together if `item` is "". */
+  stockPoints(item) {
     return this.stock.get(item)?.points ?? [];
   }
 
@@ -110,18 +113,18 @@ export class Model {
     return this.report?.replicas.find((replica) => replica.name === name) ?? null;
   }
 
-  /** Whether the newest report is too old to be called the present. */
-  get isOld() {
+  /** Whether the latest report is out of date. */
+  get isStale() {
     return performance.now() - this.reportAt > FRESH_SECONDS * 1000;
   }
 
-  /** Whether the stock is older than the rest of the page. */
-  get stockIsOld() {
+  /** Whether the stock data is out of date. */
+  get isStockStale() {
     const { received, stale } = this.inventory;
     return received && (stale || performance.now() - this.#stockAt > STOCK_FRESH_SECONDS * 1000);
   }
 
-  /** Whether somebody cut this replica off on purpose: a report says unreachable. */
+  /** Return whether a replica was isolated on purpose. A report only calls it unreachable. */
   isIsolated(name) {
     const last = this.timeline.findLast(
       (entry) =>
@@ -131,42 +134,42 @@ export class Model {
     return last?.kind === "isolated";
   }
 
-  touch() {
+  notify() {
     this.#schedule();
   }
 
-  #sample(name, at, value) {
-    if (!this.samples.has(name)) this.samples.set(name, new Past());
+  #recordSample(name, at, value) {
+    if (!this.samples.has(name)) this.samples.set(name, new TimeSeries());
     this.samples.get(name).put(at, value);
   }
 
-  /** Add what is new; an entry that comes again is known better than before. */
-  #takeEntries(entries) {
+  /** Merge timeline entries. A repeated entry replaces its earlier version. */
+  #mergeEntries(entries) {
     if (!entries.length) return;
-    const known = new Map(this.timeline.map((entry) => [entry.id, entry]));
-    for (const entry of entries) known.set(entry.id, entry);
-    this.timeline = [...known.values()].slice(-TIMELINE_MAX);
+    const entriesById = new Map(this.timeline.map((entry) => [entry.id, entry]));
+    for (const entry of entries) entriesById.set(entry.id, entry);
+    this.timeline = [...entriesById.values()].slice(-TIMELINE_MAX);
   }
 
-  /** Stock is dated by the server's clock, so only once a report has told it. */
-  #noteStock() {
+  /** Record the current stock. Points use the server's clock, so this needs a report first. */
+  #recordStock() {
     if (!this.report || !this.inventory.received) return;
     const at = this.report.at + (performance.now() - this.reportAt) / 1000;
     let total = 0;
     for (const { id, stock } of this.items.values()) {
       total += stock;
-      this.#noteItem(id, at, stock);
+      this.#recordItemStock(id, at, stock);
     }
     for (const id of this.stock.keys()) {
-      if (id !== "" && !this.items.has(id)) this.#noteItem(id, at, null);
+      if (id !== "" && !this.items.has(id)) this.#recordItemStock(id, at, null);
     }
-    this.#noteItem("", at, total);
+    this.#recordItemStock("", at, total);
   }
 
-  #noteItem(id, at, stock) {
-    if (!this.stock.has(id)) this.stock.set(id, new Past());
-    const past = this.stock.get(id);
-    if (past.points.at(-1)?.value !== stock) past.put(at, stock);
+  #recordItemStock(id, at, stock) {
+    if (!this.stock.has(id)) this.stock.set(id, new TimeSeries());
+    const series = this.stock.get(id);
+    if (series.points.at(-1)?.value !== stock) series.put(at, stock);
   }
 
   #schedule() {

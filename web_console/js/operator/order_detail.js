@@ -1,32 +1,39 @@
-// One order: what is in it, who gets it, what has become of it, and what comes next.
+// The page of one order: its lines, customer, payment, history and available actions.
 
-import { ApiError, newKey } from "../lib/api.js";
-import { KeyedList, fill, h, setText } from "../lib/dom.js";
-import { money, plural } from "../lib/format.js";
-import { copyButton } from "../lib/copying.js";
+import { ApiError, newIdempotencyKey } from "../lib/api.js";
+import { copyButton } from "../lib/clipboard.js";
+import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
+import { formatMoney, plural } from "../lib/format.js";
+import { customerUrl } from "./customers.js";
 import { errorNotice } from "./error_notice.js";
-import { getOrder } from "./order_calls.js";
-import { stepsOf } from "./order_steps.js";
-import { CHANGES, badges, isGuest, orderName, stateOf, userName } from "./order_words.js";
-import { customerAddress } from "./people.js";
-import { picture } from "./pictures.js";
+import { icon } from "./icons.js";
+import { getOrder } from "./order_api.js";
+import {
+  CHANGE_LABELS,
+  displayName,
+  isGuest,
+  orderName,
+  statusBadges,
+  statusLabel,
+} from "./order_labels.js";
+import { availableSteps } from "./order_steps.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 5_000;
 
-/** The view; `retitle()` is called once its title is known. */
+/** The view of one order. It calls `retitle()` once its title is known. */
 export class OrderDetail {
   title = "Order";
-  #shown = "";
+  #shownSignature = "";
   #timer = 0;
   #busy = false;
 
-  constructor(id, { shop, slips, person, back, retitle }) {
-    Object.assign(this, { id, shop, slips, person, retitle });
-    this.lead = h("a", { class: "back-link", href: back }, picture("back"), "Orders");
+  constructor(id, { shop, slips, account, backUrl, retitle }) {
+    Object.assign(this, { id, shop, slips, account, retitle });
+    this.backLink = h("a", { class: "back-link", href: backUrl }, icon("back"), "Orders");
     this.problem = h("div", { role: "alert" });
-    this.beside = h("div", { class: "row-s" });
-    this.steps = h("div", { class: "row-s", role: "group", "aria-label": "What to do" });
+    this.badges = h("div", { class: "row-s" });
+    this.steps = h("div", { class: "row-s", role: "group", "aria-label": "Actions" });
     this.actions = this.steps;
     this.stepList = new KeyedList(
       this.steps,
@@ -36,13 +43,13 @@ export class OrderDetail {
     this.lines = h("div", {});
     this.side = h("div", { class: "order-side" });
     this.body = h("div", { class: "two-columns", hidden: true }, this.lines, this.side);
-    this.wait = h("p", { class: "muted", role: "status" }, "Looking for the order …");
+    this.loading = h("p", { class: "muted", role: "status" }, "Loading order …");
     this.mail = new UndeliveredMail(shop, id);
     this.element = h(
       "div",
       { class: "stack" },
       this.problem,
-      this.wait,
+      this.loading,
       this.mail.element,
       this.body,
     );
@@ -66,48 +73,48 @@ export class OrderDetail {
       await this.shop.ready;
       const before = this.order;
       const order = await getOrder(this.id);
-      // The answer to a step may have overtaken this one.
+      // The response to an action may have brought a newer order in the meantime.
       if (!this.#busy && this.order === before) this.#show(order);
       await this.mail.load();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!this.order) fill(this.wait, errorNotice(error));
+      if (!this.order) setChildren(this.loading, errorNotice(error));
     }
   }
 
   #show(order) {
-    const said = JSON.stringify(order);
-    if (said === this.#shown || !this.element.isConnected) return;
-    this.#shown = said;
+    const signature = JSON.stringify(order);
+    if (signature === this.#shownSignature || !this.element.isConnected) return;
+    this.#shownSignature = signature;
     this.order = order;
-    this.wait.hidden = true;
+    this.loading.hidden = true;
     this.body.hidden = false;
     this.title = `Order ${orderName(order)}`;
     this.retitle();
-    fill(
-      this.beside,
-      badges(order),
-      h("span", { class: "muted" }, this.shop.when(order.placed_at)),
+    setChildren(
+      this.badges,
+      statusBadges(order),
+      h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
     );
     const focused = this.steps.contains(document.activeElement);
-    const steps = stepsOf(order, this.person);
-    this.stepList.show(steps.filter(({ aside }) => !aside));
+    const steps = availableSteps(order, this.account);
+    this.stepList.show(steps.filter(({ secondary }) => !secondary));
     if (focused && !this.steps.contains(document.activeElement)) this.#focusStep();
-    fill(this.lines, this.#lines(order));
-    fill(
+    setChildren(this.lines, this.#lines(order));
+    setChildren(
       this.side,
       this.#customer(order),
       this.#shipment(order),
       this.#payment(
         order,
-        steps.find(({ aside }) => aside),
+        steps.find(({ secondary }) => secondary),
       ),
       this.#history(order),
     );
     this.slips.show([order]);
   }
 
-  // --- What to do ---------------------------------------------------------------------
+  // --- Actions -----------------------------------------------------------------------------------
 
   #makeStep(step) {
     const button = h(
@@ -118,43 +125,43 @@ export class OrderDetail {
     const row = {
       step,
       element: button,
-      update: (now) => {
-        row.step = now;
-        setText(button, now.label);
-        button.className = `button ${now.look}`;
+      update: (updated) => {
+        row.step = updated;
+        setText(button, updated.label);
+        button.className = `button ${updated.className}`;
       },
     };
-    button.addEventListener("click", () => this.#take(row.step, button));
+    button.addEventListener("click", () => this.#runStep(row.step, button));
     return row;
   }
 
-  async #take(step, button) {
+  async #runStep(step, button) {
     if (this.#busy) return;
     this.#busy = true;
     this.problem.replaceChildren();
     button.setAttribute("aria-busy", "true");
     let [failed, order] = [false, null];
     try {
-      await step.take(
-        (now) => {
-          order = now;
-          if (!this.#busy) this.#done(now); // A dialog was open meanwhile.
+      await step.run(
+        (updated) => {
+          order = updated;
+          if (!this.#busy) this.#onUpdated(updated); // The action finished later, in a dialog.
         },
-        { key: newKey() },
+        { key: newIdempotencyKey() },
       );
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       failed = true;
-      fill(this.problem, errorNotice(error));
+      setChildren(this.problem, errorNotice(error));
     } finally {
       this.#busy = false;
       button.removeAttribute("aria-busy");
     }
-    if (order) this.#done(order);
+    if (order) this.#onUpdated(order);
     else if (failed) this.#load();
   }
 
-  #done(order) {
+  #onUpdated(order) {
     this.#show(order);
     if (document.activeElement === document.body) this.#focusStep();
   }
@@ -163,7 +170,7 @@ export class OrderDetail {
     this.steps.firstChild.focus({ preventScroll: true });
   }
 
-  // --- What it is ---------------------------------------------------------------------
+  // --- Cards -------------------------------------------------------------------------------------
 
   #lines(order) {
     const { lines, total, shipping, tax } = order;
@@ -172,22 +179,22 @@ export class OrderDetail {
         "tr",
         { class: classes },
         h("th", { scope: "row", colspan: 2 }, label),
-        h("td", { class: "num" }, money(amount, order)),
+        h("td", { class: "num" }, formatMoney(amount, order)),
       );
-    const pieces = lines.reduce((all, { quantity }) => all + quantity, 0);
+    const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     return card(
       "lines",
-      plural(pieces, "piece"),
+      plural(unitCount, "item"),
       h(
         "table",
-        { class: "table order-lines", "aria-label": "Lines" },
+        { class: "table order-lines", "aria-label": "Order items" },
         h(
           "thead",
           {},
           h(
             "tr",
             {},
-            ["Quantity", "Item", "Amount"].map((title, index) =>
+            ["Quantity", "Product", "Amount"].map((title, index) =>
               h("th", { scope: "col", class: index > 1 ? "num" : null }, title),
             ),
           ),
@@ -208,10 +215,10 @@ export class OrderDetail {
                   "p",
                   { class: "item-id" },
                   h("bdi", { class: "mono" }, item),
-                  quantity > 1 && ` · ${money(price, order)} each`,
+                  quantity > 1 && ` · ${formatMoney(price, order)} each`,
                 ),
               ),
-              h("td", { class: "num" }, money(price * quantity, order)),
+              h("td", { class: "num" }, formatMoney(price * quantity, order)),
             ),
           ),
         ),
@@ -220,24 +227,24 @@ export class OrderDetail {
           {},
           shipping === undefined ? null : sum("Shipping", shipping),
           sum("Total", total, "order-total"),
-          tax === undefined ? null : sum("of which tax", tax, "faint"),
+          tax === undefined ? null : sum("Tax included", tax, "faint"),
         ),
       ),
     );
   }
 
   #history({ changes = [], delivery, placed_at: placedAt, user }) {
-    const words = { ...CHANGES, ...(delivery === "returned" && { cancelled: "Taken back" }) };
-    const entry = (at, what, by, note, internalNote) =>
+    const labels = { ...CHANGE_LABELS, ...(delivery === "returned" && { cancelled: "Returned" }) };
+    const entry = (at, label, by, note, internalNote) =>
       h(
         "li",
         {},
-        h("span", { class: "change-what" }, what),
+        h("span", { class: "change-what" }, label),
         h(
           "span",
           { class: "muted small" },
-          `${this.shop.when(at)} · `,
-          by ? h("bdi", {}, by) : "by itself",
+          `${this.shop.formatDateTime(at)} · `,
+          by ? h("bdi", {}, by) : "automatic",
         ),
         note && h("p", { class: "typed wrap-anywhere", dir: "auto" }, note),
         internalNote &&
@@ -257,20 +264,20 @@ export class OrderDetail {
         { class: "changes" },
         changes
           .toReversed()
-          .map(({ at, by, what, note, internal_note: internalNote }) =>
-            entry(at, words[what] ?? what, by && userName(by), note, internalNote),
+          .map(({ at, by, what: label, note, internal_note: internalNote }) =>
+            entry(at, labels[label] ?? label, by && displayName(by), note, internalNote),
           ),
-        entry(placedAt, "Ordered", userName(user), null),
+        entry(placedAt, "Ordered", displayName(user), null),
       ),
     );
   }
 
   #customer({ contact = {}, user }) {
     const { name, email, address, phone, note } = contact;
-    const theirs = this.person.may("customers")
-      ? customerAddress(user)
+    const accountUrl = this.account.hasPermission("customers")
+      ? customerUrl(user)
       : `#orders?${new URLSearchParams({ show: "all", find: user })}`;
-    const paper = [name, address].filter(Boolean).join("\n");
+    const postalAddress = [name, address].filter(Boolean).join("\n");
     return card(
       "customer",
       "Customer",
@@ -281,17 +288,17 @@ export class OrderDetail {
           h(
             "div",
             { class: "notice warn" },
-            picture("warning"),
+            icon("warning"),
             h(
               "div",
               {},
-              h("p", { class: "title" }, "They say"),
+              h("p", { class: "title" }, "Customer note"),
               h("p", { class: "typed", dir: "auto" }, note),
             ),
           ),
         name && h("p", { class: "order-name", dir: "auto" }, name),
         address && h("p", { class: "typed", dir: "auto" }, address),
-        paper && h("div", {}, copyButton(paper, "Copy the address")),
+        postalAddress && h("div", {}, copyButton(postalAddress, "Copy address")),
         email &&
           h("p", {}, h("a", { href: `mailto:${encodeURIComponent(email)}` }, h("bdi", {}, email))),
         phone &&
@@ -300,8 +307,8 @@ export class OrderDetail {
           "p",
           { class: "small" },
           isGuest(user) || !user
-            ? userName(user)
-            : ["Account ", h("a", { href: theirs }, h("bdi", {}, user))],
+            ? displayName(user)
+            : ["Account ", h("a", { href: accountUrl }, h("bdi", {}, user))],
         ),
       ),
     );
@@ -325,12 +332,12 @@ export class OrderDetail {
   #payment(order, step) {
     const { payment, pay_by: payBy } = order;
     if (!payment && !payBy && !step) return null;
-    const words = payment
-      ? [`${money(payment.amount, order)} by `, h("bdi", {}, payment.reference)]
+    const text = payment
+      ? [`${formatMoney(payment.amount, order)}, reference `, h("bdi", {}, payment.reference)]
       : payBy
-        ? `${stateOf(order)[0]}: its stock is held until ${this.shop.deadline(payBy)}.`
-        : "None is noted.";
-    const back = { due: "It has to be paid back.", done: "It has been paid back." }[
+        ? `${statusLabel(order)[0]}. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
+        : "No payment recorded.";
+    const refundText = { due: "A refund is due.", done: "The payment was refunded." }[
       payment?.refund
     ];
     return card(
@@ -339,9 +346,10 @@ export class OrderDetail {
       h(
         "div",
         { class: "card-pad stack-s wrap-anywhere" },
-        h("p", {}, words),
+        h("p", {}, text),
         step && h("div", {}, this.#makeStep(step).element),
-        back && h("p", { class: payment.refund === "due" ? "field-error" : "muted" }, back),
+        refundText &&
+          h("p", { class: payment.refund === "due" ? "field-error" : "muted" }, refundText),
       ),
     );
   }

@@ -1,43 +1,43 @@
-// Orders as they were read page by page, newest first, while new ones keep coming.
+// The loaded pages of an order list, newest first, to which new orders are added as they arrive.
 
-const SIZE = 50;
+const PAGE_SIZE = 50;
 
-/** What is known of a search's answer. */
-export class Pages {
-  size = SIZE;
-  known = false;
+/** The results of one order search that have been loaded so far. */
+export class OrderPages {
+  size = PAGE_SIZE;
+  loaded = false;
   orders = [];
-  next = null; // Where older ones go on, or null at the end.
+  next = null; // The cursor of the next page, or null after the last page.
 
-  /** Put the first page, read again, in front; returns the orders that are new. */
-  renew({ orders, next }) {
-    const before = new Set(this.orders.map(({ id }) => id));
+  /** Merge a reloaded first page into the list, and return the orders that are new. */
+  mergeFirstPage({ orders, next }) {
+    const previousIds = new Set(this.orders.map(({ id }) => id));
     const last = orders.at(-1);
-    const older = this.orders.filter((order) => last && follows(order, last));
+    const older = this.orders.filter((order) => last && comesAfter(order, last));
     if (next === null || older.length === this.orders.length) {
-      // All there are; or so many new ones that some in between were never read.
+      // Either this page is the whole list, or so many orders are new that there would be a gap.
       this.next = next;
       this.orders = orders;
     } else {
       this.orders = [...orders, ...older];
     }
-    const news = this.known ? orders.filter(({ id }) => !before.has(id)) : [];
-    this.known = true;
-    return news;
+    const newOrders = this.loaded ? orders.filter(({ id }) => !previousIds.has(id)) : [];
+    this.loaded = true;
+    return newOrders;
   }
 
-  /** Put the page that follows behind. */
+  /** Append the next page. */
   add({ orders, next }) {
-    const known = new Set(this.orders.map(({ id }) => id));
-    this.orders = [...this.orders, ...orders.filter(({ id }) => !known.has(id))];
+    const knownIds = new Set(this.orders.map(({ id }) => id));
+    this.orders = [...this.orders, ...orders.filter(({ id }) => !knownIds.has(id))];
     this.next = next;
   }
 }
 
-/** Whether `one` comes behind `other`: it is older, or of the same second and later there. */
-function follows(one, other) {
-  if (one.placed_at !== other.placed_at) return one.placed_at < other.placed_at;
-  const [group, index] = one.id.split("-");
+/** Return whether `order` comes after `other` in the server's order: by time, then by id. */
+function comesAfter(order, other) {
+  if (order.placed_at !== other.placed_at) return order.placed_at < other.placed_at;
+  const [group, index] = order.id.split("-");
   const [otherGroup, otherIndex] = other.id.split("-");
   return group === otherGroup ? Number(index) < Number(otherIndex) : group < otherGroup;
 }

@@ -1,34 +1,34 @@
-// An order in the list: a row that opens it, with a box to choose it by.
+// A row of the order list, with a link to the order and a checkbox to select it.
 
-import { fill, h, setAttribute, setText } from "../lib/dom.js";
-import { money, plural } from "../lib/format.js";
-import { badges, orderName, userName } from "./order_words.js";
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatMoney, plural } from "../lib/format.js";
+import { displayName, orderName, statusBadges } from "./order_labels.js";
 
-/** A row; `onchoose(order, chosen)` is told of its box. */
+/** The row of one order. `onselect(order, selected)` is called when its checkbox changes. */
 export class OrderRow {
-  #shown = "";
+  #shownSignature = "";
 
-  constructor(order, shop, onchoose) {
+  constructor(order, shop, onselect) {
     this.shop = shop;
-    this.box = h("input", {
+    this.checkbox = h("input", {
       type: "checkbox",
-      "aria-label": `Choose order ${orderName(order)}`,
-      onchange: () => onchoose(this.order, this.box.checked),
+      "aria-label": `Select order ${orderName(order)}`,
+      onchange: () => onselect(this.order, this.checkbox.checked),
     });
     this.link = h("a", { href: `#orders/${encodeURIComponent(order.id)}` }, orderName(order));
     this.state = h("span", { class: "row-s" });
-    this.who = h("span", { class: "wrap-anywhere", dir: "auto" });
-    this.what = h("span", { class: "order-what" });
+    this.customer = h("span", { class: "wrap-anywhere", dir: "auto" });
+    this.summary = h("span", { class: "order-what" });
     this.total = h("span", {});
     const cell = (name, ...children) => h("td", { role: "cell", class: `order-${name}` }, children);
     this.element = h(
       "tr",
       { role: "row", "data-order": order.id },
-      cell("box", h("label", { class: "check" }, this.box)),
+      cell("box", h("label", { class: "check" }, this.checkbox)),
       h("th", { scope: "row", role: "rowheader", class: "order-number" }, this.link),
-      cell("when", this.shop.when(order.placed_at)),
-      cell("who", this.who),
-      cell("items", this.what),
+      cell("when", this.shop.formatDateTime(order.placed_at)),
+      cell("who", this.customer),
+      cell("items", this.summary),
       cell("total", this.total),
       cell("state", this.state),
     );
@@ -36,27 +36,27 @@ export class OrderRow {
 
   update(order) {
     this.order = order;
-    const said = JSON.stringify(order);
-    if (said === this.#shown) return;
-    this.#shown = said;
+    const signature = JSON.stringify(order);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
     const { contact, lines, total, user } = order;
-    setText(this.who, contact?.name ?? userName(user));
-    const pieces = lines.reduce((all, { quantity }) => all + quantity, 0);
+    setText(this.customer, contact?.name ?? displayName(user));
+    const unitCount = lines.reduce((all, { quantity }) => all + quantity, 0);
     setText(
-      this.what,
-      lines.length === 1 ? `${pieces} × ${lines[0].name}` : plural(pieces, "piece"),
+      this.summary,
+      lines.length === 1 ? `${unitCount} × ${lines[0].name}` : plural(unitCount, "item"),
     );
     setAttribute(
-      this.what,
+      this.summary,
       "title",
       lines.map(({ quantity, name }) => `${quantity} × ${name}`).join("\n"),
     );
-    setText(this.total, money(total, order));
-    fill(this.state, badges(order));
+    setText(this.total, formatMoney(total, order));
+    setChildren(this.state, statusBadges(order));
   }
 
-  choose(chosen) {
-    this.box.checked = chosen;
-    this.element.classList.toggle("chosen", chosen);
+  select(selected) {
+    this.checkbox.checked = selected;
+    this.element.classList.toggle("chosen", selected);
   }
 }

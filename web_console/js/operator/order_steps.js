@@ -1,20 +1,22 @@
-// What can be done to an order, the usual next step first.
+// The steps that staff can take on an order, such as packing, shipping and refunding it.
 
-import { isolated, money } from "../lib/format.js";
+import { formatMoney, isolateText } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
-import { TextField, TickField, ask } from "./ask.js";
-import { handle } from "./order_calls.js";
-import { orderName, owesRefund } from "./order_words.js";
+import { CheckboxField, openFormDialog, TextField } from "./form_dialog.js";
+import { updateOrder } from "./order_api.js";
+import { orderName, owesRefund } from "./order_labels.js";
 
 /**
- * The steps of an order as `{ name, label, look, aside, take }`. `take(done, { key })`
- * begins one, and `done` gets the order as it is then; one that asks nothing fails with an
- * ApiError. What is `aside` is rarely wanted, and stands with what it is about.
+ * Return the steps available for an order, the most likely one first.
+ *
+ * Each is `{ name, label, className, secondary, run }`. `run(done, { key })` starts the step and
+ * passes the updated order to `done`. A step without a dialog throws an ApiError if it fails. A
+ * `secondary` step is rarely needed, and appears in the payment card instead of the header.
  */
-export function stepsOf(order, person) {
+export function availableSteps(order, account) {
   const { status, delivery = "open", payment } = order;
   const steps = [];
-  if (owesRefund(order)) steps.push(PAY_BACK);
+  if (owesRefund(order)) steps.push(REFUND);
   if (status === "unpaid") steps.push(CONFIRM_PAYMENT);
   if (status === "placed") {
     if (delivery === "open") steps.push(PACK, SHIP);
@@ -22,178 +24,181 @@ export function stepsOf(order, person) {
     if (delivery === "shipped") steps.push(TRACKING);
   }
   steps.push(PRINT);
-  if (status !== "cancelled") steps.push(delivery === "shipped" ? TAKE_BACK : CANCEL);
-  const awaited =
+  if (status !== "cancelled") steps.push(delivery === "shipped" ? RETURN : CANCEL);
+  const needsAction =
     owesRefund(order) ||
     status === "unpaid" ||
     (status === "placed" && ["open", "packed"].includes(delivery));
   if (status !== "unpaid" && !payment) steps.push(CONFIRM_PAYMENT);
   const allowed = steps.filter(
-    ([name]) => person.may("payments") || !["payment", "refund"].includes(name),
+    ([name]) => account.hasPermission("payments") || !["payment", "refund"].includes(name),
   );
-  return allowed.map(([name, label, look, take], index) => ({
+  return allowed.map(([name, label, className, run], index) => ({
     name,
     label,
-    look: awaited && index === 0 && name !== "print" ? "primary" : look,
-    aside: name === "payment" && status !== "unpaid",
-    take: (done, options) => take(order, done, options),
+    className: needsAction && index === 0 && name !== "print" ? "primary" : className,
+    secondary: name === "payment" && status !== "unpaid",
+    run: (done, options) => run(order, done, options),
   }));
 }
 
-/** Mark an order without asking. */
-export function mark(order, delivery, options) {
-  return handle(order, "mark", { delivery }, options);
+/** Set an order's delivery status without asking for confirmation. */
+export function setDelivery(order, delivery, options) {
+  return updateOrder(order, "mark", { delivery }, options);
 }
 
-const PACK = ["packed", "Mark as packed", "", marking("packed", "is packed")];
-const UNPACK = ["open", "Not packed yet", "", marking("open", "is to be packed again")];
+const PACK = ["packed", "Mark as packed", "", markStep("packed", "marked as packed")];
+const UNPACK = ["open", "Mark as unpacked", "", markStep("open", "marked as unpacked")];
 const SHIP = [
   "shipped",
-  "Ship …",
+  "Mark as shipped …",
   "",
   (order, done) =>
     ship(order, done, {
       title: `Ship order ${orderName(order)}`,
-      confirm: "It is on its way",
-      said: "is on its way",
+      confirmLabel: "Mark as shipped",
+      outcome: "marked as shipped",
     }),
 ];
 const TRACKING = [
   "tracking",
-  "Change the tracking …",
+  "Edit tracking …",
   "",
   (order, done) =>
     ship(order, done, {
-      title: `Tracking of order ${orderName(order)}`,
-      confirm: "Save",
-      said: "has its tracking",
+      title: `Tracking for order ${orderName(order)}`,
+      confirmLabel: "Save",
+      outcome: "updated",
     }),
 ];
-const CONFIRM_PAYMENT = ["payment", "Confirm a payment …", "", confirmPayment];
-const PAY_BACK = ["refund", "It is paid back …", "", payBack];
-const PRINT = ["print", "Print slip", "", () => print()];
+const CONFIRM_PAYMENT = ["payment", "Mark as paid …", "", confirmPayment];
+const REFUND = ["refund", "Mark as refunded …", "", recordRefund];
+const PRINT = ["print", "Print packing slip", "", () => print()];
 const CANCEL = [
   "cancel",
-  "Cancel the order …",
+  "Cancel order …",
   "quiet away",
   (order, done) =>
     cancel(order, done, {
       title: `Cancel order ${orderName(order)}?`,
-      confirm: "Cancel the order",
-      said: "is cancelled",
+      confirmLabel: "Cancel order",
+      outcome: "cancelled",
     }),
 ];
-const TAKE_BACK = [
+const RETURN = [
   "cancel",
-  "Take it back …",
+  "Mark as returned …",
   "quiet away",
   (order, done) =>
     cancel(order, done, {
-      title: `Take order ${orderName(order)} back?`,
-      confirm: "It has come back",
-      said: "is taken back",
+      title: `Mark order ${orderName(order)} as returned?`,
+      confirmLabel: "Mark as returned",
+      outcome: "marked as returned",
     }),
 ];
 
-/** A step that needs no words: it can be taken back. */
-function marking(delivery, said) {
+/** Create a step that needs no confirmation, because it can be undone. */
+function markStep(delivery, outcome) {
   return async (order, done, options) => {
-    const now = await mark(order, delivery, options);
-    toast(`Order ${orderName(order)} ${said}.`);
-    done(now);
+    const updated = await setDelivery(order, delivery, options);
+    toast(`Order ${orderName(order)} ${outcome}.`);
+    done(updated);
   };
 }
 
-function ship(order, done, { title, confirm, said }) {
-  ask({
+function ship(order, done, { title, confirmLabel, outcome }) {
+  openFormDialog({
     title,
     fields: [
       new TextField("tracking", "Tracking number", {
-        hint: "The customer sees it. Leave it empty where there is none.",
+        hint: "Optional. Visible to the customer.",
         value: order.tracking ?? "",
         maxlength: 200,
         spellcheck: "false",
       }),
-      ...noteFields("Shown on the order's page, and in the mail that says it was sent."),
+      ...noteFields("Shown on the order's page, and in the shipping email."),
     ],
-    confirm,
+    confirmLabel,
     send: ({ tracking = "", ...notes }, options) =>
-      handle(order, "mark", { delivery: "shipped", tracking, ...notes }, options),
-    done: finished(order, said, done),
+      updateOrder(order, "mark", { delivery: "shipped", tracking, ...notes }, options),
+    done: onSuccess(order, outcome, done),
   });
 }
 
-function cancel(order, done, { title, confirm, said }) {
+function cancel(order, done, { title, confirmLabel, outcome }) {
   const paid = order.payment && !order.payment.refund;
-  ask({
+  openFormDialog({
     title,
-    says: `This cannot be undone.${
+    description: `This cannot be undone.${
       paid
-        ? ` ${money(order.payment.amount, order)} was paid: it is listed as to be paid back.`
+        ? ` ${formatMoney(order.payment.amount, order)} was paid, so the order will be listed under “Refund due”.`
         : ""
     }`,
     fields: [
-      new TickField("restock", "Put the stock back", {
-        ticked: true,
-        hint: "Untick it where the goods cannot be sold again.",
+      new CheckboxField("restock", "Restock items", {
+        checked: true,
+        hint: "Untick this if the items cannot be sold again.",
       }),
-      new TextField("reason", "Reason", { hint: "The customer sees it.", maxlength: 500 }),
+      new TextField("reason", "Reason", { hint: "Visible to the customer.", maxlength: 500 }),
     ],
-    confirm,
+    confirmLabel,
     danger: true,
-    refuse: "Leave it as it is",
-    send: (body, options) => handle(order, "cancel", body, options),
-    done: finished(order, said, done),
+    cancelLabel: "Go back",
+    send: (body, options) => updateOrder(order, "cancel", body, options),
+    done: onSuccess(order, outcome, done),
   });
 }
 
 function confirmPayment(order, done) {
-  ask({
-    title: `Has order ${orderName(order)} been paid?`,
-    says: `${money(order.total, order)} has to be there, all of it.${
+  openFormDialog({
+    title: `Mark order ${orderName(order)} as paid?`,
+    description: `Confirm that you have received the full ${formatMoney(order.total, order)}.${
       order.status === "cancelled"
-        ? " The order is cancelled, so that it will be listed as to be paid back."
+        ? " The order is cancelled, so it will be listed under “Refund due”."
         : ""
     }`,
     fields: [
       new TextField("reference", "Reference", {
-        hint: "What finds the payment again: the bank's number, or “cash”. The customer sees it.",
-        missing: "Say how it was paid.",
+        hint: "For example, the bank's transaction number or “cash”. Visible to the customer.",
+        missing: "Enter a payment reference.",
         maxlength: 200,
         spellcheck: "false",
       }),
     ],
-    confirm: `${money(order.total, order)} is paid`,
+    confirmLabel: "Mark as paid",
     send: ({ reference }, options) =>
-      handle(order, "payment", { amount: order.total, reference }, options),
-    done: finished(order, "is paid", done),
+      updateOrder(order, "payment", { amount: order.total, reference }, options),
+    done: onSuccess(order, "marked as paid", done),
   });
 }
 
-function payBack(order, done) {
+function recordRefund(order, done) {
   const { amount, reference } = order.payment;
-  ask({
-    title: `Is ${money(amount, order)} paid back?`,
-    says:
-      `It was paid for order ${orderName(order)} by ${isolated(reference)}. Pay it back first:` +
-      " this only notes that it is done.",
+  openFormDialog({
+    title: `Mark ${formatMoney(amount, order)} as refunded?`,
+    description:
+      `Order ${orderName(order)} was paid with the ` +
+      `reference ${isolateText(reference)}. Send the refund first. This only records it.`,
     fields: noteFields("Shown on the order's page."),
-    confirm: "It is paid back",
-    send: (body, options) => handle(order, "refund", body, options),
-    done: finished(order, "is paid back", done),
+    confirmLabel: "Mark as refunded",
+    send: (body, options) => updateOrder(order, "refund", body, options),
+    done: onSuccess(order, "marked as refunded", done),
   });
 }
 
 function noteFields(hint) {
   return [
     new TextField("note", "Message to the customer", { hint, maxlength: 500 }),
-    new TextField("internal_note", "Internal note", { hint: "Only staff see it.", maxlength: 500 }),
+    new TextField("internal_note", "Internal note", {
+      hint: "Visible only to staff.",
+      maxlength: 500,
+    }),
   ];
 }
 
-function finished(order, said, done) {
-  return (now) => {
-    toast(`Order ${orderName(order)} ${said}.`);
-    done(now);
+function onSuccess(order, outcome, done) {
+  return (updated) => {
+    toast(`Order ${orderName(order)} ${outcome}.`);
+    done(updated);
   };
 }

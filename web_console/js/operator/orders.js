@@ -1,45 +1,46 @@
-// The first place: what has been ordered, what is to be packed, and finding any of it.
+// The Orders view: the list of orders, with filters, search and bulk actions.
 
-import { ApiError } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
-import { KeyedList, fill, h, setAttribute } from "../lib/dom.js";
+import { ApiError } from "../lib/api.js";
+import { h, KeyedList, setAttribute, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
-import { Chosen } from "./chosen.js";
 import { errorNotice } from "./error_notice.js";
-import { exportOrders } from "./export.js";
-import { findOrders } from "./order_calls.js";
-import { Pages } from "./order_pages.js";
+import { icon } from "./icons.js";
+import { findOrders } from "./order_api.js";
+import { exportOrders } from "./order_export.js";
+import { FILTERS } from "./order_labels.js";
+import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
-import { FILTERS } from "./order_words.js";
-import { picture } from "./pictures.js";
+import { OrderSelection } from "./order_selection.js";
 import { searchField } from "./sections.js";
 
-const REFRESH_MS = 15_000; // What other people do to orders is heard of by then;
-const NEWS_MS = 1_000; // a new one at once, since it takes stock, which is watched.
+const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
+// The delay before reloading after a stock change, which may be a new order.
+const STOCK_CHANGE_DELAY_MS = 1_000;
 const RETRY_MS = 2_000;
-const TYPING_MS = 300;
-const FIRST = "to-pack";
-const AWAY =
-  "Orders cannot be listed while a part of the shop does not answer: some would be missing." +
-  " They appear here once it is back.";
+const SEARCH_DELAY_MS = 300;
+const DEFAULT_FILTER = "to-pack";
+const UNAVAILABLE =
+  "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
+  "is back.";
 
-/** The view. */
+/** The Orders view. */
 export class Orders {
   title = "Orders";
   #revision = null;
-  #soon = 0;
+  #reloadTimer = 0;
   #timer = 0;
-  #turn = 0;
-  #typing = 0;
+  #loadId = 0;
+  #searchTimer = 0;
 
   constructor(model, shop, slips) {
     Object.assign(this, { model, shop, slips });
-    this.show = FIRST;
+    this.filter = DEFAULT_FILTER;
     this.text = "";
-    this.pages = new Pages();
+    this.pages = new OrderPages();
     this.chips = h(
       "div",
-      { class: "chips", role: "group", "aria-label": "Which orders" },
+      { class: "chips", role: "group", "aria-label": "Filter orders" },
       Object.entries(FILTERS).map(([name, [label]]) =>
         h(
           "a",
@@ -52,41 +53,41 @@ export class Orders {
         ),
       ),
     );
-    this.search = searchField("Number, name, e-mail or username", () => {
-      clearTimeout(this.#typing);
-      this.#typing = setTimeout(() => this.#searched(), TYPING_MS);
+    this.search = searchField("Number, name, email or username", () => {
+      clearTimeout(this.#searchTimer);
+      this.#searchTimer = setTimeout(() => this.#onSearch(), SEARCH_DELAY_MS);
     });
     this.problem = h("div", { role: "alert" });
-    this.chosen = new Chosen(slips, () => this.#load());
+    this.selection = new OrderSelection(slips, () => this.#load());
     this.#makeTable();
     this.actions = h(
       "button",
       {
         type: "button",
         class: "button",
-        onclick: () => exportOrders(this.shop, this.show),
+        onclick: () => exportOrders(this.shop, this.filter),
       },
-      "Download …",
+      "Export …",
     );
     this.element = h(
       "div",
       { class: "stack" },
       this.problem,
-      this.chosen.refused,
+      this.selection.errors,
       h(
         "div",
         { class: "card list" },
         h("div", { class: "list-tools" }, this.chips, this.search),
-        this.chosen.element,
+        this.selection.element,
         this.table,
-        this.none,
+        this.emptyState,
       ),
       h("div", { class: "row" }, this.more),
     );
   }
 
   #makeTable() {
-    const heads = ["Choose", "Order", "Placed", "Customer", "Items", "Total", "State"];
+    const headings = ["Select", "Order", "Date", "Customer", "Items", "Total", "Status"];
     const body = h("tbody", { role: "rowgroup" });
     this.table = h(
       "table",
@@ -97,7 +98,7 @@ export class Orders {
         h(
           "tr",
           { role: "row" },
-          heads.map((title, index) =>
+          headings.map((title, index) =>
             h(
               "th",
               { scope: "col", role: "columnheader", class: title === "Total" ? "num" : null },
@@ -112,9 +113,9 @@ export class Orders {
       body,
       ({ id }) => id,
       (order) =>
-        new OrderRow(order, this.shop, (each, ticked) => this.chosen.choose([each], ticked)),
+        new OrderRow(order, this.shop, (each, selected) => this.selection.select([each], selected)),
     );
-    this.none = h("div", { class: "empty" });
+    this.emptyState = h("div", { class: "empty" });
     this.more = h(
       "button",
       {
@@ -127,22 +128,22 @@ export class Orders {
     );
   }
 
-  /** Show what the address says; `query` are its parameters. */
+  /** Apply the filter and the search text from the URL's `query` parameters. */
   opened(query) {
-    const show = query.get("show");
-    this.show = Object.hasOwn(FILTERS, show ?? "") ? show : FIRST;
+    const filter = query.get("show");
+    this.filter = Object.hasOwn(FILTERS, filter ?? "") ? filter : DEFAULT_FILTER;
     this.text = query.get("find") ?? "";
     if (this.search.value.trim() !== this.text) this.search.value = this.text;
     for (const chip of this.chips.children) {
-      const current = chip.dataset.show === this.show;
+      const current = chip.dataset.show === this.filter;
       setAttribute(chip, "aria-current", current && "true");
-      if (current && show) chip.scrollIntoView({ block: "nearest", inline: "nearest" });
-      chip.href = address(chip.dataset.show, this.text);
+      if (current && filter) chip.scrollIntoView({ block: "nearest", inline: "nearest" });
+      chip.href = ordersUrl(chip.dataset.show, this.text);
     }
-    const wanted = JSON.stringify([this.show, this.text]);
-    if (wanted !== this.wanted) {
-      this.wanted = wanted;
-      this.pages = new Pages();
+    const searchKey = JSON.stringify([this.filter, this.text]);
+    if (searchKey !== this.searchKey) {
+      this.searchKey = searchKey;
+      this.pages = new OrderPages();
     }
     this.#draw();
     this.#load();
@@ -150,74 +151,75 @@ export class Orders {
     this.#timer = setInterval(() => this.#load(), REFRESH_MS);
   }
 
-  /** Where what is shown here is found again. */
-  get address() {
-    return address(this.show, this.text);
+  /** The URL of the current filter and search. */
+  get url() {
+    return ordersUrl(this.filter, this.text);
   }
 
   stop() {
     clearInterval(this.#timer);
-    clearTimeout(this.#typing);
-    this.chosen.stop();
+    clearTimeout(this.#searchTimer);
+    this.selection.stop();
     this.slips.show([]);
   }
 
-  /** Look again soon after stock has changed: somebody may have bought something. */
+  /** Reload soon after the stock has changed, because that may mean a new order. */
   draw() {
     const { revision } = this.model.inventory;
     if (revision === this.#revision) return;
-    if (this.#revision !== null) this.#lookSoon(NEWS_MS);
+    if (this.#revision !== null) this.#scheduleReload(STOCK_CHANGE_DELAY_MS);
     this.#revision = revision;
   }
 
-  #lookSoon(ms) {
-    this.#soon ||= setTimeout(() => {
-      this.#soon = 0;
+  #scheduleReload(ms) {
+    this.#reloadTimer ||= setTimeout(() => {
+      this.#reloadTimer = 0;
       if (this.element.isConnected) this.#load();
     }, ms);
   }
 
-  #searched() {
+  #onSearch() {
     const text = this.search.value.trim();
     if (text === this.text) return;
-    // Not a new page for each word: it replaces this one.
-    history.replaceState(null, "", address(this.show, text));
-    this.opened(new URLSearchParams({ show: this.show, find: text }));
+    // Replace the history entry, so that typing does not add one per word.
+    history.replaceState(null, "", ordersUrl(this.filter, text));
+    this.opened(new URLSearchParams({ show: this.filter, find: text }));
   }
 
   #query(before = null) {
-    const [, wanted] = FILTERS[this.show];
+    const [, parameters] = FILTERS[this.filter];
     return {
-      ...wanted,
+      ...parameters,
       limit: this.pages.size,
       ...(this.text && { text: this.text }),
       ...(before && { before }),
     };
   }
 
-  /** Read the newest orders again; what was read of older ones stays below them. */
+  /** Reload the newest orders, and keep the older pages below them. */
   async #load() {
-    if (this.chosen.busy || (document.hidden && this.pages.known)) return;
-    const turn = (this.#turn += 1);
+    if (this.selection.busy || (document.hidden && this.pages.loaded)) return;
+    this.#loadId += 1;
+    const loadId = this.#loadId;
     const { pages } = this;
-    const fresh = await this.#read(this.#query());
-    if (turn !== this.#turn) return;
-    if (!fresh) {
-      this.#lookSoon(RETRY_MS);
+    const firstPage = await this.#fetchPage(this.#query());
+    if (loadId !== this.#loadId) return;
+    if (!firstPage) {
+      this.#scheduleReload(RETRY_MS);
       return;
     }
-    const news = pages.renew(fresh);
+    const newOrders = pages.mergeFirstPage(firstPage);
     this.#draw();
-    if (news.length && news.length < 10) {
-      for (const { id } of news) this.rows.get(id)?.element.classList.add("changed");
-      announce(`${plural(news.length, "new order")}.`);
+    if (newOrders.length && newOrders.length < 10) {
+      for (const { id } of newOrders) this.rows.get(id)?.element.classList.add("changed");
+      announce(`${plural(newOrders.length, "new order")}.`);
     }
   }
 
   async #loadMore() {
     const { pages } = this;
     this.more.setAttribute("aria-busy", "true");
-    const older = await this.#read(this.#query(pages.next));
+    const older = await this.#fetchPage(this.#query(pages.next));
     this.more.removeAttribute("aria-busy");
     if (!older || pages !== this.pages) return;
     pages.add(older);
@@ -225,8 +227,8 @@ export class Orders {
     if (this.more.hidden && older.orders.length) this.rows.get(older.orders[0].id).link.focus();
   }
 
-  /** A page of orders; null where there is none, which is said. */
-  async #read(query) {
+  /** Fetch a page of orders. If that fails, show the error and return null. */
+  async #fetchPage(query) {
     try {
       await this.shop.ready;
       const page = await findOrders(query);
@@ -234,12 +236,12 @@ export class Orders {
       return page;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      fill(this.problem, errorNotice(error, { read: true }));
-      if (!this.pages.known) {
-        fill(
-          this.none,
-          picture("warning"),
-          h("p", {}, error.passing ? AWAY : "Orders cannot be listed."),
+      setChildren(this.problem, errorNotice(error, { read: true }));
+      if (!this.pages.loaded) {
+        setChildren(
+          this.emptyState,
+          icon("warning"),
+          h("p", {}, error.isTransient ? UNAVAILABLE : "Orders cannot be listed."),
         );
       }
       return null;
@@ -247,42 +249,43 @@ export class Orders {
   }
 
   #draw() {
-    const { known, next } = this.pages;
-    // Those of one moment come in any order; early ones have no numbers, and stay last.
+    const { loaded, next } = this.pages;
+    // Sort by number, because orders of the same second arrive in any order. Old orders without a
+    // number go last.
     const orders = this.pages.orders.toSorted(
       (one, other) => (other.number ?? 0) - (one.number ?? 0),
     );
     this.rows.show(orders);
     this.more.hidden = next === null;
     this.table.hidden = orders.length === 0;
-    this.none.hidden = orders.length > 0;
-    if (!orders.length) this.#drawNone(known);
-    this.chosen.show(orders, this.rows, next !== null);
+    this.emptyState.hidden = orders.length > 0;
+    if (!orders.length) this.#drawEmptyState(loaded);
+    this.selection.show(orders, this.rows, next !== null);
   }
 
-  #drawNone(known) {
-    const [label] = FILTERS[this.show];
-    const elsewhere = this.text && this.show !== "all";
-    const words = !known
-      ? "Looking for orders …"
+  #drawEmptyState(loaded) {
+    const [label] = FILTERS[this.filter];
+    const isFilteredSearch = this.text && this.filter !== "all";
+    const text = !loaded
+      ? "Loading orders …"
       : this.text
-        ? `No order${elsewhere ? ` in “${label}”` : ""} has that.`
-        : this.show === "all"
-          ? "Nobody has ordered anything yet."
-          : this.show === FIRST
-            ? "Everything is packed."
-            : `No order is in “${label}”.`;
-    fill(
-      this.none,
-      picture(known && this.show === FIRST && !this.text ? "check" : "box"),
-      h("p", {}, words),
-      known && elsewhere
-        ? h("a", { class: "button", href: address("all", this.text) }, "Search all orders")
+        ? `No orders${isFilteredSearch ? ` in “${label}”` : ""} match your search.`
+        : this.filter === "all"
+          ? "No orders yet."
+          : this.filter === DEFAULT_FILTER
+            ? "No orders to pack."
+            : `No orders in “${label}”.`;
+    setChildren(
+      this.emptyState,
+      icon(loaded && this.filter === DEFAULT_FILTER && !this.text ? "check" : "box"),
+      h("p", {}, text),
+      loaded && isFilteredSearch
+        ? h("a", { class: "button", href: ordersUrl("all", this.text) }, "Search all orders")
         : null,
     );
   }
 }
 
-function address(show, text) {
-  return `#orders?${new URLSearchParams({ show, ...(text && { find: text }) })}`;
+function ordersUrl(filter, text) {
+  return `#orders?${new URLSearchParams({ show: filter, ...(text && { find: text }) })}`;
 }

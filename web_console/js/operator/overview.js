@@ -1,25 +1,25 @@
-// The first view: how the cluster is, in one look.
+// The Overview view: the cluster's health at a glance.
 
-import { KeyedList, fill, h, setAttribute, setText, svg } from "../lib/dom.js";
-import { integer } from "../lib/format.js";
-import { clockTime } from "./chart.js";
+import { h, KeyedList, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
+import { formatInteger } from "../lib/format.js";
+import { formatClockTime } from "./chart.js";
 import { ClockNotice } from "./clock_notice.js";
-import { Light, digestLight, stockLight } from "./lights.js";
-import { inDatabase } from "./model.js";
-import { milliseconds, rate } from "./numbers.js";
-import { picture } from "./pictures.js";
+import { icon } from "./icons.js";
+import { digestStatus, Indicator, stockStatus } from "./indicators.js";
+import { MaintenanceStatus } from "./maintenance.js";
+import { usesPostgres } from "./model.js";
+import { formatMilliseconds, formatRate } from "./numbers.js";
+import { capitalise, describeQuorum, groupName, voterCount } from "./quorum.js";
 import { quorumBar } from "./quorum_bar.js";
-import { groupName, sentence, standing, voters } from "./quorum.js";
-import { greatest, linePath } from "./scale.js";
-import { Entry, entryKey } from "./timeline.js";
+import { linePath, maxValue } from "./scale.js";
+import { entryKey, TimelineEntry } from "./timeline.js";
 import { Topology } from "./topology.js";
 import { UpgradeNotice } from "./upgrade.js";
-import { Upkeep } from "./upkeep.js";
 
 const ENTRIES_SHOWN = 9;
 const SPARK_SECONDS = 120;
 
-/** The view; `menu` opens a replica's commands. */
+/** The Overview view. `menu` is the pop-up menu of replica commands. */
 export class Overview {
   title = "Overview";
 
@@ -28,27 +28,29 @@ export class Overview {
     this.health = h("div", { class: "health" });
     this.upgrade = new UpgradeNotice();
     this.clocks = new ClockNotice();
-    this.upkeep = new Upkeep();
+    this.maintenance = new MaintenanceStatus();
     this.tiles = [
-      new Tile("Requests", "a second", "requests", (r) => rate(r.load.requests_per_second)),
-      new Tile("Latency p99", "of a request", "p99", (r) => milliseconds(r.load.p99_ms)),
-      new Tile("Errors", "a second", "errors", (r) => rate(r.load.errors_per_second)),
-      new Tile("Replicas alive", "", null, (r) => {
+      new MetricTile("Requests", "per second", "requests", (r) =>
+        formatRate(r.load.requests_per_second),
+      ),
+      new MetricTile("Latency p99", "per request", "p99", (r) => formatMilliseconds(r.load.p99_ms)),
+      new MetricTile("Errors", "per second", "errors", (r) => formatRate(r.load.errors_per_second)),
+      new MetricTile("Replicas alive", "", null, (r) => {
         const alive = r.replicas.filter(({ state }) => state === "alive").length;
         return `${alive}/${r.replicas.length}`;
       }),
     ];
-    this.stock = new Light("stock");
-    this.digests = new Light("digests");
-    this.lights = h(
+    this.stock = new Indicator("stock");
+    this.digests = new Indicator("digests");
+    this.indicators = h(
       "section",
-      { class: "card lights", "aria-label": "What must always hold" },
+      { class: "card lights", "aria-label": "Consistency checks" },
       this.stock.element,
       this.digests.element,
     );
     this.topology = new Topology(model, (name, element) => menu.open(name, element));
     this.entries = h("ol", { class: "entries" });
-    this.entryList = new KeyedList(this.entries, entryKey, () => new Entry());
+    this.entryList = new KeyedList(this.entries, entryKey, () => new TimelineEntry());
     this.cards = h("div", { class: "group-cards" });
     this.cardList = new KeyedList(
       this.cards,
@@ -59,7 +61,7 @@ export class Overview {
       "div",
       { class: "stack-l" },
       this.health,
-      this.upkeep.notice,
+      this.maintenance.notice,
       this.upgrade.element,
       this.clocks.element,
       h(
@@ -74,16 +76,16 @@ export class Overview {
         h(
           "div",
           { class: "overview-side" },
-          this.lights,
-          this.upkeep.element,
+          this.indicators,
+          this.maintenance.element,
           h(
             "section",
             { class: "card latest", "aria-labelledby": "latest-title" },
             h(
               "header",
               { class: "card-head" },
-              h("h2", { id: "latest-title", class: "card-title" }, "Latest"),
-              h("a", { href: "#timeline", class: "small" }, "Whole timeline"),
+              h("h2", { id: "latest-title", class: "card-title" }, "Recent events"),
+              h("a", { href: "#timeline", class: "small" }, "Full timeline"),
             ),
             this.entries,
           ),
@@ -99,14 +101,14 @@ export class Overview {
     this.#drawHealth(report);
     this.upgrade.show(report.groups);
     this.clocks.show(report.groups);
-    this.upkeep.show(report);
+    this.maintenance.show(report);
     for (const tile of this.tiles) tile.show(this.model);
-    this.stock.show(...stockLight(report));
-    this.digests.show(...digestLight(report));
-    // Of a database there is nothing to tell but whether it answers.
-    this.lights.hidden = inDatabase(report);
+    this.stock.show(...stockStatus(report));
+    this.digests.show(...digestStatus(report));
+    // On PostgreSQL there are no replica checks or groups to show.
+    this.indicators.hidden = usesPostgres(report);
     this.cardList.show(
-      inDatabase(report)
+      usesPostgres(report)
         ? []
         : report.groups.map((group) => ({
             ...group,
@@ -118,73 +120,84 @@ export class Overview {
   }
 
   #drawHealth(report) {
-    const [tone, title, text] = this.model.isOld
-      ? ["warn", `No report since ${clockTime(report.at)}.`, "What you see is old."]
-      : health(report);
-    if (this.health.dataset.said === title + text) return;
-    this.health.dataset.said = title + text;
-    fill(
+    const [tone, title, text] = this.model.isStale
+      ? ["warn", `No report since ${formatClockTime(report.at)}.`, "This page is out of date."]
+      : clusterHealth(report);
+    if (this.health.dataset.signature === title + text) return;
+    this.health.dataset.signature = title + text;
+    setChildren(
       this.health,
       h(
         "div",
         { class: `notice ${tone}` },
-        picture(tone === "ok" ? "check" : "warning"),
+        icon(tone === "ok" ? "check" : "warning"),
         h("div", {}, h("span", { class: "title" }, title), " ", text),
       ),
     );
   }
 }
 
-/** The cluster's health as a tone, a title and a sentence. */
-export function health(report) {
-  const unready = notReady(report);
+/** Return the cluster's health as `[tone, title, text]`. */
+export function clusterHealth(report) {
+  const unready = readinessProblem(report);
   if (unready) return unready;
-  if (inDatabase(report)) return healthOfDatabase(report);
-  const named = (groups) => groups.map(groupName).join(" and ");
-  const begun = (text) => text.replace(/^the /, "The ");
+  if (usesPostgres(report)) return postgresHealth(report);
+  const joinNames = (groups) => groups.map(groupName).join(" and ");
+  const capitaliseArticle = (text) => text.replace(/^the /, "The ");
   const lost = report.groups.filter((g) => g.quorum === "lost");
   if (lost.length) {
     const text = lost
       .map(
         (g) =>
           ({
-            shard: `Carts and orders of the users of ${g.name} cannot change.`,
+            shard: `Customers on ${g.name} cannot change their carts or orders.`,
             inventory: "Nobody can check out, and no stock can change.",
             balancer: "Nobody can register.",
           })[g.kind],
       )
       .join(" ");
-    return ["bad", `${begun(named(lost))} ${lost.length > 1 ? "have" : "has"} no majority.`, text];
+    return [
+      "bad",
+      `${capitaliseArticle(joinNames(lost))} ${lost.length > 1 ? "have" : "has"} no majority.`,
+      text,
+    ];
   }
   const stopped = report.replicas.find((replica) => replica.stopped);
   if (stopped) {
     const group = report.groups.find((g) => g.name === stopped.group);
-    return ["bad", `${begun(named([group]))} has stopped.`, `${sentence(stopped.stopped)}.`];
+    return [
+      "bad",
+      `${capitaliseArticle(joinNames([group]))} has stopped.`,
+      `${capitalise(stopped.stopped)}.`,
+    ];
   }
   const leaderless = report.groups.filter((g) => !g.leader);
   if (leaderless.length) {
     return [
       "warn",
-      `${begun(named(leaderless))} ${leaderless.length > 1 ? "elect leaders" : "elects a leader"}.`,
-      "What is asked of it waits.",
+      `${capitaliseArticle(joinNames(leaderless))} ${leaderless.length > 1 ? "are electing leaders" : "is electing a leader"}.`,
+      "Requests will wait until the election is over.",
     ];
   }
-  const [broken] = [stockLight(report), digestLight(report)].filter(([tone]) => tone === "bad");
+  const [broken] = [stockStatus(report), digestStatus(report)].filter(([tone]) => tone === "bad");
   if (broken) return ["bad", `${broken[1]}.`, broken[2]];
   const reduced = report.groups.filter((g) => g.quorum === "reduced");
   if (reduced.length) {
-    const gone = report.replicas.filter((r) => r.state !== "alive").map((r) => r.name);
+    const down = report.replicas.filter((r) => r.state !== "alive").map((r) => r.name);
     return [
       "warn",
-      `Everything works, with less to spare in ${named(reduced)}.`,
-      `Not there: ${gone.join(", ")}.`,
+      `Operational, with reduced redundancy in ${joinNames(reduced)}.`,
+      `Unavailable: ${down.join(", ")}.`,
     ];
   }
-  return ["ok", "Everything works.", "Every group has a leader and all its replicas."];
+  return ["ok", "All systems operational.", "Every group has a leader and all its replicas."];
 }
 
-/** The health notice if this console or any replica says why it is not ready, else null. */
-function notReady({ replicas, not_ready: own = [] }) {
+/**
+ * Return the health notice if this console or any replica reports that it is not ready, or else
+ * null.
+ */
+function readinessProblem({ replicas, not_ready: own = [] }) {
   const unready = replicas.filter((replica) => replica.not_ready);
   const reasons = new Set([...own, ...unready.map((replica) => replica.not_ready)]);
   if (!reasons.size) return null;
@@ -192,26 +205,33 @@ function notReady({ replicas, not_ready: own = [] }) {
   return [
     "bad",
     `Not ready: ${names}.`,
-    [...reasons].map((reason) => `${sentence(reason)}.`).join(" "),
+    [...reasons].map((reason) => `${capitalise(reason)}.`).join(" "),
   ];
 }
 
-/** The same where a database has the shop: a balancer leads while that answers. */
-function healthOfDatabase({ replicas }) {
-  const there = replicas.filter(({ state }) => state === "alive");
-  if (!there.length) {
-    return ["warn", "No balancer is there.", "Only consoles serve the shop."];
+/**
+ * Return the health of a shop on PostgreSQL, where a balancer counts as leader while the database
+ * responds.
+ */
+function postgresHealth({ replicas }) {
+  const alive = replicas.filter(({ state }) => state === "alive");
+  if (!alive.length) {
+    return ["warn", "No balancer is running.", "Only consoles serve the shop."];
   }
-  if (!there.some(({ role }) => role === "leader")) {
-    return ["bad", "The database does not answer.", "What is asked of the shop waits."];
+  if (!alive.some(({ role }) => role === "leader")) {
+    return ["bad", "The database is not responding.", "Requests will wait until it is back."];
   }
-  const gone = replicas.filter((r) => !there.includes(r)).map(({ name }) => name);
-  return gone.length
-    ? ["warn", "Everything works, with fewer balancers.", `Not there: ${gone.join(", ")}.`]
-    : ["ok", "Everything works.", "The database answers, and every balancer is there."];
+  const down = replicas.filter((r) => !alive.includes(r)).map(({ name }) => name);
+  return down.length
+    ? ["warn", "Operational, with fewer balancers.", `Unavailable: ${down.join(", ")}.`]
+    : [
+        "ok",
+        "All systems operational.",
+        "The database is responding, and all balancers are running.",
+      ];
 }
 
-class Tile {
+class MetricTile {
   constructor(label, unit, sample, value) {
     Object.assign(this, { sample, value });
     this.number = h("p", { class: "tile-value" });
@@ -246,20 +266,22 @@ class Tile {
   show(model) {
     setText(this.number, this.value(model.report));
     if (!this.sample) return;
-    const points = model.past(this.sample);
+    const points = model.metricPoints(this.sample);
     const to = model.report.at;
     const from = to - SPARK_SECONDS;
-    const most = greatest(points, from, to) || 1;
+    const maximum = maxValue(points, from, to) || 1;
     const x = (at) => (((at - from) / SPARK_SECONDS) * 120).toFixed(1);
-    const y = (value) => (30 - (value / most) * 27).toFixed(1);
+    const y = (value) => (30 - (value / maximum) * 27).toFixed(1);
     const line = linePath(points, { from, to, x, y, gap: 3, steps: false });
     setAttribute(this.path, "d", line);
-    const begin = points.find((point) => point.at >= from);
-    const whole = begin && !line.includes("M", 1);
+    const firstPoint = points.find((point) => point.at >= from);
+    const isUnbroken = firstPoint && !line.includes("M", 1);
     setAttribute(
       this.area,
       "d",
-      whole && line ? `${line}L${x(points.at(-1).at)} 32L${line.slice(1).split(" ")[0]} 32Z` : "",
+      isUnbroken && line
+        ? `${line}L${x(points.at(-1).at)} 32L${line.slice(1).split(" ")[0]} 32Z`
+        : "",
     );
   }
 }
@@ -270,12 +292,12 @@ class GroupCard {
     this.kind = h("span", { class: "faint small" }, group.kind);
     this.badge = h("span", { class: "badge dot" });
     this.leader = h("a", { class: "mono leader-link" });
-    this.crown = h("span", { class: "crown" }, picture("crown"));
-    this.none = h("span", { class: "leader-none" }, "no leader");
+    this.crown = h("span", { class: "crown" }, icon("crown"));
+    this.noLeader = h("span", { class: "leader-none" }, "no leader");
     this.term = h("span", { class: "faint small" });
     this.bar = h("div", {});
-    this.standing = h("span", { class: "small" });
-    this.facts = ["Writes a second", "Write p99", "Committed", "Tables"].map((label) => {
+    this.quorumText = h("span", { class: "small" });
+    this.facts = ["Writes per second", "Write p99", "Committed", "Tables"].map((label) => {
       const value = h("dd", {});
       return { value, element: h("div", {}, h("dt", {}, label), value) };
     });
@@ -292,8 +314,8 @@ class GroupCard {
         h("div", { class: "group-title" }, this.name, this.kind),
         this.badge,
       ),
-      h("p", { class: "group-leader" }, this.crown, this.leader, this.none, this.term),
-      h("div", { class: "group-quorum" }, this.bar, this.standing),
+      h("p", { class: "group-leader" }, this.crown, this.leader, this.noLeader, this.term),
+      h("div", { class: "group-quorum" }, this.bar, this.quorumText),
       h(
         "dl",
         { class: "facts" },
@@ -303,14 +325,14 @@ class GroupCard {
   }
 
   update(group) {
-    const look = { full: "ok", reduced: "warn", lost: "bad" }[group.quorum];
-    const words = { full: "full quorum", reduced: "reduced", lost: "no majority" };
-    setAttribute(this.badge, "class", `badge dot ${look}`);
-    setText(this.badge, words[group.quorum]);
+    const tone = { full: "ok", reduced: "warn", lost: "bad" }[group.quorum];
+    const labels = { full: "full quorum", reduced: "reduced", lost: "no majority" };
+    setAttribute(this.badge, "class", `badge dot ${tone}`);
+    setText(this.badge, labels[group.quorum]);
     setAttribute(this.element, "data-quorum", group.quorum);
     this.leader.hidden = !group.leader;
     this.crown.hidden = !group.leader;
-    this.none.hidden = Boolean(group.leader);
+    this.noLeader.hidden = Boolean(group.leader);
     if (group.leader) {
       setText(this.leader, group.leader);
       setAttribute(this.leader, "href", `#replicas/${encodeURIComponent(group.leader)}`);
@@ -319,20 +341,20 @@ class GroupCard {
       this.term,
       `term ${group.term}${group.version === null ? "" : ` · version ${group.version}`}`,
     );
-    const bar = `${voters(group)} ${group.alive} ${group.majority}`;
+    const bar = `${voterCount(group)} ${group.alive} ${group.majority}`;
     if (this.bar.dataset.shown !== bar) {
       this.bar.dataset.shown = bar;
-      fill(this.bar, quorumBar(voters(group), group.alive, group.majority));
+      setChildren(this.bar, quorumBar(voterCount(group), group.alive, group.majority));
     }
-    setText(this.standing, standing(group));
+    setText(this.quorumText, describeQuorum(group));
     const tables = { equal: "equal", unknown: "not compared", differ: "differ" };
-    const said = [
-      rate(group.writes_per_second),
-      milliseconds(group.write_p99_ms),
-      integer(group.commit),
+    const values = [
+      formatRate(group.writes_per_second),
+      formatMilliseconds(group.write_p99_ms),
+      formatInteger(group.commit),
       tables[group.digests],
     ];
-    this.facts.forEach(({ value }, index) => setText(value, said[index]));
+    for (const [index, { value }] of this.facts.entries()) setText(value, values[index]);
     setAttribute(this.facts[3].value, "data-digests", group.digests);
   }
 }

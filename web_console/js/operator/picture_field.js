@@ -1,34 +1,38 @@
-// An item's picture: chosen, dropped, pasted, or somewhere else on the web.
+// The image field of the product form. It accepts an uploaded photo or a URL.
 
-import { ApiError } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
-import { fill, h, setText } from "../lib/dom.js";
+import { ApiError } from "../lib/api.js";
+import { h, setChildren, setText } from "../lib/dom.js";
 import { DropZone } from "./drop_zone.js";
 import { errorNotice } from "./error_notice.js";
-import { pictureUrl } from "./item_calls.js";
+import { icon } from "./icons.js";
+import { pictureUrl } from "./item_api.js";
 import { uploadPhoto } from "./photo.js";
-import { picture as icon } from "./pictures.js";
 
 const URL_MAX = 500;
 
-/** A field of an item's form, as those of item_fields.js are. */
+/** The image field, with the same interface as the fields in item_fields.js. */
 export class PictureField {
   name = "picture";
   touched = false;
   #value = "";
-  #busy = null;
+  #upload = null;
 
   constructor() {
     this.image = h("img", {
-      alt: "The item's picture",
+      alt: "Product image",
       hidden: true,
       onerror: () =>
-        fill(
+        setChildren(
           this.problem,
-          h("p", { class: "hint wrap-anywhere" }, `No picture can be seen at ${this.image.src}`),
+          h(
+            "p",
+            { class: "hint wrap-anywhere" },
+            `No image could be loaded from ${this.image.src}`,
+          ),
         ),
     });
-    this.none = h(
+    this.placeholder = h(
       "p",
       { class: "photo-none muted small" },
       icon("image"),
@@ -37,8 +41,8 @@ export class PictureField {
     this.zone = new DropZone({
       accept: "image/*",
       label: "Choose a photo",
-      taken: (file) => this.take(file),
-      children: [this.image, this.none],
+      onFile: (file) => this.uploadFile(file),
+      children: [this.image, this.placeholder],
     });
     this.remove = h(
       "button",
@@ -51,7 +55,7 @@ export class PictureField {
           this.zone.button.focus();
         },
       },
-      "Remove it",
+      "Remove image",
     );
     this.zone.button.after(this.remove);
     this.input = h("input", {
@@ -63,71 +67,67 @@ export class PictureField {
       placeholder: "https://…",
       "aria-describedby": "item-picture-error",
       maxlength: URL_MAX,
-      onchange: () => this.#typed(),
+      onchange: () => this.#readUrl(),
     });
     this.error = h("p", { class: "field-error", id: "item-picture-error" });
     this.problem = h("div", { role: "alert" });
-    this.address = h(
+    this.urlSection = h(
       "details",
       { class: "picture-address" },
-      h("summary", {}, "Or use one from the web"),
-      h(
-        "div",
-        { class: "field" },
-        h("label", { for: "item-picture" }, "Address of the picture"),
-        this.input,
-      ),
+      h("summary", {}, "Or use an image URL"),
+      h("div", { class: "field" }, h("label", { for: "item-picture" }, "Image URL"), this.input),
     );
     this.element = h(
       "div",
       { class: "stack-s" },
       this.zone.element,
       this.problem,
-      this.address,
+      this.urlSection,
       this.error,
     );
   }
 
-  follow(value) {
+  showValue(value) {
     if (!this.touched) this.#show(value ?? "");
   }
 
-  /** Take a photo from this machine. */
-  async take(file) {
+  /** Upload a local photo and use it as the image. */
+  async uploadFile(file) {
     this.problem.replaceChildren();
     this.zone.button.setAttribute("aria-busy", "true");
-    const turn = (this.#busy = uploadPhoto(file));
+    const upload = uploadPhoto(file);
+    this.#upload = upload;
     try {
-      const name = await turn;
-      if (this.#busy !== turn) return;
+      const name = await upload;
+      if (this.#upload !== upload) return;
       this.#set(name);
-      announce("The photo is here. Save to put it into the shop.");
+      announce("Photo uploaded. Save to show it in the shop.");
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (this.#busy === turn) fill(this.problem, errorNotice(error));
+      if (this.#upload === upload) setChildren(this.problem, errorNotice(error));
     } finally {
-      if (this.#busy === turn) {
-        this.#busy = null;
+      if (this.#upload === upload) {
+        this.#upload = null;
         this.zone.button.removeAttribute("aria-busy");
       }
     }
   }
 
   read() {
-    if (this.#busy) {
-      setText(this.error, "The photo is still on its way: wait a moment.");
+    if (this.#upload) {
+      setText(this.error, "The photo is still uploading. Please wait.");
       return null;
     }
-    this.#typed();
+    this.#readUrl();
     return this.error.textContent ? null : this.#value;
   }
 
-  #typed() {
+  #readUrl() {
     const text = this.input.value.trim();
-    const wrong = text && !/^https:\/\/[!-~]+$/.test(text);
-    this.#say(wrong ? "It must be an address that begins with https://" : "");
-    if (wrong) this.address.open = true;
-    if (!wrong && text !== (this.#value.includes("://") ? this.#value : "")) this.#set(text);
+    const invalid = text && !/^https:\/\/[!-~]+$/.test(text);
+    this.#setError(invalid ? "Enter a URL that starts with https://" : "");
+    if (invalid) this.urlSection.open = true;
+    if (!invalid && text !== (this.#value.includes("://") ? this.#value : "")) this.#set(text);
   }
 
   #set(value) {
@@ -138,19 +138,19 @@ export class PictureField {
   #show(value) {
     if (value === this.#value) return;
     this.#value = value;
-    this.#say("");
+    this.#setError("");
     this.problem.replaceChildren();
     this.input.value = value.includes("://") ? value : "";
     if (value) this.image.src = pictureUrl(value);
     this.image.hidden = !value;
-    this.none.hidden = Boolean(value);
+    this.placeholder.hidden = Boolean(value);
     this.remove.hidden = !value;
     setText(this.zone.button, value ? "Choose another" : "Choose a photo");
   }
 
-  #say(wrong) {
-    setText(this.error, wrong);
-    if (wrong) this.input.setAttribute("aria-invalid", "true");
+  #setError(text) {
+    setText(this.error, text);
+    if (text) this.input.setAttribute("aria-invalid", "true");
     else this.input.removeAttribute("aria-invalid");
   }
 }

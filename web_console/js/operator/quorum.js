@@ -1,84 +1,92 @@
-// What an action does to a group's majority, said before it is done.
+// Describes a group's majority, and predicts how a command would affect it.
 
 import { VERBS } from "./verbs.js";
 
-/** What stops for whom while a group has no majority. */
-const LOST = {
-  shard: "carts and orders of its users cannot change until one is back",
-  inventory: "nobody can check out and no stock can change until one is back",
-  balancer: "nobody can register, and names not met before cannot log in, " + "until one is back",
+/** The consequence of losing the majority, for each kind of group. */
+const CONSEQUENCES = {
+  shard: "so its customers cannot change their carts or orders until a replica is back",
+  inventory: "so checkouts and stock changes fail until a replica is back",
+  balancer: "so registration and logins with uncached usernames fail until a replica is back",
 };
 
-/** What to call a group in a sentence: "it" would be another word. */
+/**
+ * Return a group's name for use in a sentence. The inventory's real name, "it", would be confusing.
+ */
 export function groupName({ kind, name }) {
   return kind === "inventory" ? "the inventory" : name;
 }
 
-/** How many members of a group make its majorities: not those that are still joining. */
-export function voters({ members, learners = [] }) {
+/** Return the number of voting members in a group. Learners do not count. */
+export function voterCount({ members, learners = [] }) {
   return members.length - learners.length;
 }
 
-/** A text that begins a sentence. */
-export function sentence(text) {
+/** Capitalise the first letter of a text. */
+export function capitalise(text) {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
-/** The commands to offer for `replica`, given whether chaos is allowed. */
-export function offered(replica, chaos) {
+/** Return the commands that apply to `replica`. `chaos` is true if chaos commands are enabled. */
+export function availableCommands(replica, chaos) {
   return Object.entries(VERBS)
-    .filter(([, verb]) => verb.states.includes(replica.state) && (chaos || !verb.chaos))
+    .filter(
+      ([, definition]) => definition.states.includes(replica.state) && (chaos || !definition.chaos),
+    )
     .map(([command]) => command);
 }
 
-/** Say what `command` does to the group: sentences, and counts of the living.
+/**
+ * Predict the effect of `command` on a group, as sentences and as the number of live voters `after`
+ * it.
  *
- *  `loses` is true where a majority is there now and would be gone.
+ * `losesMajority` is true if the group has a majority now and would lose it.
  */
-export function effect(command, replica, group) {
+export function predictEffect(command, replica, group) {
   const before = group.alive;
-  const lives = replica.state === "alive";
-  const { takes, does } = VERBS[command];
+  const isAlive = replica.state === "alive";
+  const { removesVote, effectText } = VERBS[command];
   let after = before;
   const vote = replica.role === "learner" || group.learners?.includes(replica.name) ? 0 : 1;
-  if (lives && takes) after -= vote;
-  else if (!lives && command !== "kill") after += vote;
+  if (isAlive && removesVote) after -= vote;
+  else if (!isAlive && command !== "kill") after += vote;
   return {
     after,
-    loses: before >= group.majority && after < group.majority,
-    does: `${replica.name} ${does}.`,
-    quorum: quorum(command, group, before, after),
+    losesMajority: before >= group.majority && after < group.majority,
+    effectText: `${replica.name} ${effectText}.`,
+    quorum: describeQuorumChange(command, group, before, after),
     election:
-      lives && takes && group.leader === replica.name && after >= group.majority
-        ? `It leads ${groupName(group)}: another is elected, and what is asked of the group` +
-          " waits that long."
+      isAlive && removesVote && group.leader === replica.name && after >= group.majority
+        ? `It is the leader of ${groupName(group)}. Requests will wait until a new leader is ` +
+          "elected."
         : "",
   };
 }
 
-function quorum(command, group, before, after) {
+function describeQuorumChange(command, group, before, after) {
   const { majority, kind } = group;
-  const size = voters(group);
-  const moment = command === "restart" && after < before;
-  // Names of shards stay as they are: s1, not S1.
-  const name = kind === "inventory" ? sentence(groupName(group)) : group.name;
-  const counts = `${name} will have ${after} of ${size}` + (moment ? " for a moment" : "");
+  const size = voterCount(group);
+  const isTemporary = command === "restart" && after < before;
+  // Do not capitalise shard names: s1, not S1.
+  const name = kind === "inventory" ? capitalise(groupName(group)) : group.name;
+  const counts =
+    `${name} will have ${after} of ${size} ` + `replicas${isTemporary ? " for a moment" : ""}`;
   if (after < majority && before < majority) {
-    return `${counts}: it still has no majority, ${LOST[kind]}.`;
+    return `${counts}: it still has no majority, ${CONSEQUENCES[kind]}.`;
   }
-  if (after < majority) return `${counts}: it loses its majority, ${LOST[kind]}.`;
+  if (after < majority) return `${counts}: it loses its majority, ${CONSEQUENCES[kind]}.`;
   if (before < majority) return `${counts}: it has a majority again.`;
-  if (after === size) return `${counts}: all of it.`;
+  if (after === size) return `${counts}: the group is complete.`;
   return `${counts}: it keeps its majority.`;
 }
 
-/** In words how a group stands: the text beside its quorum bar. */
-export function standing(group) {
+/** Describe a group's quorum, for the text beside its quorum bar. */
+export function describeQuorum(group) {
   const { alive, majority, members } = group;
-  const size = voters(group);
+  const size = voterCount(group);
   if (alive < majority) return `no majority: ${alive} of ${size} alive`;
   if (alive === members.length) return `all ${alive} alive`;
   if (alive === size) return `${alive} alive, ${members.length - size} joining`;
   const spare = alive - majority;
-  return `${alive} of ${size} alive, ` + (spare ? `${spare} may still fail` : "none may fail now");
+  const margin = spare ? `can lose ${spare} more` : "cannot lose another";
+  return `${alive} of ${size} alive, ${margin}`;
 }

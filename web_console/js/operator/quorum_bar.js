@@ -1,8 +1,8 @@
-// A group's members as a bar: how many live, and where the majority begins.
+// A bar that shows how many of a group's members are alive, with a mark at the majority.
 
 import { h } from "../lib/dom.js";
 
-/** A bar of `size` parts of which `alive` are filled; it says nothing by itself. */
+/** Create a bar of `size` segments, of which `alive` are filled. Screen readers ignore it. */
 export function quorumBar(size, alive, majority) {
   const tone = alive < majority ? "lost" : alive < size ? "reduced" : "full";
   const parts = Array.from({ length: size }, (_, index) =>

@@ -1,32 +1,32 @@
-// Every replica in a table that sorts by any column.
+// The Replicas view: a sortable table of all replicas.
 
-import { KeyedList, fill, h, setAttribute, setText } from "../lib/dom.js";
-import { integer } from "../lib/format.js";
-import { bytes, duration } from "./numbers.js";
-import { picture, stateLook } from "./pictures.js";
+import { h, KeyedList, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatInteger } from "../lib/format.js";
+import { icon, stateAppearance } from "./icons.js";
+import { formatBytes, formatDuration } from "./numbers.js";
 
-const known = (write) => (replica) => (replica.state === "alive" ? write(replica) : "–");
+const ifAlive = (format) => (replica) => (replica.state === "alive" ? format(replica) : "–");
 
-/** The columns: heading, what they sort by, what they say, whether they are numbers. */
+/** Each column's `[heading, sort key, formatter]`. Only numeric columns have a formatter. */
 const COLUMNS = [
   ["Replica", (r) => r.name, null],
   ["State", (r) => r.state, null],
   ["Role", (r) => r.role, null],
-  ["Term", (r) => r.term, known((r) => integer(r.term))],
-  ["Commit", (r) => r.commit, known((r) => integer(r.commit))],
-  ["Applied", (r) => r.applied, known((r) => integer(r.applied))],
-  ["Lag", (r) => r.lag ?? -1, known((r) => integer(r.lag))],
-  ["Queue", (r) => r.queue_depth, known((r) => integer(r.queue_depth))],
-  ["Clients", (r) => r.connections, known((r) => integer(r.connections))],
-  ["Database", (r) => r.database_bytes, known((r) => bytes(r.database_bytes))],
+  ["Term", (r) => r.term, ifAlive((r) => formatInteger(r.term))],
+  ["Commit", (r) => r.commit, ifAlive((r) => formatInteger(r.commit))],
+  ["Applied", (r) => r.applied, ifAlive((r) => formatInteger(r.applied))],
+  ["Lag", (r) => r.lag ?? -1, ifAlive((r) => formatInteger(r.lag))],
+  ["Queue", (r) => r.queue_depth, ifAlive((r) => formatInteger(r.queue_depth))],
+  ["Clients", (r) => r.connections, ifAlive((r) => formatInteger(r.connections))],
+  ["Database", (r) => r.database_bytes, ifAlive((r) => formatBytes(r.database_bytes))],
   ["Digest", (r) => r.digest ?? "", null],
-  ["Runs for", (r) => r.uptime_seconds ?? -1, known((r) => duration(r.uptime_seconds))],
+  ["Uptime", (r) => r.uptime_seconds ?? -1, ifAlive((r) => formatDuration(r.uptime_seconds))],
 ];
 
-/** The view; `menu` opens a replica's commands. */
+/** The Replicas view. `menu` is the pop-up menu of replica commands. */
 export class Replicas {
   title = "Replicas";
-  #sorted = 0;
+  #sortColumn = 0;
   #descending = false;
 
   constructor(model, menu) {
@@ -54,7 +54,7 @@ export class Replicas {
     this.rows = new KeyedList(
       body,
       (r) => r.name,
-      (r) => new Row(r, menu),
+      (r) => new ReplicaRow(r, menu),
     );
     this.group = h(
       "select",
@@ -71,7 +71,7 @@ export class Replicas {
       h(
         "div",
         { class: "row between" },
-        h("p", { class: "muted small" }, "Choose a heading to sort by it."),
+        h("p", { class: "muted small" }, "Select a column heading to sort."),
         h(
           "div",
           { class: "row-s" },
@@ -90,7 +90,7 @@ export class Replicas {
         h(
           "table",
           { class: "table replicas" },
-          h("caption", { class: "visually-hidden" }, "Replicas and how they stand"),
+          h("caption", { class: "visually-hidden" }, "Status of each replica"),
           h(
             "thead",
             {},
@@ -113,12 +113,12 @@ export class Replicas {
     if (this.group.options.length !== report.groups.length + 1) {
       this.group.append(...report.groups.map(({ name }) => h("option", { value: name }, name)));
     }
-    const [, value] = COLUMNS[this.#sorted];
+    const [, value] = COLUMNS[this.#sortColumn];
     const sign = this.#descending ? -1 : 1;
     const order = (a, b) => {
       const [x, y] = [value(a), value(b)];
-      const by = typeof x === "number" ? x - y : x.localeCompare(y);
-      return sign * by || a.name.localeCompare(b.name);
+      const difference = typeof x === "number" ? x - y : x.localeCompare(y);
+      return sign * difference || a.name.localeCompare(b.name);
     };
     const shown = report.replicas
       .filter((replica) => !this.group.value || replica.group === this.group.value)
@@ -127,30 +127,30 @@ export class Replicas {
         isolated: this.model.isIsolated(replica.name),
         leads: this.model.group(replica.group)?.leader === replica.name,
       }));
-    // By group in the configuration's order, until somebody sorts.
-    this.rows.show(this.#sorted === 0 && !this.#descending ? shown : shown.sort(order));
+    // The default order is that of the configuration, by group.
+    this.rows.show(this.#sortColumn === 0 && !this.#descending ? shown : shown.sort(order));
     this.heads.forEach((head, index) => {
-      const on = index === this.#sorted;
-      setAttribute(head, "aria-sort", on && (this.#descending ? "descending" : "ascending"));
-      setText(head.querySelector(".sort-mark"), on ? (this.#descending ? "↓" : "↑") : "");
+      const isSorted = index === this.#sortColumn;
+      setAttribute(head, "aria-sort", isSorted && (this.#descending ? "descending" : "ascending"));
+      setText(head.querySelector(".sort-mark"), isSorted ? (this.#descending ? "↓" : "↑") : "");
     });
   }
 
   #sort(index) {
-    this.#descending = index === this.#sorted && !this.#descending;
-    this.#sorted = index;
+    this.#descending = index === this.#sortColumn && !this.#descending;
+    this.#sortColumn = index;
     this.draw();
   }
 }
 
-class Row {
+class ReplicaRow {
   #state = null;
 
   constructor({ name, group }, menu) {
     this.role = h("span", {});
     this.badge = h("span", {});
     this.digest = h("td", { class: "mono" });
-    this.numbers = COLUMNS.map(([, , write]) => write && h("td", { class: "num" }));
+    this.numbers = COLUMNS.map(([, , format]) => format && h("td", { class: "num" }));
     const more = h(
       "button",
       {
@@ -161,9 +161,9 @@ class Row {
         "aria-label": `Actions for ${name}`,
         onclick: (event) => menu.open(name, event.currentTarget),
       },
-      picture("more"),
+      icon("more"),
     );
-    const others = {
+    const otherCells = {
       Replica: h(
         "th",
         { scope: "row" },
@@ -178,38 +178,38 @@ class Row {
     this.element = h(
       "tr",
       { "data-replica": name },
-      COLUMNS.map(([label], index) => this.numbers[index] ?? others[label]),
+      COLUMNS.map(([label], index) => this.numbers[index] ?? otherCells[label]),
       h("td", { class: "num" }, more),
     );
   }
 
   update(replica) {
-    const look = stateLook(replica, replica.isolated);
-    if (this.#state !== look[2]) {
-      this.#state = look[2];
-      showState(this.badge, look);
+    const appearance = stateAppearance(replica, replica.isolated);
+    if (this.#state !== appearance[2]) {
+      this.#state = appearance[2];
+      showState(this.badge, appearance);
     }
     const role = replica.leads ? "leader" : replica.role;
     if (this.role.dataset.role !== role) {
       this.role.dataset.role = role;
-      fill(this.role, role === "leader" ? picture("crown") : null, role === "-" ? "–" : role);
+      setChildren(this.role, role === "leader" ? icon("crown") : null, role === "-" ? "–" : role);
       this.role.className = `role ${role}`;
     }
-    COLUMNS.forEach(([, , write], index) => {
-      if (write) setText(this.numbers[index], write(replica));
+    COLUMNS.forEach(([, , format], index) => {
+      if (format) setText(this.numbers[index], format(replica));
     });
     setText(this.digest, replica.digest ? String(replica.digest).slice(0, 8) : "–");
     setAttribute(
       this.digest,
       "title",
-      replica.digest && `of its tables after entry ${replica.digest_index}`,
+      replica.digest && `Digest of the tables after entry ${replica.digest_index}`,
     );
     setAttribute(this.element, "class", replica.state === "alive" ? null : "gone");
   }
 }
 
-/** Make a badge of a replica's state: icon, colour and word. */
-export function showState(badge, [icon, tone, word]) {
-  badge.className = `badge ${tone}${icon ? "" : " dot"}`;
-  fill(badge, icon ? picture(icon) : null, word);
+/** Show a replica's state in `badge`, with an icon, a colour and a label. */
+export function showState(badge, [iconName, tone, label]) {
+  badge.className = `badge ${tone}${iconName ? "" : " dot"}`;
+  setChildren(badge, iconName ? icon(iconName) : null, label);
 }

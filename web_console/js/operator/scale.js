@@ -1,4 +1,4 @@
-// Numbers to pixels: axes with round steps, paths with gaps, values at a time.
+// Chart calculations: axis steps, SVG paths with gaps, and the value at a given time.
 
 const STEPS = [1, 2, 2.5, 5, 10];
 const TIME_STEPS = [
@@ -13,21 +13,23 @@ const TIME_STEPS = [
   ...[1, 2, 3, 6, 12, 24, 48, 96].map((hours) => hours * 3600),
 ];
 
-/** The smallest round number of which `count` make at least `max`. */
-export function niceStep(max, count, whole = false) {
-  const raw = Math.max(max, whole ? 1 : 1e-3) / count;
+/** Return the smallest round step such that `count` steps reach at least `max`. */
+export function niceStep(max, count, integerAxis = false) {
+  const raw = Math.max(max, integerAxis ? 1 : 1e-3) / count;
   const power = 10 ** Math.floor(Math.log10(raw));
   const step = STEPS.map((n) => n * power).find((n) => n >= raw - 1e-12);
-  return whole ? Math.max(1, Math.ceil(step)) : step;
+  return integerAxis ? Math.max(1, Math.ceil(step)) : step;
 }
 
-/** Seconds between the labels of a time axis of `seconds`, at most `count` of them. */
+/**
+ * Return the seconds between labels, so that a time axis of `seconds` has at most `count` of them.
+ */
 export function timeStep(seconds, count) {
   const steps = TIME_STEPS.filter((n) => n < seconds);
   return steps.find((n) => seconds / n <= count) ?? steps.at(-1);
 }
 
-/** The index of the last point at or before `at`; -1 where there is none. */
+/** Return the index of the last point at or before `at`, or -1 if there is none. */
 export function indexAt(points, at) {
   let low = 0;
   let high = points.length;
@@ -39,43 +41,45 @@ export function indexAt(points, at) {
   return low - 1;
 }
 
-/** The value at a time: null where nothing was known within `gap` seconds before it. */
+/** Return the value at time `at`, or null if there is no point in the `gap` seconds before it. */
 export function valueAt(points, at, gap) {
   const index = indexAt(points, at);
   if (index < 0 || at - (points[index].until ?? points[index].at) > gap) return null;
   return points[index].value;
 }
 
-/** An SVG path through points from `from` to `to`; it breaks where nothing was known. */
+/**
+ * Build an SVG path through the points between `from` and `to`, with gaps where data is missing.
+ */
 export function linePath(points, { from, to, x, y, gap, steps }) {
   const first = Math.max(0, indexAt(points, from));
   let path = "";
-  let before = null;
+  let previousAt = null;
   for (let index = first; index < points.length; index += 1) {
     const point = points[index];
     if (point.at > to) break;
     const left = x(Math.max(point.at, from));
     if (point.value === null || point.value === undefined) {
-      if (steps && before !== null) path += `H${left}`;
-      before = null;
+      if (steps && previousAt !== null) path += `H${left}`;
+      previousAt = null;
       continue;
     }
-    const joined = before !== null && point.at - before <= gap;
+    const joined = previousAt !== null && point.at - previousAt <= gap;
     if (!joined) path += `M${left} ${y(point.value)}`;
     else if (steps) path += `H${left}V${y(point.value)}`;
     else path += `L${left} ${y(point.value)}`;
-    before = point.until ?? point.at;
+    previousAt = point.until ?? point.at;
   }
-  if (steps && before !== null) path += `H${x(to)}`;
+  if (steps && previousAt !== null) path += `H${x(to)}`;
   return path;
 }
 
-/** The greatest value that points take between two times, or 0. */
-export function greatest(points, from, to) {
-  let most = 0;
+/** Return the largest value between two times, or 0. */
+export function maxValue(points, from, to) {
+  let maximum = 0;
   for (let index = Math.max(0, indexAt(points, from)); index < points.length; index += 1) {
     if (points[index].at > to) break;
-    if (points[index].value > most) most = points[index].value;
+    if (points[index].value > maximum) maximum = points[index].value;
   }
-  return most;
+  return maximum;
 }

@@ -1,8 +1,8 @@
-// What several places are built of: cards with a heading, and tables that fit phones.
+// Building blocks that several views share: search fields, cards and responsive tables.
 
 import { h } from "../lib/dom.js";
 
-/** Where one types what a list should show. */
+/** Create the search field of a list. */
 export function searchField(placeholder, oninput) {
   return h("input", {
     class: "input",
@@ -15,8 +15,10 @@ export function searchField(placeholder, oninput) {
   });
 }
 
-/** A card; `action` is a button beside its heading. */
-export function section(name, title, says, body, action = null) {
+/**
+ * Create a card with a title and a description. `action` is an optional button beside the title.
+ */
+export function section(name, title, description, body, action = null) {
   return h(
     "section",
     { class: "card", "aria-labelledby": `${name}-title` },
@@ -27,7 +29,7 @@ export function section(name, title, says, body, action = null) {
         "div",
         { class: "grow" },
         h("h2", { id: `${name}-title`, class: "card-title" }, title),
-        h("p", { class: "muted small" }, says),
+        h("p", { class: "muted small" }, description),
       ),
       action,
     ),
@@ -35,8 +37,11 @@ export function section(name, title, says, body, action = null) {
   );
 }
 
-/** A table; each row's first cell names it, and a head without words has buttons below. */
-export function table(label, heads, rows) {
+/**
+ * Create a table. The first cell of each row is its header. A column of buttons has an empty
+ * heading.
+ */
+export function table(label, headings, rows) {
   return h(
     "div",
     { class: "table-wrap" },
@@ -49,7 +54,7 @@ export function table(label, heads, rows) {
         h(
           "tr",
           {},
-          heads.map((head) => (head ? h("th", { scope: "col" }, head) : h("td", {}))),
+          headings.map((head) => (head ? h("th", { scope: "col" }, head) : h("td", {}))),
         ),
       ),
       h(
@@ -60,7 +65,7 @@ export function table(label, heads, rows) {
             "tr",
             {},
             h("th", { scope: "row" }, first),
-            rest.map((cell, index) => h("td", { "data-label": heads[index + 1] }, cell)),
+            rest.map((cell, index) => h("td", { "data-label": headings[index + 1] }, cell)),
           ),
         ),
       ),

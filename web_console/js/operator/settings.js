@@ -1,41 +1,44 @@
-// The shop's settings may be other ones once cartnet was started again: open pages take them.
+// Reloads an open page when cartnet restarts with different shop settings.
 
 import { ApiError } from "../lib/api.js";
-import { pause } from "../lib/store.js";
+import { sleep } from "../lib/store.js";
 import { toast } from "../lib/toast.js";
 
 const RETRY_MS = 2_000;
 
-/** What somebody is in the middle of, besides what is not saved. */
-const BUSY = "dialog[open], tr.chosen, tr.pending, [aria-busy=true]";
+/** Elements that show that the user is in the middle of a task. */
+const BUSY_SELECTOR = "dialog[open], tr.chosen, tr.pending, [aria-busy=true]";
 
-/** Ask for them whenever the connection has come back; `unsaved()`: whether a reload loses anything. */
-export function followSettings(socket, shop, unsaved) {
-  let lost = false;
+/**
+ * Check the settings after each reconnect. `hasUnsaved()` returns whether a reload would lose
+ * changes.
+ */
+export function watchSettings(socket, shop, hasUnsaved) {
+  let wasDisconnected = false;
   socket.addEventListener("state", () => {
     if (!socket.open) {
-      lost ||= socket.state !== "connecting";
-    } else if (lost) {
-      lost = false;
-      compare(shop, unsaved);
+      wasDisconnected ||= socket.state !== "connecting";
+    } else if (wasDisconnected) {
+      wasDisconnected = false;
+      reloadIfChanged(shop, hasUnsaved);
     }
   });
 }
 
-async function compare(shop, unsaved) {
+async function reloadIfChanged(shop, hasUnsaved) {
   try {
-    if (!(await shop.renew())) return;
+    if (!(await shop.refresh())) return;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    await pause(RETRY_MS); // It may still be starting.
-    await compare(shop, unsaved);
+    await sleep(RETRY_MS); // The server may still be starting.
+    await reloadIfChanged(shop, hasUnsaved);
     return;
   }
-  // How prices are written comes with the page.
-  if (!unsaved() && !document.querySelector(BUSY) && !isTyping()) location.reload();
+  // The currency format is part of the HTML, so only a reload updates it.
+  if (!hasUnsaved() && !document.querySelector(BUSY_SELECTOR) && !isTyping()) location.reload();
   else
     toast("The shop's settings have changed.", ["Reload", () => location.reload()], {
-      stays: true,
+      persistent: true,
     });
 }
 

@@ -1,53 +1,55 @@
-// What a new shop still lacks: a short list, gone once it is done or hidden.
+// The setup checklist of a new shop. It disappears when it is complete or dismissed.
 
 import { api } from "../lib/api.js";
-import { fill, h } from "../lib/dom.js";
+import { copyButton } from "../lib/clipboard.js";
+import { h, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
-import { recall, remember } from "../lib/storage.js";
-import { copyButton } from "../lib/copying.js";
-import { isDemo } from "./inventory.js";
-import { picture } from "./pictures.js";
-import { linesFor } from "./setup_lines.js";
+import { readStored, writeStored } from "../lib/storage.js";
+import { icon } from "./icons.js";
+import { hasOnlySamples } from "./products.js";
+import { suggestedConfig } from "./setup_config.js";
 
-/** What is set up in cartnet.ini, and what it is for. */
+/** The setup steps that need settings in cartnet.ini, each as `[name, explanation]`. */
 const SETTINGS = {
-  name: ["its name", "It stands on every page, in mails and on packing slips."],
-  currency: ["the currency", "Prices are shown without one until then."],
-  ask: ["who gets an order", "Without a name and an address nothing can be sent."],
+  name: ["shop name", "Shown on every page, in emails and on packing slips."],
+  currency: ["currency", "Prices have no currency until you set one."],
+  ask: ["customer details", "You need a name and an address to ship an order."],
   payment: [
-    "how it is paid",
-    "Customers are told how to pay only with payment = outside. With a payment provider, use payment_url in place of payment_text.",
+    "payment",
+    "Customers are told how to pay only with payment = outside. With a payment provider, use " +
+      "payment_url in place of payment_text.",
   ],
   imprint: [
-    "your imprint",
-    "Most countries want one, with terms and privacy. The links stand at the foot of the shop.",
+    "legal pages",
+    "Most countries require a legal notice, terms and a privacy policy. The links appear in the " +
+      "shop's footer.",
   ],
   mail: [
-    "mails",
-    "Customers hear that their order has come and is on its way, and you that there is one.",
+    "email",
+    "Customers get order and shipping confirmations, and you are notified of new orders.",
   ],
 };
 
-/** The list; it looks after itself. */
-export class Setup {
-  #mail = null; // Whether anybody is sent any; null while that is not known.
-  #said = "";
+/** The setup checklist, which updates itself. */
+export class SetupChecklist {
+  #hasMail = null; // Whether email is configured, or null until that is known.
+  #shownSignature = "";
 
   constructor(model, shop) {
     Object.assign(this, { model, shop });
     this.element = h("div", {});
-    if (recall("setup.hidden", false)) return;
+    if (readStored("setup.hidden", false)) return;
     this.stop = model.subscribe(() => this.#draw());
-    this.#learn();
+    this.#load();
   }
 
-  async #learn() {
+  async #load() {
     await this.shop.ready;
     try {
       const { receivers } = await api("GET", "/receivers");
-      this.#mail = receivers.some(({ name }) => name.startsWith("mail to "));
+      this.#hasMail = receivers.some(({ name }) => name.startsWith("mail to "));
     } catch {
-      return; // The list can wait for another visit.
+      return; // Skip the checklist until the next page load.
     }
     this.#draw();
   }
@@ -55,7 +57,7 @@ export class Setup {
   #draw() {
     const { info } = this.shop;
     const { items, inventory } = this.model;
-    if (info === null || this.#mail === null || !inventory.received) return;
+    if (info === null || this.#hasMail === null || !inventory.received) return;
     const done = {
       name: info.name !== "cartnet",
       currency: info.currency !== null,
@@ -63,15 +65,15 @@ export class Setup {
       payment:
         info.payment_minutes !== null && (info.payment_url !== null || info.payment_text !== null),
       imprint: info.pages.length > 0,
-      mail: this.#mail,
+      mail: this.#hasMail,
     };
-    const left = Object.keys(done).filter((name) => !done[name]);
-    const demo = isDemo(items);
-    const said = JSON.stringify([left, demo]);
-    if (said === this.#said) return;
-    this.#said = said;
-    const count = left.length + Number(demo);
-    fill(
+    const missing = Object.keys(done).filter((name) => !done[name]);
+    const onlySamples = hasOnlySamples(items);
+    const signature = JSON.stringify([missing, onlySamples]);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    const count = missing.length + Number(onlySamples);
+    setChildren(
       this.element,
       count > 0 &&
         h(
@@ -83,44 +85,40 @@ export class Setup {
             h(
               "div",
               { class: "grow" },
-              h("h2", { class: "card-title", id: "setup-title" }, "Your new shop"),
-              h("p", { class: "muted small" }, `${plural(count, "thing")} left to do`),
+              h("h2", { class: "card-title", id: "setup-title" }, "Setup guide"),
+              h("p", { class: "muted small" }, `${plural(count, "step")} left`),
             ),
             h(
               "button",
               { type: "button", class: "button small quiet", onclick: () => this.#hide() },
-              "Hide this",
+              "Dismiss",
             ),
           ),
           h(
             "ul",
             {},
-            demo &&
+            onlySamples &&
               h(
                 "li",
                 {},
-                h(
-                  "a",
-                  { href: "#import" },
-                  h("span", {}, "Bring your catalogue"),
-                  picture("arrow"),
-                ),
+                h("a", { href: "#import" }, h("span", {}, "Import your products"), icon("arrow")),
               ),
-            left.length > 0 && h("li", {}, settings(left, linesFor(info, left))),
+            missing.length > 0 &&
+              h("li", {}, settingsStep(missing, suggestedConfig(info, missing))),
           ),
         ),
     );
   }
 
   #hide() {
-    remember("setup.hidden", true);
+    writeStored("setup.hidden", true);
     this.stop();
     this.element.replaceChildren();
     document.getElementById("title").focus();
   }
 }
 
-function settings(left, { lines, keep }) {
+function settingsStep(missing, { lines, keep }) {
   const code = (text) => h("code", {}, text);
   return h(
     "details",
@@ -131,11 +129,11 @@ function settings(left, { lines, keep }) {
       h(
         "span",
         {},
-        "Set the shop up",
+        "Configure your shop",
         h(
           "small",
           { class: "muted" },
-          `Still to say: ${left.map((name) => SETTINGS[name][0]).join(", ")}`,
+          `Still to set: ${missing.map((name) => SETTINGS[name][0]).join(", ")}`,
         ),
       ),
     ),
@@ -145,7 +143,7 @@ function settings(left, { lines, keep }) {
       h(
         "ul",
         { class: "setup-why" },
-        left.map((name) =>
+        missing.map((name) =>
           h(
             "li",
             {},
@@ -159,21 +157,21 @@ function settings(left, { lines, keep }) {
         {},
         "Copy these lines into ",
         code("cartnet.ini"),
-        ", and put in what is yours. ",
+        " and fill in your own values. ",
         keep && [
           "They replace the ",
           code("[shop]"),
-          " section: where the old one has ",
+          " section. If the old section has ",
           keep.map((key, index) => [
             index === 0 ? "" : index === keep.length - 1 ? " or " : ", ",
             code(key),
           ]),
-          ", keep that. ",
+          ", keep those lines. ",
         ],
-        "They count once cartnet is started again.",
+        "Restart cartnet to apply them.",
       ),
       h("pre", { tabindex: "0" }, lines),
-      h("div", {}, copyButton(lines, "Copy the lines")),
+      h("div", {}, copyButton(lines, "Copy settings")),
     ),
   );
 }

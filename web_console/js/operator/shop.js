@@ -1,53 +1,56 @@
-// The shop that is run here: what it says of itself, and its time, in which orders have their days.
+// The shop's settings, and date formatting in the shop's time zone.
 
 import { api } from "../lib/api.js";
 
-/** Until `ready`, and where the browser does not know its zone, time is this machine's. */
+/** The shop's settings. Dates use the browser's time zone until `ready` resolves. */
 export class Shop {
-  info = null; // All that GET /shop says; null where it did not answer.
-  #when = formatter("numeric");
-  #short = formatter();
-  #zoned = formatter("numeric", undefined, "short");
+  info = null; // The response of GET /shop, or null if it has not loaded.
+  #withYear = formatter("numeric");
+  #withoutYear = formatter();
+  #withZone = formatter("numeric", undefined, "short");
   #day = dayFormatter();
 
   constructor() {
-    this.ready = this.#learn();
+    this.ready = this.#load();
   }
 
-  async #learn() {
+  async #load() {
     try {
-      await this.renew();
+      await this.refresh();
     } catch {
-      // Whatever was asked for besides says what is wrong.
+      // The page's other requests will report the outage.
     }
   }
 
-  /** Ask again; resolves to whether it says other things than before. @throws ApiError */
-  async renew() {
+  /**
+   * Reload the settings, and resolve to whether they have changed.
+   * @throws ApiError
+   */
+  async refresh() {
     const before = this.info;
     this.info = await api("GET", "/shop");
     const { timezone } = this.info;
-    this.#when = formatter("numeric", timezone);
-    this.#short = formatter(undefined, timezone);
-    this.#zoned = formatter("numeric", timezone, "short");
+    this.#withYear = formatter("numeric", timezone);
+    this.#withoutYear = formatter(undefined, timezone);
+    this.#withZone = formatter("numeric", timezone, "short");
     this.#day = dayFormatter(timezone);
     return JSON.stringify(this.info) !== JSON.stringify(before);
   }
 
-  /** The day and time of an instant in seconds since 1970; the year where it is another. */
-  when(seconds) {
+  /** Format a Unix timestamp in seconds as a date and time, omitting the current year. */
+  formatDateTime(seconds) {
     const date = new Date(seconds * 1000);
-    const isThisYear = this.day(date).slice(0, 4) === this.day(new Date()).slice(0, 4);
-    return (isThisYear ? this.#short : this.#when).format(date);
+    const isThisYear = this.formatDay(date).slice(0, 4) === this.formatDay(new Date()).slice(0, 4);
+    return (isThisYear ? this.#withoutYear : this.#withYear).format(date);
   }
 
-  /** The same with the name of the time zone. */
-  deadline(seconds) {
-    return this.#zoned.format(new Date(seconds * 1000));
+  /** Format a Unix timestamp in seconds as a date and time with the time zone's name. */
+  formatDeadline(seconds) {
+    return this.#withZone.format(new Date(seconds * 1000));
   }
 
-  /** The day on which a Date is, as 2026-11-23. */
-  day(date) {
+  /** Format a Date as a day in the shop's time zone, for example "2026-11-23". */
+  formatDay(date) {
     return this.#day.format(date);
   }
 }
@@ -65,6 +68,6 @@ function formatter(year, timeZone, timeZoneName) {
 }
 
 function dayFormatter(timeZone) {
-  // Swedes write dates as ISO 8601 does.
+  // The Swedish locale formats dates as ISO 8601.
   return new Intl.DateTimeFormat("sv-SE", { dateStyle: "short", timeZone });
 }

@@ -1,49 +1,55 @@
-// What happened: elections, kills, recoveries, newest first.
+// The Timeline view: elections, failures and recoveries, newest first.
 
-import { KeyedList, fill, h, setText } from "../lib/dom.js";
-import { plural, whenUtc } from "../lib/format.js";
-import { dayAndTime } from "./chart.js";
-import { History, KEPT_SECONDS } from "./history.js";
-import { KINDS, picture } from "./pictures.js";
+import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
+import { formatUtc, plural } from "../lib/format.js";
+import { formatDayAndTime } from "./chart.js";
+import { History, RETENTION_SECONDS } from "./history.js";
+import { EVENT_KINDS, icon } from "./icons.js";
 
 const SHOWN_MAX = 400;
 
-/** What tells entries apart: each console has ids of its own. */
+/**
+ * Return an entry's unique key. The id alone is not enough, because each console has its own ids.
+ */
 export function entryKey({ id, at }) {
   return `${id} ${at}`;
 }
 
-/** One line of the timeline. */
-export class Entry {
-  #said = "";
+/** One entry of the timeline. */
+export class TimelineEntry {
+  #shownSignature = "";
 
   constructor() {
     this.element = h("li", { class: "entry" });
   }
 
   update(entry) {
-    const said = JSON.stringify(entry);
-    if (said === this.#said) return;
-    this.#said = said;
-    const [icon, tone, word] = KINDS[entry.kind] ?? ["question", "", entry.kind];
+    const signature = JSON.stringify(entry);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    const [iconName, tone, label] = EVENT_KINDS[entry.kind] ?? ["question", "", entry.kind];
     const at = new Date(entry.at * 1000);
     this.element.dataset.kind = entry.kind;
-    fill(
+    setChildren(
       this.element,
-      h("span", { class: `entry-icon ${tone}` }, picture(icon)),
+      h("span", { class: `entry-icon ${tone}` }, icon(iconName)),
       h(
         "div",
         { class: "grow" },
         h(
           "p",
           { class: "wrap-anywhere" },
-          h("span", { class: "visually-hidden" }, `${word}: `),
+          h("span", { class: "visually-hidden" }, `${label}: `),
           entry.text,
         ),
         h(
           "p",
           { class: "faint small" },
-          h("time", { datetime: at.toISOString(), title: whenUtc(entry.at) }, dayAndTime(entry.at)),
+          h(
+            "time",
+            { datetime: at.toISOString(), title: formatUtc(entry.at) },
+            formatDayAndTime(entry.at),
+          ),
           entry.group ? ` · ${entry.group}` : "",
           entry.by ? ` · by ${entry.by}` : "",
         ),
@@ -52,7 +58,7 @@ export class Entry {
   }
 }
 
-/** The view: filters, and a pause that counts what it holds back. */
+/** The Timeline view, with filters and a pause button that counts the entries it holds back. */
 export class Timeline {
   title = "Timeline";
   #pausedAt = null;
@@ -62,7 +68,7 @@ export class Timeline {
     this.model = model;
     this.kinds = new Set();
     this.list = h("ol", { class: "entries card" });
-    this.entryList = new KeyedList(this.list, entryKey, () => new Entry());
+    this.entryList = new KeyedList(this.list, entryKey, () => new TimelineEntry());
     this.search = h("input", {
       class: "input",
       type: "search",
@@ -80,7 +86,7 @@ export class Timeline {
       },
       h("option", { value: "" }, "All groups"),
     );
-    this.chips = Object.entries(KINDS).map(([kind, [icon, , word]]) =>
+    this.chips = Object.entries(EVENT_KINDS).map(([kind, [iconName, , label]]) =>
       h(
         "button",
         {
@@ -90,8 +96,8 @@ export class Timeline {
           "data-kind": kind,
           onclick: (event) => this.#toggle(kind, event.currentTarget),
         },
-        picture(icon),
-        word,
+        icon(iconName),
+        label,
       ),
     );
     this.pause = h(
@@ -102,18 +108,18 @@ export class Timeline {
         "aria-pressed": "false",
         onclick: () => this.#setPaused(this.#pausedAt === null),
       },
-      picture("pause"),
+      icon("pause"),
       "Pause",
     );
     this.count = h("p", { class: "muted small" });
-    this.none = h(
+    this.emptyState = h(
       "div",
       { class: "empty card" },
-      h("p", {}, "Nothing here fits."),
+      h("p", {}, "No events match your filters."),
       h(
         "button",
         { type: "button", class: "button small", onclick: () => this.#clear() },
-        "Show everything",
+        "Clear filters",
       ),
     );
     this.element = h(
@@ -129,43 +135,43 @@ export class Timeline {
           this.search,
         ),
         h("div", { class: "field" }, h("label", { for: "timeline-group" }, "Group"), this.group),
-        h("div", { class: "chips", role: "group", "aria-label": "Kinds shown" }, this.chips),
+        h("div", { class: "chips", role: "group", "aria-label": "Event types" }, this.chips),
       ),
       h("div", { class: "row between" }, this.count, this.pause),
       this.list,
-      this.none,
+      this.emptyState,
     );
   }
 
   draw() {
     const { report, timeline: live } = this.model;
     if (!report) return;
-    this.history.want(KEPT_SECONDS);
+    this.history.load(RETENTION_SECONDS);
     const timeline = [...this.history.timeline.filter(({ id }) => id < live[0]?.id), ...live];
-    this.#offerGroups(report.groups);
+    this.#addGroupOptions(report.groups);
     const newest = this.#pausedAt ?? Infinity;
     const text = this.search.value.trim().toLowerCase();
-    const fits = timeline.filter(
+    const matching = timeline.filter(
       (entry) =>
         entry.id <= newest &&
         (!this.kinds.size || this.kinds.has(entry.kind)) &&
         (!this.group.value || entry.group === this.group.value) &&
         (!text || entry.text.toLowerCase().includes(text)),
     );
-    const shown = fits.slice(-SHOWN_MAX).reverse();
+    const shown = matching.slice(-SHOWN_MAX).reverse();
     this.entryList.show(shown);
     this.list.hidden = shown.length === 0;
-    this.none.hidden = shown.length > 0;
+    this.emptyState.hidden = shown.length > 0;
     const waiting = timeline.filter((entry) => entry.id > newest).length;
     setText(
       this.count,
       this.#pausedAt === null
-        ? plural(fits.length, "entry", "entries")
-        : `Paused; ${waiting ? `${waiting} new since` : "nothing new"}`,
+        ? plural(matching.length, "entry", "entries")
+        : `Paused; ${waiting ? `${waiting} new` : "nothing new"}`,
     );
   }
 
-  #offerGroups(groups) {
+  #addGroupOptions(groups) {
     if (this.group.options.length === groups.length + 1) return;
     this.group.append(...groups.map(({ name }) => h("option", { value: name }, name)));
   }
@@ -179,7 +185,7 @@ export class Timeline {
   #setPaused(paused) {
     this.#pausedAt = paused ? (this.model.timeline.at(-1)?.id ?? 0) : null;
     this.pause.setAttribute("aria-pressed", String(paused));
-    this.pause.replaceChildren(picture(paused ? "play" : "pause"), paused ? "Go on" : "Pause");
+    this.pause.replaceChildren(icon(paused ? "play" : "pause"), paused ? "Resume" : "Pause");
     this.draw();
   }
 

@@ -1,20 +1,20 @@
-// The cluster as a picture: groups, replicas, who leads, heartbeats as they are seen.
+// The topology diagram: groups, replicas, leaders and animated heartbeats.
 
-import { KeyedList, h, setAttribute, setText, svg } from "../lib/dom.js";
-import { NODE_RADIUS, place } from "./layout.js";
-import { inDatabase } from "./model.js";
-import { outline, picture, stateLook } from "./pictures.js";
-import { standing } from "./quorum.js";
+import { h, KeyedList, setAttribute, setText, svg } from "../lib/dom.js";
+import { icon, iconPath, stateAppearance } from "./icons.js";
+import { usesPostgres } from "./model.js";
+import { describeQuorum } from "./quorum.js";
+import { layOutGroups, NODE_RADIUS } from "./topology_layout.js";
 
-const REACH = NODE_RADIUS + 12;
+const HIT_RADIUS = NODE_RADIUS + 12;
 const BEAT_MS = 650;
 const CHANGE_SHOWN_MS = 5000;
-const reduced = matchMedia("(prefers-reduced-motion: reduce)");
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
 
-/** The picture; `onreplica(name, element)` when somebody picks a replica. */
+/** The diagram. `onreplica(name, element)` is called when the user selects a replica. */
 export class Topology {
-  #still = false;
-  #beats = 0;
+  #motionPaused = false;
+  #animatedReport = 0;
 
   constructor(model, onreplica) {
     this.model = model;
@@ -32,12 +32,12 @@ export class Topology {
       this.pulses,
       this.nodes,
     );
-    this.room = h("div", { class: "topo-room" }, this.svg);
+    this.container = h("div", { class: "topo-room" }, this.svg);
     this.pause = h("button", {
       type: "button",
       class: "button small quiet",
       "aria-pressed": "false",
-      onclick: () => this.#setStill(!this.#still),
+      onclick: () => this.#setMotionPaused(!this.#motionPaused),
     });
     this.legend = h("div", { class: "row-s" }, legend(), this.pause);
     this.element = h(
@@ -49,7 +49,7 @@ export class Topology {
         h("h2", { id: "topo-title", class: "card-title" }, "Topology"),
         this.legend,
       ),
-      this.room,
+      this.container,
     );
     this.groupList = new KeyedList(
       this.boxes,
@@ -64,27 +64,27 @@ export class Topology {
     this.nodeList = new KeyedList(
       this.nodes,
       (r) => r.name,
-      (r) => new Node(r, onreplica),
+      (r) => new ReplicaNode(r, onreplica),
     );
-    this.#setStill(reduced.matches);
-    reduced.addEventListener("change", () => this.#setStill(reduced.matches));
-    new ResizeObserver(() => this.draw()).observe(this.room);
+    this.#setMotionPaused(reducedMotion.matches);
+    reducedMotion.addEventListener("change", () => this.#setMotionPaused(reducedMotion.matches));
+    new ResizeObserver(() => this.draw()).observe(this.container);
   }
 
   draw() {
     const { report } = this.model;
-    const width = Math.floor(this.room.clientWidth);
+    const width = Math.floor(this.container.clientWidth);
     if (!report || width === 0) return;
-    const layout = place(report.groups, width);
-    // Balancers before a database have no leader, and hear nothing of each other.
-    const alone = inDatabase(report);
-    this.legend.hidden = alone;
+    const layout = layOutGroups(report.groups, width);
+    // On PostgreSQL, balancers have no leader and do not talk to each other.
+    const onPostgres = usesPostgres(report);
+    this.legend.hidden = onPostgres;
     setAttribute(this.svg, "viewBox", `0 0 ${layout.width} ${layout.height}`);
     setAttribute(this.svg, "height", layout.height);
     setAttribute(this.svg, "width", layout.width);
     this.#drawLinks(report, layout);
     this.groupList.show(
-      report.groups.map((group) => ({ ...group, alone, box: layout.boxes.get(group.name) })),
+      report.groups.map((group) => ({ ...group, onPostgres, box: layout.boxes.get(group.name) })),
     );
     const replicas = report.replicas.filter((r) => layout.boxes.has(r.group));
     this.nodeList.show(
@@ -92,14 +92,14 @@ export class Topology {
         ...replica,
         at: layout.boxes.get(replica.group).nodes.get(replica.name),
         isolated: this.model.isIsolated(replica.name),
-        ...(alone
-          ? { role: "balancer", leads: false }
-          : { leads: this.model.group(replica.group).leader === replica.name }),
+        ...(onPostgres
+          ? { role: "balancer", isLeader: false }
+          : { isLeader: this.model.group(replica.group).leader === replica.name }),
       })),
     );
-    const edges = alone ? [] : this.#edges(report, layout);
+    const edges = onPostgres ? [] : this.#edges(report, layout);
     this.edgeList.show(edges);
-    this.#beat(edges);
+    this.#animateHeartbeats(edges);
   }
 
   #edges(report, layout) {
@@ -112,18 +112,19 @@ export class Topology {
           key: name,
           from: nodes.get(from),
           to: nodes.get(name),
-          heard: group.leader !== null && this.model.replica(name)?.state === "alive",
-          led: group.leader !== null,
+          connected: group.leader !== null && this.model.replica(name)?.state === "alive",
+          hasLeader: group.leader !== null,
         }));
     });
   }
 
   #drawLinks(report, { boxes, linked }) {
-    const of = (kind) => report.groups.filter((g) => g.kind === kind).map((g) => boxes.get(g.name));
-    const [balancer] = of("balancer");
-    const [inventory] = of("inventory");
+    const boxesOf = (kind) =>
+      report.groups.filter((g) => g.kind === kind).map((g) => boxes.get(g.name));
+    const [balancer] = boxesOf("balancer");
+    const [inventory] = boxesOf("inventory");
     const paths = linked
-      ? of("shard").flatMap((shard) => [curve(balancer, shard), curve(shard, inventory)])
+      ? boxesOf("shard").flatMap((shard) => [curve(balancer, shard), curve(shard, inventory)])
       : [];
     while (this.links.children.length > paths.length) this.links.lastChild.remove();
     paths.forEach((d, index) => {
@@ -132,17 +133,17 @@ export class Topology {
     });
   }
 
-  /** Let a pulse run from every leader to those that hear it: once a report. */
-  #beat(edges) {
-    if (this.#beats === this.model.beats) return;
-    this.#beats = this.model.beats;
-    if (this.#still || document.hidden || this.model.isOld) return;
-    for (const { from, to, heard } of edges) {
-      if (!heard) continue;
+  /** Animate a heartbeat from each leader to its live followers, once per report. */
+  #animateHeartbeats(edges) {
+    if (this.#animatedReport === this.model.reportCount) return;
+    this.#animatedReport = this.model.reportCount;
+    if (this.#motionPaused || document.hidden || this.model.isStale) return;
+    for (const { from, to, connected } of edges) {
+      if (!connected) continue;
       const dot = svg("circle", { class: "pulse", r: 3 });
       this.pulses.append(dot);
-      const { start, end } = shortened(from, to);
-      const run = dot.animate(
+      const { start, end } = visibleSegment(from, to);
+      const animation = dot.animate(
         [
           { transform: `translate(${start.x}px, ${start.y}px)`, opacity: 0 },
           { opacity: 1, offset: 0.2 },
@@ -151,20 +152,20 @@ export class Topology {
         ],
         { duration: BEAT_MS, easing: "ease-in-out" },
       );
-      run.onfinish = () => dot.remove();
-      run.oncancel = run.onfinish;
+      animation.onfinish = () => dot.remove();
+      animation.oncancel = animation.onfinish;
     }
   }
 
-  #setStill(still) {
-    this.#still = still;
-    this.element.classList.toggle("still", still);
-    this.pause.setAttribute("aria-pressed", String(still));
+  #setMotionPaused(paused) {
+    this.#motionPaused = paused;
+    this.element.classList.toggle("still", paused);
+    this.pause.setAttribute("aria-pressed", String(paused));
     this.pause.replaceChildren(
-      picture(still ? "play" : "pause"),
-      still ? "Show motion" : "Pause motion",
+      icon(paused ? "play" : "pause"),
+      paused ? "Show motion" : "Pause motion",
     );
-    if (still) this.pulses.replaceChildren();
+    if (paused) this.pulses.replaceChildren();
   }
 }
 
@@ -176,14 +177,14 @@ class GroupBox {
     this.label = document.createTextNode("");
     this.name.append(this.label, this.kind);
     this.term = svg("text", { class: "topo-term", "text-anchor": "end", y: 27 });
-    this.standing = svg("text", { class: "topo-standing", y: 46 });
+    this.quorumText = svg("text", { class: "topo-standing", y: 46 });
     this.element = svg(
       "g",
       { class: "topo-group" },
       this.frame,
       this.name,
       this.term,
-      this.standing,
+      this.quorumText,
     );
   }
 
@@ -193,7 +194,7 @@ class GroupBox {
     setAttribute(
       this.element,
       "class",
-      `topo-group ${group.quorum}${group.leader || group.alone ? "" : " leaderless"}`,
+      `topo-group ${group.quorum}${group.leader || group.onPostgres ? "" : " leaderless"}`,
     );
     setAttribute(this.frame, "width", box.width);
     setAttribute(this.frame, "height", box.height);
@@ -201,16 +202,16 @@ class GroupBox {
     setText(this.kind, group.kind);
     setAttribute(this.name, "x", 16);
     setAttribute(this.term, "x", box.width - 16);
-    setText(this.term, group.leader && !group.alone ? `term ${group.term}` : "");
-    setAttribute(this.standing, "x", 16);
-    const electing = !group.leader && !group.alone && group.quorum !== "lost";
+    setText(this.term, group.leader && !group.onPostgres ? `term ${group.term}` : "");
+    setAttribute(this.quorumText, "x", 16);
+    const electing = !group.leader && !group.onPostgres && group.quorum !== "lost";
     setText(
-      this.standing,
+      this.quorumText,
       electing
-        ? "no leader: electing one"
-        : group.alone
+        ? "electing a leader"
+        : group.onPostgres
           ? `${group.alive} of ${group.members.length} alive`
-          : standing(group),
+          : describeQuorum(group),
     );
   }
 }
@@ -220,12 +221,12 @@ class Edge {
     this.element = svg("line", { class: "topo-edge" });
   }
 
-  update({ from, to, heard, led }) {
-    const { start, end } = shortened(from, to);
+  update({ from, to, connected, hasLeader }) {
+    const { start, end } = visibleSegment(from, to);
     setAttribute(
       this.element,
       "class",
-      `topo-edge${heard ? " heard" : ""}${led ? "" : " leaderless"}`,
+      `topo-edge${connected ? " heard" : ""}${hasLeader ? "" : " leaderless"}`,
     );
     setAttribute(this.element, "x1", start.x);
     setAttribute(this.element, "y1", start.y);
@@ -234,18 +235,18 @@ class Edge {
   }
 }
 
-class Node {
-  #led = null;
+class ReplicaNode {
+  #wasLeader = null;
   #changedAt = -Infinity;
 
   constructor(replica, onreplica) {
     this.name = replica.name;
-    this.said = svg("text", {});
+    this.caption = svg("text", {});
     this.hit = svg("rect", {
       class: "node-hit",
-      x: -REACH,
-      y: -REACH - 12,
-      height: 2 * REACH + 24,
+      x: -HIT_RADIUS,
+      y: -HIT_RADIUS - 12,
+      height: 2 * HIT_RADIUS + 24,
     });
     this.badge = svg("path", {});
     this.badgeBox = svg(
@@ -272,11 +273,11 @@ class Node {
       svg(
         "g",
         { class: "node-crown", transform: `translate(-12 ${-NODE_RADIUS - 25})` },
-        svg("path", { d: outline("crown") }),
+        svg("path", { d: iconPath("crown") }),
       ),
       svg("text", { class: "node-name", y: 4 }, replica.name),
       this.badgeBox,
-      this.said,
+      this.caption,
     );
     this.element.addEventListener("click", () => onreplica(this.name, this.element));
     this.element.addEventListener("keydown", (event) => {
@@ -286,35 +287,36 @@ class Node {
     });
   }
 
-  update({ state, role, group, term, at, isolated, leads, lag, ...rest }) {
-    const [icon, , word] = stateLook({ state }, isolated);
-    const said = state === "alive" ? (leads ? "leader" : role) : word;
+  update({ state, role, group, term, at, isolated, isLeader, lag, ...rest }) {
+    const [iconName, , stateLabel] = stateAppearance({ state }, isolated);
+    const caption = state === "alive" ? (isLeader ? "leader" : role) : stateLabel;
     setAttribute(this.element, "transform", `translate(${at.x} ${at.y})`);
-    if (this.#led !== null && this.#led !== leads) this.#changedAt = performance.now();
-    const lately = performance.now() - this.#changedAt < CHANGE_SHOWN_MS;
+    if (this.#wasLeader !== null && this.#wasLeader !== isLeader)
+      this.#changedAt = performance.now();
+    const changedRecently = performance.now() - this.#changedAt < CHANGE_SHOWN_MS;
     setAttribute(
       this.element,
       "class",
-      `node ${state} ${role}${leads ? " leads" : ""}${
-        lately ? (leads ? " crowned" : " fell") : ""
+      `node ${state} ${role}${isLeader ? " leads" : ""}${
+        changedRecently ? (isLeader ? " crowned" : " fell") : ""
       }`,
     );
-    this.#led = leads;
-    this.badgeBox.toggleAttribute("hidden", !icon);
-    if (icon) setAttribute(this.badge, "d", outline(icon));
-    setText(this.said, said);
-    setAttribute(this.hit, "width", at.aside ? 4 * REACH : 2 * REACH);
-    setAttribute(this.said, "class", `node-said${at.aside ? " aside" : ""}`);
-    setAttribute(this.said, "x", at.aside ? NODE_RADIUS + 13 : 0);
-    setAttribute(this.said, "y", at.aside ? 4 : NODE_RADIUS + 19);
+    this.#wasLeader = isLeader;
+    this.badgeBox.toggleAttribute("hidden", !iconName);
+    if (iconName) setAttribute(this.badge, "d", iconPath(iconName));
+    setText(this.caption, caption);
+    setAttribute(this.hit, "width", at.labelBeside ? 4 * HIT_RADIUS : 2 * HIT_RADIUS);
+    setAttribute(this.caption, "class", `node-said${at.labelBeside ? " aside" : ""}`);
+    setAttribute(this.caption, "x", at.labelBeside ? NODE_RADIUS + 13 : 0);
+    setAttribute(this.caption, "y", at.labelBeside ? 4 : NODE_RADIUS + 19);
     setAttribute(
       this.element,
       "aria-label",
       state === "alive"
-        ? `${rest.name}, ${said} of ${group}, alive, term ${term}${
+        ? `${rest.name}, ${caption} of ${group}, alive, term ${term}${
             lag ? `, ${lag} entries behind` : ""
           }`
-        : `${rest.name} of ${group}, ${word}`,
+        : `${rest.name} of ${group}, ${stateLabel}`,
     );
   }
 }
@@ -323,7 +325,7 @@ function legend() {
   return h(
     "p",
     { class: "topo-legend faint small" },
-    h("span", {}, picture("crown"), "leads"),
+    h("span", {}, icon("crown"), "leader"),
     h("span", {}, h("span", { class: "legend-dot" }), "heartbeat"),
   );
 }
@@ -336,8 +338,8 @@ function curve(from, to) {
   return `M${x1} ${y1}C${middle} ${y1} ${middle} ${y2} ${to.x} ${y2}`;
 }
 
-/** The part of a line between two replicas that neither of them covers. */
-function shortened(from, to) {
+/** Return the part of the line between two replicas that lies outside their circles. */
+function visibleSegment(from, to) {
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
   const x = ((to.x - from.x) / length) * (NODE_RADIUS + 7);
   const y = ((to.y - from.y) / length) * (NODE_RADIUS + 7);

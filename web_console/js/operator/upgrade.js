@@ -1,12 +1,12 @@
-// What an upgrade waits for, and what is to be done about it.
+// The notice that lists the replicas that an upgrade is waiting for.
 
-import { fill, h } from "../lib/dom.js";
-import { picture } from "./pictures.js";
-import { groupName, sentence } from "./quorum.js";
+import { h, setChildren } from "../lib/dom.js";
+import { icon } from "./icons.js";
+import { capitalise, groupName } from "./quorum.js";
 
-/** A notice while a group cannot speak the newest version yet; otherwise nothing. */
+/** A notice that is visible only while a group cannot move to the newest format version. */
 export class UpgradeNotice {
-  #said = "";
+  #shownSignature = "";
 
   constructor() {
     this.element = h("section", { "aria-labelledby": "upgrade-title", hidden: true });
@@ -14,46 +14,49 @@ export class UpgradeNotice {
 
   show(groups) {
     const waiting = groups.filter(({ awaited }) => Object.keys(awaited).length);
-    const said = JSON.stringify(
+    const signature = JSON.stringify(
       waiting.map(({ name, version, awaited }) => [name, version, awaited]),
     );
-    if (said === this.#said) return;
-    this.#said = said;
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
     this.element.hidden = waiting.length === 0;
     const names = waiting.flatMap(({ awaited }) => Object.keys(awaited));
-    fill(
+    setChildren(
       this.element,
       h(
         "div",
         { class: "notice accent" },
-        picture("up"),
+        icon("up"),
         h(
           "div",
           { class: "stack-s" },
           h(
             "p",
             {},
-            h("span", { class: "title", id: "upgrade-title" }, "An upgrade is under way."),
+            h("span", { class: "title", id: "upgrade-title" }, "An upgrade is in progress."),
             " ",
-            `Start ${names.length === 1 ? names[0] : "these replicas"} with the new release; ${
-              waiting.length === 1 ? "the group goes" : "the groups go"
-            } on as before until then.`,
+            `Start ${names.length === 1 ? names[0] : "these replicas"} with the new release. Until then, ${
+              waiting.length === 1 ? "the group keeps" : "the groups keep"
+            } working as before.`,
           ),
-          h("ul", { class: "awaited" }, waiting.map(line)),
+          h("ul", { class: "awaited" }, waiting.map(groupItem)),
         ),
       ),
     );
   }
 }
 
-/** One group: what it speaks, and each member that it waits for, with the reason. */
-function line(group) {
+/**
+ * Create the list item for one group: its format version, and each member it waits for, with the
+ * reason.
+ */
+function groupItem(group) {
   const { kind, version, awaited } = group;
-  const name = kind === "inventory" ? sentence(groupName(group)) : group.name;
-  const members = Object.entries(awaited).map(([member, why], index) => [
+  const name = kind === "inventory" ? capitalise(groupName(group)) : group.name;
+  const members = Object.entries(awaited).map(([member, reason], index) => [
     index ? ", " : "",
     h("a", { class: "mono", href: `#replicas/${encodeURIComponent(member)}` }, member),
-    ` (${why.startsWith("speaks ") ? "older release" : why})`,
+    ` (${reason.startsWith("speaks ") ? "older release" : reason})`,
   ]);
-  return h("li", {}, `${name} speaks version ${version} and waits for `, members);
+  return h("li", {}, `${name} uses format version ${version} and is waiting for `, members);
 }

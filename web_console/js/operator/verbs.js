@@ -1,66 +1,68 @@
-// How the page shows what can be done to a replica. A test holds the names against
+// The labels and descriptions of replica commands. A test checks their names against
 // cartnet/shop/api/admin_commands.py.
 
-/** By name, the usual thing first.
+/**
+ * The commands by name, in display order.
  *
- *  `states` are those of a replica in which it is offered, with `chaos` only where the
- *  cluster allows that. What `takes` the replica away costs its group a vote.
+ * `states` lists the replica states in which a command is offered. A `chaos` command is offered
+ * only if the cluster allows those. `removesVote` marks a command that takes the replica out of its
+ * group's majority.
  */
 export const VERBS = {
   transfer: {
     label: "Make leader",
     icon: "crown",
     states: [],
-    does: "becomes the leader in good order; writes wait for a moment",
+    effectText: "will take over as leader. Writes will pause briefly",
   },
   resume: {
     label: "Resume",
     icon: "play",
     states: ["paused"],
     chaos: true,
-    does: "goes on where it hung",
+    effectText: "will resume from where it was paused",
   },
   heal: {
     label: "Heal",
     icon: "link",
     states: ["unreachable"],
     chaos: true,
-    does: "can be reached again and catches up",
+    effectText: "will be reconnected and will catch up",
   },
   restart: {
     label: "Restart",
     icon: "restart",
     states: ["alive", "paused", "unreachable"],
-    takes: true,
-    does: "stops and comes back at once; it catches up from the others",
+    removesVote: true,
+    effectText: "will restart and catch up from the other replicas",
   },
   kill: {
     label: "Kill",
     icon: "cross",
     states: ["alive", "paused", "unreachable"],
-    takes: true,
-    does: "stops at once, as in a crash; it catches up when it is started again",
+    removesVote: true,
+    effectText: "will stop immediately, as in a crash. It will catch up when it is started again",
   },
   start: {
     label: "Start",
     icon: "play",
     states: ["dead", "unreachable"],
-    does: "comes back and catches up from the others",
+    effectText: "will start and catch up from the other replicas",
   },
   pause: {
     label: "Pause",
     icon: "pause",
     states: ["alive"],
     chaos: true,
-    takes: true,
-    does: "hangs: it keeps its connections and answers nothing",
+    removesVote: true,
+    effectText: "will hang. It will keep its connections open but stop responding",
   },
   isolate: {
     label: "Isolate",
     icon: "cut",
     states: ["alive"],
     chaos: true,
-    takes: true,
-    does: "is cut off from everybody, without anybody being told",
+    removesVote: true,
+    effectText: "will be cut off from the network without warning",
   },
 };

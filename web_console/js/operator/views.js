@@ -1,79 +1,82 @@
-// The views, by what an address says; and those that somebody left before they had saved.
+// Creates and switches between views, and keeps those that have unsaved changes.
 
 import { toast } from "../lib/toast.js";
+import { ApiTokens } from "./api_tokens.js";
 import { Charts } from "./charts.js";
 import { CommandMenu } from "./commands.js";
-import { Customer } from "./customer.js";
-import { Detail } from "./detail.js";
+import { CustomerDetail } from "./customer_detail.js";
+import { Customers } from "./customers.js";
 import { ImportPage } from "./import.js";
-import { Inventory } from "./inventory.js";
-import { ItemPage } from "./item_page.js";
 import { OrderDetail } from "./order_detail.js";
 import { Orders } from "./orders.js";
 import { Overview } from "./overview.js";
-import { People } from "./people.js";
-import { Programs } from "./programs.js";
+import { ProductPage } from "./product_page.js";
+import { Products } from "./products.js";
+import { ReplicaDetail } from "./replica_detail.js";
 import { Replicas } from "./replicas.js";
 import { Timeline } from "./timeline.js";
 
 /**
- * Each has title, element and draw(), and may have opened(query), stop() and `unsaved`,
- * and what stands above, beside and at the end of its title: lead, beside and actions.
- * Those of whole places live as long as the page: what is typed outlasts an ended session.
+ * The views of the operator's page.
+ *
+ * A view has `title`, `element` and `draw()`. It may also have `opened(query)`, `stop()`,
+ * `unsaved`, and the header elements `backLink`, `badges` and `actions`. Top-level views live as
+ * long as the page, so typed text survives an expired session.
  */
 export class Views {
   #unsaved = new Map();
 
-  /** @param page has model, socket, shop, slips, and `retitle(view)` */
-  constructor(page, person) {
+  /** @param page an object with `model`, `socket`, `shop`, `slips` and `retitle(view)` */
+  constructor(page, account) {
     this.page = page;
     const { model, shop, slips } = page;
     const menu = new CommandMenu(model);
-    this.places = {
+    this.topLevel = {
       orders: new Orders(model, shop, slips),
-      items: new Inventory(model, page.socket),
-      people: new People(shop, person),
-      programs: new Programs(shop),
+      items: new Products(model, page.socket),
+      people: new Customers(shop, account),
+      programs: new ApiTokens(shop),
       overview: new Overview(model, menu),
       replicas: new Replicas(model, menu),
       charts: new Charts(model, page.socket),
       timeline: new Timeline(model, page.socket),
     };
-    this.person = person;
+    this.account = account;
     addEventListener("beforeunload", (event) => {
       if (this.unsaved) event.preventDefault();
     });
   }
 
-  /** Whether anything is typed, here or where somebody was before, that is not saved. */
+  /** Whether the current view or an earlier one has unsaved changes. */
   get unsaved() {
     return this.#unsaved.size > 0 || Boolean(this.current?.unsaved);
   }
 
-  /** Go to what an address says; returns that view, and whether it is one within a place. */
-  show({ name, of, query }) {
-    const within = of !== null || !Object.hasOwn(this.places, name);
-    const at = within ? `#${name}/${of}?${query}` : null;
-    if (!within && this.current === this.places[name]) return { view: this.current, within };
+  /** Switch to the view for a route, and return `{ view, isSubpage }`. */
+  show({ name, id, query }) {
+    const isSubpage = id !== null || !Object.hasOwn(this.topLevel, name);
+    const key = isSubpage ? `#${name}/${id}?${query}` : null;
+    if (!isSubpage && this.current === this.topLevel[name])
+      return { view: this.current, isSubpage };
     this.leave();
-    const view = within
-      ? (this.#unsaved.get(at) ?? this.#make(name, of, query))
-      : this.places[name];
-    this.#unsaved.delete(at);
-    Object.assign(this, { current: view, at, address: location.hash });
-    return { view, within };
+    const view = isSubpage
+      ? (this.#unsaved.get(key) ?? this.#createSubpage(name, id, query))
+      : this.topLevel[name];
+    this.#unsaved.delete(key);
+    Object.assign(this, { current: view, key, hash: location.hash });
+    return { view, isSubpage };
   }
 
-  /** Leave the view that is shown; `told`: say what has not been saved there. */
-  leave(told = true) {
-    const { current: view, at, address } = this;
+  /** Leave the current view. If `warn` is true and it has unsaved changes, show a toast. */
+  leave(warn = true) {
+    const { current: view, key, hash: address } = this;
     this.current = null;
     view?.stop?.();
     if (!view?.unsaved) return;
-    this.#unsaved.set(at, view);
-    if (told) {
-      toast(`“${view.title}” is not saved yet.`, [
-        "Go on with it",
+    this.#unsaved.set(key, view);
+    if (warn) {
+      toast(`“${view.title}” has unsaved changes.`, [
+        "Continue editing",
         () => {
           location.hash = address;
         },
@@ -81,23 +84,23 @@ export class Views {
     }
   }
 
-  #make(name, of, query) {
+  #createSubpage(name, id, query) {
     const { model, socket, shop, slips, retitle } = this.page;
-    const titled = () => retitle(view);
+    const onTitle = () => retitle(view);
     const view = {
       orders: () =>
-        new OrderDetail(of, {
+        new OrderDetail(id, {
           shop,
           slips,
-          person: this.person,
-          back: this.places.orders.address,
-          retitle: titled,
+          account: this.account,
+          backUrl: this.topLevel.orders.url,
+          retitle: onTitle,
         }),
-      items: () => new ItemPage(model, { id: of, retitle: titled }),
-      "add-item": () => new ItemPage(model, { like: query.get("like"), retitle: titled }),
+      items: () => new ProductPage(model, { id, retitle: onTitle }),
+      "add-item": () => new ProductPage(model, { variantOf: query.get("like"), retitle: onTitle }),
       import: () => new ImportPage(model),
-      people: () => new Customer(of, { shop, person: this.person }),
-      replicas: () => new Detail(model, socket, of),
+      people: () => new CustomerDetail(id, { shop, account: this.account }),
+      replicas: () => new ReplicaDetail(model, socket, id),
     }[name]();
     return view;
   }

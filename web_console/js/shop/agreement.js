@@ -1,22 +1,23 @@
-// What the person has agreed to pay: what was on the screen, not newer prices.
+// The lines and prices that the customer has agreed to pay, which may be older than the cart's.
 
 /**
- * The lines of a review as they were when it was opened, or last accepted. What this page
- * itself changes is agreed; what changes from elsewhere is a difference until accepted.
+ * A snapshot of the cart from when the order review was opened or its changes were last accepted.
+ * Changes made in this tab count as agreed. Other changes are differences until the customer
+ * accepts them.
  */
 export class Agreement {
-  #lines = null; // by item: { item, name, quantity, price }
-  #shipping = null; // what it costs to send them
-  #changing = new Set(); // items that this page is changing
+  #lines = null; // Maps an item id to { item, name, quantity, price }.
+  #shipping = null; // The agreed shipping cost.
+  #changing = new Set(); // The ids of items that this tab is changing.
 
   get open() {
     return this.#lines !== null;
   }
 
-  /** Agree on `lines` as they are shown, each at the price last accepted for it. */
+  /** Take the first snapshot of `lines`, each at the price that the customer last accepted. */
   begin(lines, shipping) {
     this.accept(
-      lines.map((line) => ({ ...line, price: line.was ?? line.price })),
+      lines.map((line) => ({ ...line, price: line.previousPrice ?? line.price })),
       shipping,
     );
   }
@@ -33,16 +34,17 @@ export class Agreement {
     this.#lines = null;
   }
 
-  /** Take over the quantities that this page is just changing, and what comes of them. */
-  follow(lines, shipping) {
+  /** Update the snapshot with this tab's own quantity changes and the resulting shipping cost. */
+  trackOwnChanges(lines, shipping) {
     if (!this.open) return;
     for (const item of this.#changing) {
       if (lines.some((line) => line.item === item)) continue;
-      this.#changing.delete(item); // This page has removed it.
+      this.#changing.delete(item); // This tab removed the line.
       this.#shipping = shipping;
     }
     for (const { item, name, quantity, price, busy } of lines) {
-      // Once more at its end: a change that has failed is none from elsewhere.
+      // Update once more when a change ends, so that a failed change does not look like an external
+      // one.
       if (!busy && !this.#changing.delete(item)) continue;
       if (busy) this.#changing.add(item);
       this.#shipping = shipping;
@@ -57,27 +59,30 @@ export class Agreement {
     }
   }
 
-  /** What differs in `lines`: each `{ item, name, before, now }`, null where not there. */
+  /**
+   * Compare `lines` with the snapshot. Returns `{ item, name, before, now }` for each difference,
+   * with null for a missing side.
+   */
   differences(lines, shipping) {
-    const left = new Map(this.#lines);
-    const found = [];
+    const unmatched = new Map(this.#lines);
+    const differences = [];
     for (const line of lines) {
-      const before = left.get(line.item) ?? null;
-      left.delete(line.item);
+      const before = unmatched.get(line.item) ?? null;
+      unmatched.delete(line.item);
       if (line.quantity === 0) continue;
       if (before?.price === line.price && before.quantity === line.quantity) continue;
-      found.push({ item: line.item, name: line.name, before, now: line });
+      differences.push({ item: line.item, name: line.name, before, now: line });
     }
-    for (const before of left.values())
-      found.push({ item: before.item, name: before.name, before, now: null });
+    for (const before of unmatched.values())
+      differences.push({ item: before.item, name: before.name, before, now: null });
     if (shipping !== this.#shipping) {
       const [before, now] = [this.#shipping, shipping].map((price) => ({
         quantity: 1,
         price: price ?? 0,
       }));
-      found.push({ item: "", name: "Shipping", before, now });
+      differences.push({ item: "", name: "Shipping", before, now });
     }
-    return found;
+    return differences;
   }
 
   get lines() {
@@ -89,7 +94,7 @@ export class Agreement {
   }
 }
 
-/** What lines cost, as far as their prices are known, with what it costs to send them. */
+/** Return the sum of the lines whose prices are known, plus shipping. */
 export function totalOf(lines, shipping) {
   return lines.reduce((sum, line) => sum + (line.price ?? 0) * line.quantity, shipping ?? 0);
 }

@@ -1,59 +1,67 @@
-// What a customer has to know just now, in a line at the foot of every page.
+// The status banner at the bottom of every shop page.
 
-import { fill, h, icon } from "../lib/dom.js";
-import { clock, isolated } from "../lib/format.js";
+import { h, icon, setChildren } from "../lib/dom.js";
+import { formatTime, isolateText } from "../lib/format.js";
 
-/** Returns what shows the line that fits; `name` is that of the view. */
-export function banner({ checkout, session, socket }, place) {
-  let shown = "";
+/**
+ * Set up the banner in `container`. Returns a function that updates it for the view with the given
+ * name.
+ */
+export function statusBanner({ checkout, session, socket }, container) {
+  let shownKey = "";
 
   function show(name) {
-    const [key, make] = wanted(name);
-    if (key === shown) return;
-    shown = key;
-    fill(place, make?.());
+    const [key, make] = chooseBanner(name);
+    if (key === shownKey) return;
+    shownKey = key;
+    setChildren(container, make?.());
   }
 
-  function wanted(name) {
-    if (checkout.undecided && name !== "checkout") {
+  function chooseBanner(name) {
+    if (checkout.inProgress && name !== "checkout") {
       return [
         "undecided",
         () =>
-          line(
+          bannerLine(
             "warn",
             "clock",
-            "Your order is on its way, but not confirmed yet. ",
-            h("a", { href: "/#/checkout" }, "See how it stands"),
+            "Your order has been submitted but is not confirmed yet. ",
+            h("a", { href: "/#/checkout" }, "Check status"),
           ),
       ];
     }
-    if (session.elsewhere !== null) return other(...session.elsewhere);
-    const since = socket.since && clock(socket.since);
+    if (session.externalChange !== null) return sessionBanner(...session.externalChange);
+    const since = socket.since && formatTime(socket.since);
     switch (socket.state) {
       case "stale":
         return [
           `stale ${since}`,
           () =>
-            line("warn", "clock", `Stock and prices are as of ${since}. You can go on shopping.`),
+            bannerLine(
+              "warn",
+              "clock",
+              `Stock and prices are as of ${since}. You can continue shopping.`,
+            ),
         ];
       case "unavailable":
         return [
           "unavailable",
           () =>
-            line(
+            bannerLine(
               "warn",
               "clock",
-              "The shop takes longer than usual. You can look around; what you change is saved as soon as it can be.",
+              "The shop is slower than usual. You can keep browsing, and your changes will be " +
+                "saved as soon as possible.",
             ),
         ];
       case "crowded":
         return [
           "crowded",
           () =>
-            line(
+            bannerLine(
               "warn",
               "info",
-              "You have the shop open in many tabs. Reload this one to see what is new.",
+              "You have the shop open in many tabs. Reload this one to see updates.",
             ),
         ];
       case "offline":
@@ -66,10 +74,11 @@ export function banner({ checkout, session, socket }, place) {
         return [
           `${socket.state} ${since}`,
           () =>
-            line(
+            bannerLine(
               "warn",
               "alert",
-              `Not connected since ${since}. What you see is as of then; nothing you typed is lost. `,
+              `Not connected since ${since}. This page may be out of date. Nothing you entered ` +
+                "has been lost. ",
               connect,
             ),
         ];
@@ -79,24 +88,26 @@ export function banner({ checkout, session, socket }, place) {
     }
   }
 
-  /** Another tab has logged in or out. */
-  function other(before, now) {
-    const words =
+  /** Return the banner for a login or logout in another tab. */
+  function sessionBanner(before, now) {
+    const text =
       now && !now.startsWith("~")
-        ? `Another tab has logged in as ${isolated(now)}: this one is ${isolated(now)}'s now, not ${isolated(before)}'s. `
-        : `${isolated(before)} is not logged in any more: another tab has logged out, or the session has ended. `;
-    const done = () => {
-      session.elsewhere = null;
+        ? `You logged in as ${isolateText(now)} in another tab, so ${isolateText(before)} is no ` +
+          "longer logged in here. "
+        : `${isolateText(before)} is no longer logged in. You logged out in another tab, or the ` +
+          "session expired. ";
+    const dismiss = () => {
+      session.externalChange = null;
       session.changed();
     };
     return [
-      words,
+      text,
       () =>
-        line(
+        bannerLine(
           "warn",
           "user",
-          words,
-          h("button", { type: "button", class: "link-button", onclick: done }, "All right"),
+          text,
+          h("button", { type: "button", class: "link-button", onclick: dismiss }, "OK"),
         ),
     ];
   }
@@ -104,11 +115,11 @@ export function banner({ checkout, session, socket }, place) {
   return show;
 }
 
-function line(look, picture, ...words) {
+function bannerLine(className, iconName, ...text) {
   return h(
     "div",
-    { class: `notice banner ${look}`, role: "region", "aria-label": "State of the shop" },
-    icon(picture),
-    h("div", {}, words),
+    { class: `notice banner ${className}`, role: "region", "aria-label": "Shop status" },
+    icon(iconName),
+    h("div", {}, text),
   );
 }

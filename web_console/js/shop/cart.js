@@ -1,24 +1,24 @@
-// The cart: as the shop has it, and what is on its way there, line by line.
+// The cart: the server's state, plus the changes that this tab is still sending.
 
-import { api, ApiError, newKey } from "../lib/api.js";
-import { recall, remember } from "../lib/storage.js";
-import { pause, Store } from "../lib/store.js";
+import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
+import { readStored, writeStored } from "../lib/storage.js";
+import { Store, sleep } from "../lib/store.js";
 import { totalOf } from "./agreement.js";
-import { insisting } from "./session.js";
+import { withRetry } from "./session.js";
 
-const PATIENCE_MS = 4000;
+const FALLBACK_DELAY_MS = 4000;
 
 /**
- * What is under way for one line. Of quantities set one after another only the newest is
- * sent; what is added adds up. One call at a time, so that the last one wins.
+ * The unfinished change to one cart line. Additions accumulate, and only the newest absolute
+ * quantity is sent. Requests are sent one at a time, so that the last change wins.
  */
-class Change {
-  wanted = null; // the quantity to set, or null
-  adding = 0; // what is still to be added
-  sent = 0; // what is being added just now
-  base = 0; // the quantity before that
+class LineChange {
+  targetQuantity = null; // The absolute quantity to set, or null.
+  unitsToAdd = 0; // Units that still have to be added.
+  unitsInFlight = 0; // Units that the current request adds.
+  baseQuantity = 0; // The line's quantity before the current request.
   running = false;
-  failed = null; // { error, retry }
+  failed = null; // After a failure: { error, retry }.
 
   get idle() {
     return !this.running && this.failed === null;
@@ -26,11 +26,15 @@ class Change {
 }
 
 /**
- * `lines` are the server's; `shown()` has the changes under way in them. `total` is null
- * until the cart is `loaded`; `shipping` is its part of that, null where the shop says
- * nothing of it; `asOf` is the Date of lines that may not be the latest, otherwise null;
- * `pending` is the order that holds it, or null. `takes` names the arguments that a checkout
- * of it may have: processes of an older release refuse what they do not know.
+ * The customer's cart.
+ *
+ * - `lines` are the server's lines. `displayLines()` also includes unfinished changes.
+ * - `total` is meaningful once `loaded` is true.
+ * - `shipping` is the part of the total that is shipping, or null if the shop has no such setting.
+ * - `asOf` is the Date of a stale read, or null if the lines are current.
+ * - `pending` is the pending order that locks the cart, or null.
+ * - `checkoutArguments` names the optional checkout arguments that the server accepts. Older
+ *   releases reject arguments that they do not know.
  */
 export class Cart extends Store {
   lines = [];
@@ -41,57 +45,59 @@ export class Cart extends Store {
   error = null;
   asOf = null;
   version = -1;
-  takes = [];
+  checkoutArguments = [];
   #changes = new Map();
-  #user = undefined; // whose cart is watched; null: nobody is logged in
-  #owner = null; // whose lines are shown: an expired session's still are
+  #user = undefined; // The user whose cart is watched, or null if logged out.
+  #owner = null; // The user whose lines are shown, even after the session expires.
   #stop = () => {};
-  #seen = {};
+  #acceptedPrices = {};
 
   constructor(socket, session, inventory) {
     super();
     this.socket = socket;
     this.session = session;
     this.inventory = inventory;
-    session.subscribe(() => this.#follow());
+    session.subscribe(() => this.#onSessionChange());
     inventory.subscribe(() => this.changed());
   }
 
-  // --- Looking ------------------------------------------------------------------------
+  // --- Reading -----------------------------------------------------------------------------------
 
-  /** Whether every change has arrived: totals and checkout wait for that. */
+  /** Whether all changes have been saved. Totals and checkout wait for this. */
   get settled() {
     return [...this.#changes.values()].every((change) => !change.running);
   }
 
-  /** What the lines will cost, as far as their prices are known. */
+  /** The total including unfinished changes, as far as the prices are known. */
   get sum() {
     if (this.settled) return this.total;
-    return totalOf(this.shown(), this.shipping);
+    return totalOf(this.displayLines(), this.shipping);
   }
 
   get count() {
-    return this.shown().reduce((sum, line) => sum + line.quantity, 0);
+    return this.displayLines().reduce((sum, line) => sum + line.quantity, 0);
   }
 
   /**
-   * The lines as they will be: each `{item, name, price, quantity, busy, failed, stock,
-   * was}`; `stock` is null where nothing is known, 0 for what is not sold any more; `was`
-   * is the price that was last seen and accepted, where it is another one, else null.
+   * Return the lines including unfinished changes.
+   *
+   * Each is `{ item, name, price, quantity, busy, failed, stock, forSale, previousPrice }`. `stock`
+   * is null if unknown and 0 for a removed item. `previousPrice` is the price that the customer
+   * last accepted, or null if it has not changed.
    */
-  shown() {
-    const lines = this.lines.map((line) => this.#shown(line));
+  displayLines() {
+    const lines = this.lines.map((line) => this.#displayLine(line));
     for (const [item, change] of this.#changes) {
       if (this.#line(item) !== undefined) continue;
-      if (change.adding + change.sent === 0 && change.failed === null) continue;
+      if (change.unitsToAdd + change.unitsInFlight === 0 && change.failed === null) continue;
       const { name, price } = this.inventory.items.get(item) ?? { name: item, price: null };
-      lines.push(this.#shown({ item, name, price, quantity: 0 }));
+      lines.push(this.#displayLine({ item, name, price, quantity: 0 }));
     }
     return lines;
   }
 
   quantity(item) {
-    return this.shown().find((line) => line.item === item)?.quantity ?? 0;
+    return this.displayLines().find((line) => line.item === item)?.quantity ?? 0;
   }
 
   change(item) {
@@ -102,40 +108,46 @@ export class Cart extends Store {
     return this.lines.find((line) => line.item === item);
   }
 
-  #shown(line) {
+  #displayLine(line) {
     const change = this.#changes.get(line.item);
     let { quantity } = line;
     if (change) {
-      // The watch may bring what was added before the answer does: count it once.
-      const reached = change.sent > 0 ? Math.max(quantity, change.base + change.sent) : quantity;
-      quantity = (change.wanted ?? reached) + change.adding;
+      // The watch may report an addition before its response arrives. Count it only once.
+      const reached =
+        change.unitsInFlight > 0
+          ? Math.max(quantity, change.baseQuantity + change.unitsInFlight)
+          : quantity;
+      quantity = (change.targetQuantity ?? reached) + change.unitsToAdd;
     }
-    const known = this.inventory.loaded;
-    const seen = this.#seen[line.item];
+    const inventoryLoaded = this.inventory.loaded;
+    const acceptedPrice = this.#acceptedPrices[line.item];
     return {
       ...line,
       quantity,
       busy: change?.running ?? false,
       failed: change?.failed ?? null,
-      stock: known ? (this.inventory.items.get(line.item)?.stock ?? 0) : null,
-      sold: !known || this.inventory.items.has(line.item),
-      was: seen !== undefined && line.price !== null && seen !== line.price ? seen : null,
+      stock: inventoryLoaded ? (this.inventory.items.get(line.item)?.stock ?? 0) : null,
+      forSale: !inventoryLoaded || this.inventory.items.has(line.item),
+      previousPrice:
+        acceptedPrice !== undefined && line.price !== null && acceptedPrice !== line.price
+          ? acceptedPrice
+          : null,
     };
   }
 
-  // --- Changing -----------------------------------------------------------------------
+  // --- Writing -----------------------------------------------------------------------------------
 
-  /** Add so many; resolves to whether it worked. */
+  /** Add `quantity` units of an item, and resolve to whether that succeeded. */
   add(item, quantity) {
-    const change = this.#begin(item);
-    change.adding += quantity;
+    const change = this.#changeFor(item);
+    change.unitsToAdd += quantity;
     return this.#run(item, change);
   }
 
-  /** Have exactly so many; 0 removes the line. */
+  /** Set an item's quantity. Zero removes the line. */
   set(item, quantity) {
-    const change = this.#begin(item);
-    change.wanted = quantity;
+    const change = this.#changeFor(item);
+    change.targetQuantity = quantity;
     return this.#run(item, change);
   }
 
@@ -143,17 +155,17 @@ export class Cart extends Store {
     return this.set(item, 0);
   }
 
-  /** Forget a failure. */
+  /** Discard the failed change of a line. */
   dismiss(item) {
     this.#changes.delete(item);
     this.changed();
   }
 
-  /** The line's new price is all right. */
+  /** Record that the customer has accepted a line's new price. */
   accept(item) {
     const line = this.#line(item);
-    if (line) this.#seen[item] = line.price;
-    this.#keepSeen();
+    if (line) this.#acceptedPrices[item] = line.price;
+    this.#storePrices();
     this.changed();
   }
 
@@ -161,53 +173,53 @@ export class Cart extends Store {
     for (const line of this.lines) this.accept(line.item);
   }
 
-  /** Load it over HTTP: for a retry. */
+  /** Load the cart over HTTP, when the watch has not delivered it. */
   async load() {
     this.socket.retryNow();
     const user = this.session.user;
     try {
       const cart = await api("GET", "/cart");
-      if (user === this.session.user) this.take(cart);
+      if (user === this.session.user) this.applyServerCart(cart);
     } catch (error) {
-      this.#failed(error);
+      this.#onError(error);
     }
   }
 
-  /** Where nothing has come yet: what was known last, marked, until the latest comes. */
-  async #insist(user) {
-    await pause(PATIENCE_MS);
+  /** If the watch is slow to start, poll with stale reads until current data arrives. */
+  async #pollUntilLoaded(user) {
+    await sleep(FALLBACK_DELAY_MS);
     while (user === this.#user && (!this.loaded || this.asOf !== null)) {
       try {
         const cart = await api("GET", "/cart?stale=true");
-        if (user === this.#user && (!this.loaded || this.asOf !== null)) this.take(cart);
+        if (user === this.#user && (!this.loaded || this.asOf !== null)) this.applyServerCart(cart);
       } catch (error) {
-        if (user === this.#user && !this.loaded) this.#failed(error);
-        if (!error.passing) return;
+        if (user === this.#user && !this.loaded) this.#onError(error);
+        if (!error.isTransient) return;
       }
-      await pause(PATIENCE_MS);
+      await sleep(FALLBACK_DELAY_MS);
     }
   }
 
-  /** Be the cart that an answer or an event has brought, unless a newer one is known. */
-  take(cart) {
+  /** Apply a cart from a response or an event, unless a newer version is already known. */
+  applyServerCart(cart) {
     if (cart.version < this.version) return;
     this.asOf = cart.stale ? new Date() : null;
     this.version = cart.version;
-    this.takes = cart.checkout_takes ?? [];
+    this.checkoutArguments = cart.checkout_takes ?? [];
     this.lines = cart.items;
     this.total = cart.total;
     this.shipping = cart.shipping ?? null;
     this.pending = cart.pending;
     this.loaded = true;
     this.error = null;
-    this.#see();
+    this.#recordPrices();
     this.changed();
   }
 
-  #begin(item) {
+  #changeFor(item) {
     let change = this.#changes.get(item);
     if (change === undefined || change.failed) {
-      change = new Change();
+      change = new LineChange();
       this.#changes.set(item, change);
     }
     return change;
@@ -217,41 +229,43 @@ export class Cart extends Store {
     this.changed();
     if (change.running) return true;
     change.running = true;
-    // One that is in the map no more was another user's: this one's cart gets no rest.
-    const current = () => this.#changes.get(item) === change;
-    while (current() && (change.adding > 0 || change.wanted !== null)) {
-      const send =
-        change.wanted === null ? this.#adding(item, change) : this.#setting(item, change);
-      // One key for every attempt of this write: it has one effect.
-      const key = newKey();
+    // A change that is no longer in the map belongs to a previous user and must not be sent.
+    const isCurrent = () => this.#changes.get(item) === change;
+    while (isCurrent() && (change.unitsToAdd > 0 || change.targetQuantity !== null)) {
+      const request =
+        change.targetQuantity === null
+          ? this.#addRequest(item, change)
+          : this.#setRequest(item, change);
+      // All attempts share one idempotency key, so the write takes effect once.
+      const key = newIdempotencyKey();
       const write = () => {
-        if (!current()) throw new ApiError("conflict", "This cart is not shown any more.");
-        return send.call(key);
+        if (!isCurrent()) throw new ApiError("conflict", "This cart is no longer active.");
+        return request.call(key);
       };
-      // However long the shop is out of reach: what was asked for is not lost.
-      const attempt = () => insisting(write, Infinity);
-      if (!(await this.#attempt(item, change, attempt, send.done))) return false;
+      // Retry for as long as the shop is unreachable, so that the change is not lost.
+      const attempt = () => withRetry(write, Infinity);
+      if (!(await this.#attempt(item, change, attempt, request.done))) return false;
     }
     if (this.#changes.get(item) === change) this.#changes.delete(item);
     this.changed();
     return true;
   }
 
-  #adding(item, change) {
-    const quantity = change.adding;
-    change.base = this.#line(item)?.quantity ?? 0;
-    change.sent = quantity;
-    change.adding = 0;
+  #addRequest(item, change) {
+    const quantity = change.unitsToAdd;
+    change.baseQuantity = this.#line(item)?.quantity ?? 0;
+    change.unitsInFlight = quantity;
+    change.unitsToAdd = 0;
     return {
       call: (key) => api("POST", "/cart/items", { body: { item, quantity }, key }),
       done: () => {
-        change.sent = 0;
+        change.unitsInFlight = 0;
       },
     };
   }
 
-  #setting(item, change) {
-    const quantity = change.wanted;
+  #setRequest(item, change) {
+    const quantity = change.targetQuantity;
     const path = `/cart/items/${encodeURIComponent(item)}`;
     return {
       call: (key) =>
@@ -259,7 +273,7 @@ export class Cart extends Store {
           ? api("DELETE", path, { key })
           : api("PUT", path, { body: { quantity }, key }),
       done: () => {
-        if (change.wanted === quantity) change.wanted = null;
+        if (change.targetQuantity === quantity) change.targetQuantity = null;
       },
     };
   }
@@ -272,21 +286,21 @@ export class Cart extends Store {
     try {
       const cart = await attempt();
       done();
-      if (user === this.#user) this.take(cart);
+      if (user === this.#user) this.applyServerCart(cart);
       return true;
     } catch (error) {
-      if (user === this.#user && error.code === "unauthenticated") this.session.ended();
+      if (user === this.#user && error.code === "unauthenticated") this.session.onUnauthenticated();
       done();
-      // What was to come after it is given up, too: the person decides anew.
-      change.wanted = null;
-      change.adding = 0;
+      // Drop the queued changes as well. The customer decides what to do next.
+      change.targetQuantity = null;
+      change.unitsToAdd = 0;
       change.running = false;
       change.failed = {
         error,
         retry: async () => {
           if (change.running || !(await this.#attempt(item, change, attempt, done))) return;
           change.running = false;
-          await this.#run(item, change); // What was asked for meanwhile is still to be sent.
+          await this.#run(item, change); // Send any changes that were queued during the retry.
         },
       };
       this.changed();
@@ -294,37 +308,37 @@ export class Cart extends Store {
     }
   }
 
-  // --- Whose it is --------------------------------------------------------------------
+  // --- Session changes ---------------------------------------------------------------------------
 
-  #follow() {
+  #onSessionChange() {
     const user = this.session.user ?? null;
     if (user === this.#user) return;
-    // The socket speaks for the session at its handshake: the first one does already.
+    // A socket is bound to the session at its handshake, so reconnect whenever the user changes.
     const reconnect = this.#user !== undefined;
-    // An expired session's cart stays in sight until its user is back.
-    const same = this.session.expired !== null || user === this.#owner;
+    // Keep showing the cart of an expired session until its user logs in again.
+    const keepLines = this.session.expired !== null || user === this.#owner;
     this.#stop();
     this.#stop = () => {};
     this.#user = user;
-    if (!same) this.#clear();
+    if (!keepLines) this.#clear();
     if (reconnect) this.socket.reopen();
-    // Whoever runs the shop has no cart: asking for it would be forbidden.
-    if (user !== null && !this.session.operates) this.#watch(user);
+    // The operator has no cart, and the server would refuse the watch.
+    if (user !== null && !this.session.isOperator) this.#watch(user);
     this.changed();
   }
 
   #watch(user) {
     this.#owner = user;
-    this.#seen = recall(`seen.${user}`, {});
+    this.#acceptedPrices = readStored(`seen.${user}`, {});
     this.#stop = this.socket.watch(
       "watch_cart",
       () => ({}),
       (event) => {
-        if (event.items) this.take(event);
+        if (event.items) this.applyServerCart(event);
       },
-      (error) => this.#failed(error),
+      (error) => this.#onError(error),
     );
-    this.#insist(user);
+    this.#pollUntilLoaded(user);
   }
 
   #clear() {
@@ -338,28 +352,28 @@ export class Cart extends Store {
     this.asOf = null;
     this.version = -1;
     this.#changes.clear();
-    this.#seen = {};
+    this.#acceptedPrices = {};
   }
 
-  #failed(error) {
-    if (error.code === "unauthenticated") this.session.ended();
+  #onError(error) {
+    if (error.code === "unauthenticated") this.session.onUnauthenticated();
     else this.error = error;
     this.changed();
   }
 
-  // --- Prices that were seen ----------------------------------------------------------
+  // --- Accepted prices ---------------------------------------------------------------------------
 
-  #see() {
-    const seen = {};
+  #recordPrices() {
+    const prices = {};
     for (const { item, price } of this.lines) {
-      const before = this.#seen[item];
-      if (before !== undefined || price !== null) seen[item] = before ?? price;
+      const before = this.#acceptedPrices[item];
+      if (before !== undefined || price !== null) prices[item] = before ?? price;
     }
-    this.#seen = seen;
-    this.#keepSeen();
+    this.#acceptedPrices = prices;
+    this.#storePrices();
   }
 
-  #keepSeen() {
-    if (this.#user) remember(`seen.${this.#user}`, this.#seen);
+  #storePrices() {
+    if (this.#user) writeStored(`seen.${this.#user}`, this.#acceptedPrices);
   }
 }

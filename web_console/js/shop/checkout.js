@@ -1,27 +1,29 @@
-// Placing an order exactly once, whatever becomes of the connection or this page.
+// Places an order exactly once, even if the connection fails or the page is reloaded.
 
-import { api, newKey } from "../lib/api.js";
-import { recall, remember } from "../lib/storage.js";
+import { api, newIdempotencyKey } from "../lib/api.js";
+import { readStored, writeStored } from "../lib/storage.js";
 import { Store } from "../lib/store.js";
-import { fieldOf } from "./contact.js";
+import { contactFieldOf } from "./contact.js";
 
-const KEY_MS_MAX = 23 * 3600 * 1000; // The shop remembers keys for 24 hours.
-const ASK_MS_MIN = 1000;
-const ASK_MS_MAX = 8000;
+const KEY_MS_MAX = 23 * 3600 * 1000; // The server keeps idempotency keys for 24 hours.
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 8000;
 
 /**
- * `state` is
+ * The state of a checkout. `state` is one of:
  *
- * - `idle`: nothing is under way;
- * - `sending`: the first answer is awaited;
- * - `waiting`: not done, as the shop cannot take it just now; it is sent again and again;
- * - `unknown`: it may have been done; it is asked with the same key until that is known;
- * - `refused`: it was not done, because of `error`;
- * - `placed`: it was done: `order`;
- * - `forgotten`: it was begun too long ago for its key to tell.
+ * - `idle`: no checkout is in progress.
+ * - `sending`: the first request has no response yet.
+ * - `waiting`: the shop is temporarily unavailable. No order was placed, and the request is
+ *   retried.
+ * - `unknown`: the order may have been placed. The request is retried with the same key to find
+ *   out.
+ * - `refused`: the order was rejected with `error`.
+ * - `placed`: the checkout succeeded and created `order`.
+ * - `forgotten`: the checkout began so long ago that its idempotency key may have expired.
  *
- * Before anything is sent, `record` = `{key, total, version, contact, lines, at}` is stored in
- * the browser: a reload, or another tab, goes on with the same request.
+ * Before the first request, `record` (`{ key, total, version, contact, lines, at }`) is stored in
+ * the browser, so that a reload or another tab continues with the same request.
  */
 export class Checkout extends Store {
   state = "idle";
@@ -29,8 +31,8 @@ export class Checkout extends Store {
   error = null;
   order = null;
   attempts = 0;
-  asking = false; // whether a sending is under way, which may place the order
-  cartThen = new Map(); // the cart's prices by item when the order was refused
+  inFlight = false; // Whether a request is in flight, which may place the order.
+  pricesAtFailure = new Map(); // The cart's prices by item id when the checkout last failed.
   #timer = 0;
   #user = null;
 
@@ -38,61 +40,63 @@ export class Checkout extends Store {
     super();
     this.session = session;
     this.cart = cart;
-    session.subscribe(() => this.#follow());
+    session.subscribe(() => this.#onSessionChange());
   }
 
-  /** Whether an order is on its way, so that no other one may be begun. */
-  get undecided() {
+  /** Whether a checkout is in progress, which prevents starting another. */
+  get inProgress() {
     return ["sending", "waiting", "unknown"].includes(this.state);
   }
 
   /**
-   * Order `lines` for `total`; once, however often this is called.
+   * Order `lines` for `total`. Repeated calls place only one order.
    *
-   * @param version of the cart that they were seen in, undefined where it is not taken
-   * @param contact who gets them, undefined where that is not asked for, or not taken
+   * @param version the version of the reviewed cart, or undefined if the server does not accept one
+   * @param contact the customer's details, or undefined if the shop does not need or accept them
    */
-  confirm(lines, total, version, contact) {
-    if (this.undecided || this.session.user === null) return;
-    this.record = recall(this.#name);
+  placeOrder(lines, total, version, contact) {
+    if (this.inProgress || this.session.user === null) return;
+    this.record = readStored(this.#storageKey);
     if (this.record === null) {
-      this.record = { key: newKey(), total, version, contact, lines, at: Date.now() };
-      remember(this.#name, this.record);
-      this.#become("sending");
+      this.record = { key: newIdempotencyKey(), total, version, contact, lines, at: Date.now() };
+      writeStored(this.#storageKey, this.record);
+      this.#setState("sending");
     } else {
-      this.#become("unknown"); // Another tab has begun: this is the same order.
+      this.#setState("unknown"); // Another tab has already started this order.
     }
-    this.#ask();
+    this.#send();
   }
 
-  /** Give up waiting: only between two sendings, as each may place the order. */
-  giveUp() {
-    if (this.state !== "waiting" || this.asking) return;
+  /**
+   * Stop retrying. This is ignored while a request is in flight, because it may place the order.
+   */
+  stopRetrying() {
+    if (this.state !== "waiting" || this.inFlight) return;
     clearTimeout(this.#timer);
-    this.#forget();
-    this.#become("idle");
+    this.#clearRecord();
+    this.#setState("idle");
   }
 
-  /** Leave the result, or the refusal, behind. */
-  done() {
-    if (this.undecided) return;
+  /** Return to `idle` after the result or error has been shown. */
+  reset() {
+    if (this.inProgress) return;
     this.error = null;
     this.order = null;
-    this.#become("idle");
+    this.#setState("idle");
   }
 
-  /** Ask now instead of later. */
-  askNow() {
-    if (!this.undecided) return;
+  /** Retry now instead of waiting for the timer. */
+  retryNow() {
+    if (!this.inProgress) return;
     clearTimeout(this.#timer);
-    this.#ask();
+    this.#send();
   }
 
-  get #name() {
+  get #storageKey() {
     return `checkout.${this.#user}`;
   }
 
-  #follow() {
+  #onSessionChange() {
     const user = this.session.user ?? null;
     if (user === this.#user) return;
     clearTimeout(this.#timer);
@@ -100,22 +104,22 @@ export class Checkout extends Store {
     this.order = null;
     this.error = null;
     this.state = "idle";
-    this.record = user === null ? null : recall(this.#name);
+    this.record = user === null ? null : readStored(this.#storageKey);
     if (this.record !== null) {
       if (Date.now() - this.record.at > KEY_MS_MAX) {
-        this.#forget();
+        this.#clearRecord();
         this.state = "forgotten";
       } else {
         this.state = "unknown";
-        this.#ask();
+        this.#send();
       }
     }
     this.changed();
   }
 
-  async #ask() {
-    if (this.asking) return;
-    this.asking = true;
+  async #send() {
+    if (this.inFlight) return;
+    this.inFlight = true;
     this.changed();
     const { record } = this;
     const user = this.#user;
@@ -129,66 +133,67 @@ export class Checkout extends Store {
     } catch (caught) {
       error = caught;
     }
-    this.asking = false;
+    this.inFlight = false;
     if (user !== this.#user || record !== this.record) {
-      if (this.undecided) this.#ask();
+      if (this.inProgress) this.#send();
       return;
     }
-    if (order !== null) this.#answered(order);
-    else this.#failed(error);
+    if (order !== null) this.#onResponse(order);
+    else this.#onError(error);
   }
 
-  #answered(order) {
+  #onResponse(order) {
     if (order.status === "pending") {
-      this.#later("unknown");
+      this.#scheduleRetry("unknown");
       return;
     }
-    this.#forget();
+    this.#clearRecord();
     this.order = order;
-    this.#become("placed");
+    this.#setState("placed");
   }
 
-  #failed(error) {
+  #onError(error) {
     this.error = error;
-    this.cartThen = new Map(this.cart.lines.map((line) => [line.item, line.price]));
+    this.pricesAtFailure = new Map(this.cart.lines.map((line) => [line.item, line.price]));
     if (error.code === "unauthenticated") {
-      this.session.ended(); // The record stays: after the next login it goes on.
-    } else if (error.unknown) {
-      this.#later("unknown");
-    } else if (error.passing || error.code === "rate_limited") {
-      // Not done by this sending; but once one may have been, only an answer decides.
-      this.#later(this.state === "unknown" ? "unknown" : "waiting", error.retryAfter);
+      // Keep the record, so that the checkout resumes after the next login.
+      this.session.onUnauthenticated();
+    } else if (error.outcomeUnknown) {
+      this.#scheduleRetry("unknown");
+    } else if (error.isTransient || error.code === "rate_limited") {
+      // This request placed no order, but an earlier one may have. In that case stay in `unknown`.
+      this.#scheduleRetry(this.state === "unknown" ? "unknown" : "waiting", error.retryAfter);
     } else if (
       error.code === "bad_request" &&
       this.record.version !== undefined &&
-      fieldOf(error) === null
+      contactFieldOf(error) === null
     ) {
-      // Of several consoles behind one address an older one has answered, which does not
-      // take it yet. The key is the same: it does not cover the version.
+      // Behind a load balancer, a console of an older release may reject `version`. Retry without
+      // it. The idempotency key stays valid, because it does not cover the version.
       this.record = { ...this.record, version: undefined };
-      remember(this.#name, this.record);
-      this.#ask();
+      writeStored(this.#storageKey, this.record);
+      this.#send();
     } else {
-      if (error.code === "cart_changed") this.cart.take(error.details.cart);
-      this.#forget();
-      this.#become("refused");
+      if (error.code === "cart_changed") this.cart.applyServerCart(error.details.cart);
+      this.#clearRecord();
+      this.#setState("refused");
     }
   }
 
-  #later(state, seconds = null) {
+  #scheduleRetry(state, seconds = null) {
     this.attempts += 1;
-    const wait = Math.min(ASK_MS_MAX, ASK_MS_MIN * 2 ** (this.attempts - 1));
-    this.#timer = setTimeout(() => this.#ask(), Math.max(wait, 1000 * (seconds ?? 0)));
-    this.#become(state);
+    const wait = Math.min(RETRY_MS_MAX, RETRY_MS_MIN * 2 ** (this.attempts - 1));
+    this.#timer = setTimeout(() => this.#send(), Math.max(wait, 1000 * (seconds ?? 0)));
+    this.#setState(state);
   }
 
-  #forget() {
-    if (this.#user !== null) remember(this.#name, undefined);
+  #clearRecord() {
+    if (this.#user !== null) writeStored(this.#storageKey, undefined);
     this.record = null;
     this.attempts = 0;
   }
 
-  #become(state) {
+  #setState(state) {
     this.state = state;
     this.changed();
   }

@@ -1,28 +1,28 @@
-// Who gets an order: what the shop asks for, typed once and kept in this browser alone.
+// The checkout form for the customer's contact details, which are remembered in this browser.
 
 import { api } from "../lib/api.js";
-import { fill, h } from "../lib/dom.js";
-import { recall, remember } from "../lib/storage.js";
-import { EMAIL_INPUT, emailOf } from "../lib/typing.js";
-import { emailProblem } from "./credentials.js";
+import { h, setChildren } from "../lib/dom.js";
+import { EMAIL_INPUT, normaliseEmail } from "../lib/input.js";
+import { readStored, writeStored } from "../lib/storage.js";
+import { emailError } from "./credentials.js";
 import { field } from "./field.js";
 
 const LINE_MAX = 200;
 const LINES_MAX = 500;
 
-/** By the names that they have in a checkout's `contact`, in the order in which they are asked. */
+/** The form's fields in display order, keyed by their names in the checkout's `contact`. */
 const FIELDS = {
   name: { label: "Name", missing: "Enter a name.", type: "text", autocomplete: "name" },
   email: {
-    label: "E-mail address",
-    missing: "Enter an e-mail address.",
+    label: "Email address",
+    missing: "Enter an email address.",
     ...EMAIL_INPUT,
     autocomplete: "email",
   },
   address: {
     label: "Address",
     missing: "Enter an address.",
-    hint: "Street, postcode, town and country, as on a parcel",
+    hint: "Street, postcode, town and country, as they should appear on the parcel",
     rows: 4,
     autocomplete: "street-address",
   },
@@ -32,36 +32,35 @@ const FIELDS = {
     type: "tel",
     autocomplete: "tel",
   },
-  note: { label: "Note to the shop (optional)", rows: 2, autocomplete: "off" },
+  note: { label: "Order note (optional)", rows: 2, autocomplete: "off" },
 };
 
-remember("contact.null", undefined); // Earlier pages kept there what anybody had typed.
+writeStored("contact.null", undefined); // Older releases stored logged-out users' details here.
 
-/** Which field of the contact a refusal names, or null. */
-export function fieldOf(error) {
+/** Return the name of the contact field that an error refers to, or null. */
+export function contactFieldOf(error) {
   return /^contact\.(\w+)/.exec(error?.message)?.[1] ?? null;
 }
 
 /**
- * The fields that the shop asks for, and of guests always the address for its mail. They are
- * made once and stay where they are, so that nobody is disturbed while typing, whatever is
- * new meanwhile.
+ * Create the form with the fields that the shop requires. Guests must always give an email address.
+ * Each input is created once and reused, so that updates do not disturb typing.
  */
-export function contactForm({ session, terms }) {
-  const made = new Map(); // by name
-  let fields = new Map(); // those of them that are asked for
-  let user = whose();
-  let prefilled = null; // The user whose account was last asked for its e-mail address.
+export function contactForm({ session, settings }) {
+  const allFields = new Map(); // Every field created so far, by name.
+  let fields = new Map(); // The fields that are currently shown.
+  let user = currentUser();
+  let prefilled = null; // The user whose account email address was last fetched.
   const inputs = h("div", { class: "contact-fields" });
   const clear = h(
     "button",
-    { type: "button", class: "link-button small", onclick: forget },
-    "Clear it",
+    { type: "button", class: "link-button small", onclick: clearDetails },
+    "Clear details",
   );
-  const kept = h(
+  const storageNote = h(
     "p",
     { class: "small muted" },
-    "Kept in this browser alone, for your next order. ",
+    "Saved in this browser for your next order. ",
     clear,
   );
   const element = h(
@@ -72,63 +71,68 @@ export function contactForm({ session, terms }) {
       "aria-labelledby": "contact-title",
       novalidate: true,
       hidden: true,
-      // Enter in a field orders nothing: the button does that has the total on it.
+      // Enter must not place the order. Only the button that shows the total does.
       onsubmit: (event) => event.preventDefault(),
       oninput: (event) => {
-        fields.get(event.target.name)?.say("");
-        keep();
-        show();
+        fields.get(event.target.name)?.setError("");
+        store();
+        updateStorageNote();
       },
     },
     h("div", { class: "card-head" }, h("h2", { id: "contact-title" }, "Your details")),
-    h("div", { class: "card-pad stack" }, inputs, kept),
+    h("div", { class: "card-pad stack" }, inputs, storageNote),
   );
 
-  /** Who is at the checkout, also after the session has ended under it; or null. */
-  function whose() {
+  /** Return the user at the checkout, even if their session has expired, or null. */
+  function currentUser() {
     return session.user || session.expired;
   }
 
-  const place = () => `contact.${user}`;
+  const storageKey = () => `contact.${user}`;
 
-  /** Of nobody in particular nothing is kept: the next customer would find it. */
-  function keep() {
-    if (user !== null) remember(place(), typed());
+  /** Store the details, but only for a known user: otherwise the next customer would see them. */
+  function store() {
+    if (user !== null) writeStored(storageKey(), readValues());
   }
 
-  /** Have a field for each that is asked for, with what was typed before. */
-  function draw(...more) {
-    const asked = [...terms.ask, ...(user?.startsWith("~") ? ["email"] : []), ...more];
-    const names = Object.keys(FIELDS).filter((name) => asked.includes(name));
+  /** Show the required fields and those in `extraNames`. New fields get their stored values. */
+  function draw(...extraNames) {
+    const required = [...settings.ask, ...(user?.startsWith("~") ? ["email"] : []), ...extraNames];
+    const names = Object.keys(FIELDS).filter((name) => required.includes(name));
     if (names.join() !== [...fields.keys()].join()) {
-      const missing = names.filter((name) => !made.has(name));
-      for (const name of missing) made.set(name, make(name));
-      fields = new Map(names.map((name) => [name, made.get(name)]));
-      fill(
+      const missing = names.filter((name) => !allFields.has(name));
+      for (const name of missing) allFields.set(name, createField(name));
+      fields = new Map(names.map((name) => [name, allFields.get(name)]));
+      setChildren(
         inputs,
-        names.map((name) => made.get(name).element),
+        names.map((name) => allFields.get(name).element),
       );
-      recollect(missing);
+      restoreValues(missing);
     }
-    show();
+    updateStorageNote();
   }
 
-  /** Put the account's e-mail address into its field, unless something is typed there. */
+  /** Fill in the account's email address, unless the field already has a value. */
   async function prefillEmail() {
-    const asked = user;
-    if (!fields.has("email") || asked === null || asked.startsWith("~") || asked === prefilled)
+    const requestedUser = user;
+    if (
+      !fields.has("email") ||
+      requestedUser === null ||
+      requestedUser.startsWith("~") ||
+      requestedUser === prefilled
+    )
       return;
-    prefilled = asked;
+    prefilled = requestedUser;
     try {
       const { email = "" } = await api("GET", "/account");
-      const { input } = made.get("email");
-      if (asked === user && input.value === "") input.value = email;
+      const { input } = allFields.get("email");
+      if (requestedUser === user && input.value === "") input.value = email;
     } catch {
       // The customer can still type it.
     }
   }
 
-  function make(name) {
+  function createField(name) {
     const { label, hint = null, missing, ...attributes } = FIELDS[name];
     const maxlength = attributes.rows ? LINES_MAX : LINE_MAX;
     return field(
@@ -139,96 +143,99 @@ export function contactForm({ session, terms }) {
     );
   }
 
-  function recollect(names) {
-    const before = user === null ? {} : recall(place(), {});
+  function restoreValues(names) {
+    const before = user === null ? {} : readStored(storageKey(), {});
     for (const name of names) {
-      made.get(name).input.value = before[name] ?? "";
-      made.get(name).say("");
+      allFields.get(name).input.value = before[name] ?? "";
+      allFields.get(name).setError("");
     }
   }
 
-  function show() {
-    kept.hidden = Object.keys(typed()).length === 0;
+  function updateStorageNote() {
+    storageNote.hidden = Object.keys(readValues()).length === 0;
   }
 
-  /** What the fields hold, without those that are empty. */
-  function typed() {
-    const found = {};
+  /** Return the values of the fields that are not empty. */
+  function readValues() {
+    const values = {};
     for (const [name, { input }] of fields) {
-      // Of control characters, the shop takes line ends alone.
+      // The server accepts no control characters except newlines.
       const text = input.value
         .replace(/\r\n?/g, "\n")
-        .replace(/[\0-\t\v-\x1f\x7f-\x9f]/g, " ")
+        .replace(/(?!\n)\p{Cc}/gu, " ")
         .trim();
-      if (text !== "") found[name] = name === "email" ? emailOf(text) : text;
+      if (text !== "") values[name] = name === "email" ? normaliseEmail(text) : text;
     }
-    return found;
+    return values;
   }
 
-  /** Say at each field what is wrong there, and go to the first; whether nothing is. */
+  /**
+   * Validate the fields, show their errors and focus the first invalid one. Returns true if all are
+   * valid.
+   */
   function check() {
-    const found = typed();
-    const wrong = [];
+    const values = readValues();
+    const invalid = [];
     for (const [name, each] of fields) {
       let problem = "";
-      if (found[name] === undefined) problem = FIELDS[name].missing ?? "";
-      else if (name === "email") problem = emailProblem(found[name]);
-      each.say(problem);
-      if (problem !== "") wrong.push(each);
+      if (values[name] === undefined) problem = FIELDS[name].missing ?? "";
+      else if (name === "email") problem = emailError(values[name]);
+      each.setError(problem);
+      if (problem !== "") invalid.push(each);
     }
-    wrong[0]?.input.focus();
-    return wrong.length === 0;
+    invalid[0]?.input.focus();
+    return invalid.length === 0;
   }
 
-  function forget() {
-    remember(place(), undefined);
-    recollect([...fields.keys()]);
-    show();
+  function clearDetails() {
+    writeStored(storageKey(), undefined);
+    restoreValues([...fields.keys()]);
+    updateStorageNote();
     fields.values().next().value.input.focus();
   }
 
   session.subscribe(() => {
-    if (whose() === user) return;
-    // A guest who logs in on the way to an order goes on with what was typed for it.
-    const before = user?.startsWith("~") ? typed() : {};
-    if (user?.startsWith("~")) remember(place(), undefined);
-    user = whose();
+    if (currentUser() === user) return;
+    // When a guest logs in during checkout, carry over the details that they entered.
+    const before = user?.startsWith("~") ? readValues() : {};
+    if (user?.startsWith("~")) writeStored(storageKey(), undefined);
+    user = currentUser();
     prefilled = null;
-    if (user !== null && recall(place()) === null && Object.keys(before).length > 0)
-      remember(place(), before);
-    recollect([...made.keys()]);
+    if (user !== null && readStored(storageKey()) === null && Object.keys(before).length > 0)
+      writeStored(storageKey(), before);
+    restoreValues([...allFields.keys()]);
     draw();
   });
-  terms.subscribe(() => draw());
+  settings.subscribe(() => draw());
   draw();
 
   return {
     element,
     check,
-    /** What a checkout sends; undefined where the shop asks for nothing. */
+    /** The `contact` argument for the checkout, or undefined if the shop requires no fields. */
     get value() {
-      return fields.size === 0 ? undefined : typed();
+      return fields.size === 0 ? undefined : readValues();
     },
-    /** Show the form, or not; where nothing is asked for, there is none. */
-    show(wanted) {
-      element.hidden = !wanted || fields.size === 0;
-      if (wanted) prefillEmail();
+    /** Show or hide the form. A form without fields is always hidden. */
+    show(visible) {
+      element.hidden = !visible || fields.size === 0;
+      if (visible) prefillEmail();
     },
-    /** Say at its field what the shop had against it. */
-    complain(error) {
-      const name = fieldOf(error);
+    /** Show the server's validation error at the field that it refers to. */
+    showServerError(error) {
+      const name = contactFieldOf(error);
       if (!(name in FIELDS)) return;
       draw(name);
       element.hidden = false;
       const each = fields.get(name);
-      each.say(error.message.replace(/^contact\.\w+/, FIELDS[name].label));
+      each.setError(error.message.replace(/^contact\.\w+/, FIELDS[name].label));
       each.input.focus();
     },
-    /** The order is placed: a note was for that one alone. */
-    done() {
+    /** Clear the note after an order, because it applied only to that order. */
+    clearNote() {
       if (!fields.has("note")) return;
       fields.get("note").input.value = "";
-      keep();
+      store();
     },
   };
 }

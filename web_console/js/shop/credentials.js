@@ -1,28 +1,31 @@
-// Who somebody is, and the secret that proves it: the fields of all forms about accounts.
+// The username, password and email fields of the account forms.
 
 import { h, icon } from "../lib/dom.js";
-import { EMAIL_INPUT, emailOf, tidied } from "../lib/typing.js";
+import { EMAIL_INPUT, normaliseEmail, normaliseText } from "../lib/input.js";
 import { field } from "./field.js";
 
 const USERNAME_MAX = 64;
 const PASSWORD_MIN = 8;
 const PASSWORD_MAX = 128;
-// Stricter than the shop, which also takes names of a network of its own: of a guest it may
-// have nothing else.
+// Stricter than the server, which also accepts domains without a dot. The email address may be the
+// only way to reach a guest, so a typo matters.
 const EMAIL = /^[^\s@<>,;:"()[\]\\]{1,64}@(?=[^.]+(\.[^.]+)+$)[^\s@<>,;:"()[\]\\]{1,189}$/;
 
-/** What is wrong with an e-mail address, or "". */
-export function emailProblem(text) {
-  return EMAIL.test(text) ? "" : "An e-mail address looks like ann@example.org.";
+/** Return the validation error for an email address, or "" if it is valid. */
+export function emailError(text) {
+  return EMAIL.test(text) ? "" : "Enter a valid email address, such as ann@example.org.";
 }
 
-/** For formOf: the problems where the shop takes what is in the field for no username. */
-export function usernameProblems(username, { code, message }) {
+/**
+ * Map the server's rejection of a username to errors for `createForm`. Returns undefined for other
+ * errors.
+ */
+export function usernameErrors(username, { code, message }) {
   if (code !== "bad_request" || !message.startsWith("username")) return undefined;
-  return [[username, "A username has letters and digits, and no other signs than . _ - + @"]];
+  return [[username, "A username can contain only letters, digits and . _ - + @"]];
 }
 
-/** A username; `hint` says what a new one may be. */
+/** Create a username field with an optional `hint`. */
 export function usernameField(id, hint = null) {
   const attributes = {
     type: "text",
@@ -34,76 +37,76 @@ export function usernameField(id, hint = null) {
     maxlength: USERNAME_MAX,
     required: true,
   };
-  const made = field(id, "Username", attributes, hint);
+  const base = field(id, "Username", attributes, hint);
   return {
-    ...made,
+    ...base,
     get value() {
-      return tidied(made.input.value);
+      return normaliseText(base.input.value);
     },
-    check: () => (tidied(made.input.value) === "" ? "Enter a username." : ""),
+    check: () => (normaliseText(base.input.value) === "" ? "Enter a username." : ""),
   };
 }
 
-/** A password; a `fresh` one has to be long enough. */
-export function passwordField(id, label = "Password", fresh = false) {
+/** Create a password field. If `isNew` is true, it enforces the minimum length. */
+export function passwordField(id, label = "Password", isNew = false) {
   const attributes = {
     type: "password",
-    name: fresh ? "new-password" : "password",
-    autocomplete: fresh ? "new-password" : "current-password",
+    name: isNew ? "new-password" : "password",
+    autocomplete: isNew ? "new-password" : "current-password",
     maxlength: PASSWORD_MAX,
     required: true,
   };
-  const made = field(id, label, attributes, fresh ? `At least ${PASSWORD_MIN} characters` : null);
-  const show = h(
+  const base = field(id, label, attributes, isNew ? `At least ${PASSWORD_MIN} characters` : null);
+  const revealButton = h(
     "button",
     {
       type: "button",
       class: "button quiet small icon-only reveal",
-      "aria-label": `Show the ${label.toLowerCase()}`,
+      "aria-label": `Show ${label.toLowerCase()}`,
       "aria-pressed": "false",
       onclick: () => {
-        const shown = made.input.type === "text";
-        made.input.type = shown ? "password" : "text";
-        show.ariaPressed = String(!shown);
+        const shown = base.input.type === "text";
+        base.input.type = shown ? "password" : "text";
+        revealButton.ariaPressed = String(!shown);
       },
     },
     icon("eye"),
   );
-  made.box.append(show);
+  base.box.append(revealButton);
   return {
-    ...made,
+    ...base,
     get value() {
-      return made.input.value;
+      return base.input.value;
     },
     clear() {
-      made.input.value = "";
+      base.input.value = "";
     },
     check() {
-      const { length } = made.input.value;
+      const { length } = base.input.value;
       if (length === 0) return "Enter a password.";
-      return fresh && length < PASSWORD_MIN
-        ? `A password has at least ${PASSWORD_MIN} characters; this one has ${length}.`
+      return isNew && length < PASSWORD_MIN
+        ? `The password must have at least ${PASSWORD_MIN} characters. This one has ${length}.`
         : "";
     },
   };
 }
 
-/** Where an account gets its mail; it may have none. */
+/** Create the optional email field of an account. */
 export function emailField(id, hint) {
-  const made = field(
+  const base = field(
     id,
-    "E-mail address (optional)",
+    "Email address (optional)",
     { ...EMAIL_INPUT, name: "email", autocomplete: "email", maxlength: 200 },
     hint,
   );
   return {
-    ...made,
+    ...base,
     get value() {
-      return emailOf(made.input.value);
+      return normaliseEmail(base.input.value);
     },
     check() {
-      const text = emailOf(made.input.value);
-      return text === "" ? "" : emailProblem(text);
+      const text = normaliseEmail(base.input.value);
+      return text === "" ? "" : emailError(text);
     },
   };
 }

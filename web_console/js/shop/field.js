@@ -1,20 +1,20 @@
-// A labelled input with a hint, and room for what is wrong with what was typed.
+// A labelled input with an optional hint and an error message.
 
-import { fill, h, icon, setAttribute } from "../lib/dom.js";
+import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
 
 /**
- * `say(text)` puts an error below the input, "" takes it away.
+ * Create a field. Its `setError(text)` shows an error below the input, and "" clears it.
  *
- * @param attributes of the input; with `rows` it is one of several lines
- * @param hint what would be right, or null
+ * @param attributes the input's attributes; with `rows`, it becomes a textarea
+ * @param hint help text, or null
  */
 export function field(id, label, attributes, hint = null) {
   const error = h("p", { class: "field-error", id: `${id}-error`, hidden: true });
-  const described = hint === null ? `${id}-error` : `${id}-hint ${id}-error`;
+  const describedBy = hint === null ? `${id}-error` : `${id}-hint ${id}-error`;
   const input = h(attributes.rows ? "textarea" : "input", {
     class: "input",
     id,
-    "aria-describedby": described,
+    "aria-describedby": describedBy,
     ...attributes,
   });
   const box = h("div", { class: "input-box" }, input);
@@ -29,8 +29,8 @@ export function field(id, label, attributes, hint = null) {
       box,
       error,
     ),
-    say(text) {
-      fill(error, text !== "" && [icon("alert"), text]);
+    setError(text) {
+      setChildren(error, text !== "" && [icon("alert"), text]);
       error.hidden = text === "";
       setAttribute(input, "aria-invalid", text === "" ? null : "true");
     },

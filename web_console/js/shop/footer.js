@@ -1,11 +1,11 @@
-// The foot of every page: who sells here, on which terms, and how the page looks.
+// The page footer: the seller's address, legal links, connection status and theme switch.
 
-import { fill, h } from "../lib/dom.js";
-import { connectionPill } from "../lib/pill.js";
+import { connectionBadge } from "../lib/connection_badge.js";
+import { h, setChildren } from "../lib/dom.js";
 import { themeSwitch } from "../lib/theme.js";
-import { sellerOf } from "./parts.js";
+import { sellerAddress } from "./components.js";
 
-const STATES = {
+const STATE_LABELS = {
   connecting: "Connecting",
   live: "Live",
   stale: "Not up to date",
@@ -15,29 +15,29 @@ const STATES = {
   offline: "Offline",
 };
 
-export function footer({ socket, terms }, place) {
+export function footer({ socket, settings }, container) {
   const seller = h("address", { class: "typed", dir: "auto" });
   const pages = h("nav", { class: "footer-pages", "aria-label": "About the shop" });
-  fill(
-    place,
+  setChildren(
+    container,
     h(
       "div",
       { class: "footer-inner" },
       seller,
       pages,
-      h("div", { class: "row footer-tools" }, connectionPill(socket, STATES), themeSwitch()),
+      h("div", { class: "row footer-tools" }, connectionBadge(socket, STATE_LABELS), themeSwitch()),
     ),
   );
 
   function draw() {
-    fill(seller, sellerOf(terms));
-    fill(
+    setChildren(seller, sellerAddress(settings));
+    setChildren(
       pages,
-      terms.pages.map(({ name, url }) => h("a", { href: url }, name)),
+      settings.pages.map(({ name, url }) => h("a", { href: url }, name)),
     );
-    pages.hidden = terms.pages.length === 0;
+    pages.hidden = settings.pages.length === 0;
   }
 
-  terms.subscribe(draw);
+  settings.subscribe(draw);
   draw();
 }

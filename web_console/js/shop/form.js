@@ -1,28 +1,32 @@
-// A form that says what is wrong with it, at the fields and in a summary that leads there.
+// A form that shows its errors both at the fields and in a summary that links to them.
 
-import { newKey } from "../lib/api.js";
-import { fill, h, icon, setAttribute } from "../lib/dom.js";
-import { wordsOf } from "./parts.js";
+import { newIdempotencyKey } from "../lib/api.js";
+import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
+import { errorText } from "./components.js";
 
 /**
- * @param fields as field.js makes them; each may have a `check()` -> what is wrong, or ""
- * @param label of its button
- * @param failure what has not come to pass where something is wrong, as a title
- * @param submit (key) -> a promise; the key stays the same as long as nothing else is typed
- * @param problems error -> `[[field or null, text]]`, or undefined for the usual words
+ * Create a form.
+ *
+ * @param fields fields from field.js; each may have a `check()` that returns an error text or ""
+ * @param label the label of the submit button
+ * @param failure the title of the error summary
+ * @param submit an async function that takes an idempotency key; the key changes only when the user
+ *   edits the form
+ * @param mapErrors maps an ApiError to `[[field or null, text]]`, or to undefined for the default
+ *   text
  */
-export function formOf({
+export function createForm({
   fields,
   label,
   failure,
   submit,
-  problems = () => undefined,
-  look = "primary large block",
+  mapErrors = () => undefined,
+  buttonClass = "primary large block",
 }) {
-  let key = newKey();
+  let key = newIdempotencyKey();
   let busy = false;
   const summary = h("div", { tabindex: "-1", class: "summary" });
-  const button = h("button", { type: "submit", class: `button ${look}` }, label);
+  const button = h("button", { type: "submit", class: `button ${buttonClass}` }, label);
   const element = h(
     "form",
     {
@@ -30,7 +34,7 @@ export function formOf({
       novalidate: true,
       method: "post",
       oninput: () => {
-        key = newKey();
+        key = newIdempotencyKey();
       },
       onsubmit: async (event) => {
         event.preventDefault();
@@ -39,9 +43,9 @@ export function formOf({
         setAttribute(button, "aria-busy", "true");
         try {
           await submit(key);
-          fill(summary);
+          setChildren(summary);
         } catch (error) {
-          complain(problems(error) ?? usual(error));
+          showErrors(mapErrors(error) ?? defaultErrors(error));
         } finally {
           busy = false;
           setAttribute(button, "aria-busy", null);
@@ -54,31 +58,33 @@ export function formOf({
   );
 
   function check() {
-    const found = fields
+    const errors = fields
       .map((each) => [each, each.check?.() ?? ""])
       .filter(([, text]) => text !== "");
-    complain(found);
-    return found.length === 0;
+    showErrors(errors);
+    return errors.length === 0;
   }
 
-  function complain(found) {
-    for (const each of fields) each.say(found.find(([one]) => one === each)?.[1] ?? "");
-    if (found.length === 0) {
-      fill(summary);
+  function showErrors(errors) {
+    for (const each of fields) each.setError(errors.find(([field]) => field === each)?.[1] ?? "");
+    if (errors.length === 0) {
+      setChildren(summary);
       return;
     }
-    const leads = (one) => (event) => {
-      event.preventDefault(); // What stands behind the # is the route.
-      one.input.focus();
+    const focusHandler = (field) => (event) => {
+      event.preventDefault(); // Following the link would change the hash, which is the route.
+      field.input.focus();
     };
-    const links = found.map(([one, text]) =>
+    const links = errors.map(([field, text]) =>
       h(
         "li",
         {},
-        one === null ? text : h("a", { href: `#${one.input.id}`, onclick: leads(one) }, text),
+        field === null
+          ? text
+          : h("a", { href: `#${field.input.id}`, onclick: focusHandler(field) }, text),
       ),
     );
-    fill(
+    setChildren(
       summary,
       h(
         "div",
@@ -93,10 +99,10 @@ export function formOf({
   return { element };
 }
 
-function usual(error) {
+function defaultErrors(error) {
   if (error.code === "rate_limited")
     return [[null, `Too many attempts. Try again in ${Math.ceil(error.retryAfter ?? 1)} s.`]];
-  if (!error.passing) return [[null, wordsOf(error)]];
+  if (!error.isTransient) return [[null, errorText(error)]];
   const reference = error.requestId ? ` (reference ${error.requestId})` : "";
-  return [[null, `${wordsOf(error)}${reference} Nothing you typed is lost: try again.`]];
+  return [[null, `${errorText(error)}${reference} Your entries have been kept.`]];
 }

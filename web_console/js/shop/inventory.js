@@ -1,18 +1,19 @@
-// The items for sale, live.
+// The live list of items for sale.
 
 import { api } from "../lib/api.js";
 import { Store } from "../lib/store.js";
 
-const PATIENCE_MS = 4000;
+const FALLBACK_DELAY_MS = 4000;
 
 /**
- * `items` by id; `loaded` once they have been heard of; `error` where they were not.
- * `listing` grows whenever more than a stock has changed.
+ * The items for sale. `items` maps ids to items, `loaded` is true once they have arrived, and
+ * `error` is set if loading failed. `listVersion` increases whenever anything other than stock
+ * changes.
  */
 export class Inventory extends Store {
   items = new Map();
   revision = null;
-  listing = 0;
+  listVersion = 0;
   loaded = false;
   error = null;
 
@@ -22,13 +23,13 @@ export class Inventory extends Store {
     socket.watch(
       "watch_inventory",
       () => (this.revision === null ? {} : { from_revision: this.revision }),
-      (event) => this.#take(event),
-      (error) => this.#failed(error),
+      (event) => this.#onEvent(event),
+      (error) => this.#onError(error),
     );
-    setTimeout(() => this.retry(), PATIENCE_MS);
+    setTimeout(() => this.retry(), FALLBACK_DELAY_MS);
   }
 
-  /** An item's picture, or that of another size or colour of it; null where there is none. */
+  /** Return an item's picture, or else that of another variant, or null. */
   picture(id) {
     const item = this.items.get(id);
     if (item?.picture || !item?.group) return item?.picture ?? null;
@@ -37,33 +38,33 @@ export class Inventory extends Store {
     return null;
   }
 
-  /** Ask over HTTP for what was known last, where the socket brings nothing. */
+  /** Load the items with a stale read over HTTP, if the watch has delivered nothing. */
   async retry() {
     if (this.loaded) return;
     this.socket.retryNow();
     try {
-      const answer = await api("GET", "/inventory?stale=true");
-      // The watch starts from nothing all the same: this may be older than it says.
-      if (!this.loaded) this.#show(answer.items, true);
+      const response = await api("GET", "/inventory?stale=true");
+      // Leave `revision` unset, because a stale response may be older than its revision suggests.
+      if (!this.loaded) this.#applyItems(response.items, true);
     } catch (error) {
-      if (!this.loaded) this.#failed(error);
+      if (!this.loaded) this.#onError(error);
     }
   }
 
-  #take({ revision, full, items, removed }) {
-    const news = full || items.length > 0 || removed.length > 0 || !this.loaded;
+  #onEvent({ revision, full, items, removed }) {
+    const hasChanges = full || items.length > 0 || removed.length > 0 || !this.loaded;
     this.revision = revision;
-    if (!news) return;
+    if (!hasChanges) return;
     for (const id of removed) this.items.delete(id);
-    if (removed.length > 0) this.listing += 1;
-    this.#show(items, full);
+    if (removed.length > 0) this.listVersion += 1;
+    this.#applyItems(items, full);
   }
 
-  #show(items, full) {
+  #applyItems(items, full) {
     if (full) this.items = new Map();
     for (const item of items) {
       const before = this.items.get(item.id);
-      if (!alike(before, item)) this.listing += 1;
+      if (!equalExceptStock(before, item)) this.listVersion += 1;
       this.items.set(item.id, item);
     }
     this.loaded = true;
@@ -71,14 +72,14 @@ export class Inventory extends Store {
     this.changed();
   }
 
-  #failed(error) {
+  #onError(error) {
     this.error = error;
     this.changed();
   }
 }
 
-/** Whether two states of an item differ in nothing but how many there are. */
-function alike(before, now) {
+/** Return whether two versions of an item differ only in stock. */
+function equalExceptStock(before, now) {
   return (
     before !== undefined &&
     JSON.stringify({ ...before, stock: 0 }) === JSON.stringify({ ...now, stock: 0 })

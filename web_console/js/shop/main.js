@@ -1,95 +1,100 @@
-// The shop's page: what there is, where each view goes, and the frame around them.
+// The entry point of the shop page. It creates the stores, routes to the views, and draws the
+// navigation.
 
 import { api, onOutcome } from "../lib/api.js";
-import { fill, h, icon, oncePerFrame, setAttribute, setText } from "../lib/dom.js";
-import { isolated, money, plural } from "../lib/format.js";
+import { h, icon, oncePerFrame, setAttribute, setChildren, setText } from "../lib/dom.js";
+import { formatMoney, isolateText, plural } from "../lib/format.js";
 import { Socket } from "../lib/socket.js";
-import { recall, remember } from "../lib/storage.js";
+import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
-import { banner } from "./banner.js";
+import { statusBanner } from "./banner.js";
 import { Cart } from "./cart.js";
+import { CartMerge } from "./cart_merge.js";
 import { Checkout } from "./checkout.js";
+import { emptyState, errorText, linkButton } from "./components.js";
 import { footer } from "./footer.js";
 import { Inventory } from "./inventory.js";
-import { Merging } from "./merging.js";
-import { empty, linkButton, wordsOf } from "./parts.js";
-import { addressOf, follow, go, route } from "./router.js";
+import { currentRoute, navigate, startRouter, urlFor } from "./router.js";
 import { Session } from "./session.js";
-import { shortcuts } from "./shortcuts.js";
-import { Terms } from "./terms.js";
+import { ShopSettings } from "./settings.js";
+import { installShortcuts } from "./shortcuts.js";
 import { accountView } from "./view_account.js";
 import { cartPanel, cartView } from "./view_cart.js";
 import { checkoutView } from "./view_checkout.js";
-import { askAgain, entryView } from "./view_entry.js";
-import { itemView } from "./view_item.js";
-import { itemsView } from "./view_items.js";
+import { loginView, openLoginDialog } from "./view_login.js";
 import { orderView } from "./view_order.js";
 import { ordersView } from "./view_orders.js";
-import { forgotView, resetView } from "./view_reset.js";
+import { productView } from "./view_product.js";
+import { productListView } from "./view_products.js";
+import { forgotPasswordView, resetPasswordView } from "./view_reset.js";
 
 const socket = new Socket();
 const session = new Session();
-const terms = new Terms(socket);
+const settings = new ShopSettings(socket);
 const inventory = new Inventory(socket);
 const cart = new Cart(socket, session, inventory);
 const checkout = new Checkout(session, cart);
-const merging = new Merging({ session, cart, checkout, inventory });
-const wide = matchMedia("(width >= 64rem)");
+const cartMerge = new CartMerge({ session, cart, checkout, inventory });
+const wideScreen = matchMedia("(width >= 64rem)");
 
 const $ = (id) => document.getElementById(id);
 const main = $("main");
 const shop = {
   socket,
   session,
-  terms,
+  settings,
   inventory,
   cart,
   checkout,
-  merging,
+  cartMerge,
   add,
-  go,
+  go: navigate,
   toggleCart,
   showTitle,
   showShortcuts: null,
 };
 
-// --- What is wanted before anybody is logged in --------------------------------------
+// --- Adding to the cart before login -------------------------------------------------------------
 
-const wanted = new Map(); // How many of each item.
+const pendingAdditions = new Map(); // Quantities by item id, to be added after login.
 
 /**
- * Add to the cart: a stranger's, if the shop permits that, else after the login. Says whether
- * it worked.
+ * Add an item to the cart, and resolve to whether that succeeded. A logged-out visitor becomes a
+ * guest if the shop allows that. Otherwise the item is added after they log in.
  */
 async function add(item, quantity) {
-  if (!session.user && session.expired === null && (await terms.known).guests) {
+  if (!session.user && session.expired === null && (await settings.ready).guests) {
     try {
-      await session.beGuest();
+      await session.startGuestSession();
     } catch (error) {
-      // Refused, or not known yet while the shop is brought up to date.
+      // These codes mean that guests are disabled, or unsupported during an upgrade. Ask for a
+      // login instead.
       if (!["forbidden", "bad_request"].includes(error.code)) {
         toast(
-          `${isolated(inventory.items.get(item)?.name ?? item)} is not in the cart. ${wordsOf(error)}`,
+          `${isolateText(inventory.items.get(item)?.name ?? item)} could not be added to your ` +
+            `cart. ${errorText(error)}`,
         );
         return false;
       }
     }
   }
   if (session.user) return cart.add(item, quantity);
-  wanted.set(item, (wanted.get(item) ?? 0) + quantity);
-  if (session.expired === null) go("/#/login");
-  else ask();
+  pendingAdditions.set(item, (pendingAdditions.get(item) ?? 0) + quantity);
+  if (session.expired === null) navigate("/#/login");
+  else promptLogin();
   return false;
 }
 
 session.subscribe(() => {
-  if (!session.user || session.guest || wanted.size === 0) return;
-  const adding = [...wanted];
-  wanted.clear();
-  Promise.all(adding.map(([item, quantity]) => cart.add(item, quantity))).then((worked) => {
-    const [first, ...others] = adding.filter((_, index) => worked[index]).map(([item]) => item);
+  if (!session.user || session.isGuest || pendingAdditions.size === 0) return;
+  const additions = [...pendingAdditions];
+  pendingAdditions.clear();
+  Promise.all(additions.map(([item, quantity]) => cart.add(item, quantity))).then((succeeded) => {
+    const [first, ...others] = additions
+      .filter((_, index) => succeeded[index])
+      .map(([item]) => item);
     if (first === undefined) return;
-    const name = isolated(inventory.items.get(first)?.name ?? first);
+    const name = isolateText(inventory.items.get(first)?.name ?? first);
     toast(
       others.length === 0
         ? `${name} is in the cart.`
@@ -98,59 +103,59 @@ session.subscribe(() => {
   });
 });
 
-let asking = null;
+let loginDialog = null;
 
-function ask() {
-  if (asking?.open) return;
-  asking = askAgain(shop);
+function promptLogin() {
+  if (loginDialog?.open) return;
+  loginDialog = openLoginDialog(shop);
 }
 
 session.subscribe(() => {
-  if (session.user === null && session.expired !== null) ask();
+  if (session.user === null && session.expired !== null) promptLogin();
 });
 
 onOutcome((code, method, path) => {
   if (code !== "unavailable" && !(code === "timeout" && method === "GET")) return;
-  // A login cannot be tried again without its password: its form says it.
+  // Probe only reads, the cart and the checkout. Forms such as the login report their own errors.
   if (method !== "GET" && !/^[/](cart|checkout)/.test(path)) return;
   const probe = method === "GET" ? path.replace(/[?&]stale=true/, "") : "/cart";
-  socket.doubt(probe, () => api("GET", probe));
+  socket.markUnavailable(probe, () => api("GET", probe));
 });
 
-// Without live updates: what there is is asked for once, and after what is done here.
+// Without a socket there are no live updates, so load the items and the cart over HTTP.
 socket.addEventListener("state", () => {
   if (socket.state !== "crowded") return;
   inventory.retry();
-  if (session.user && !session.operates) cart.load();
+  if (session.user && !session.isOperator) cart.load();
 });
 
-// --- Views ----------------------------------------------------------------------------
+// --- Views ---------------------------------------------------------------------------------------
 
-const makers = {
-  "": () => itemsView(shop),
-  item: () => itemView(shop),
+const viewFactories = {
+  "": () => productListView(shop),
+  item: () => productView(shop),
   cart: () => cartView(shop),
   checkout: () => checkoutView(shop),
   orders: () => ordersView(shop),
   order: () => orderView(shop),
-  login: () => entryView(shop, false),
-  register: () => entryView(shop, true),
-  forgot: () => forgotView(shop),
-  reset: () => resetView(shop),
+  login: () => loginView(shop, false),
+  register: () => loginView(shop, true),
+  forgot: () => forgotPasswordView(shop),
+  reset: () => resetPasswordView(shop),
   account: () => accountView(shop),
-  missing: () => missingView(),
+  missing: () => notFoundView(),
 };
 const views = new Map();
-const scrolled = new Map();
+const scrollPositions = new Map();
 let current = null;
 
-// A view is made once and kept: what was typed in it is still there.
+// Return the view with this name. Views are created once and reused, so they keep typed text.
 function view(name) {
-  if (!views.has(name)) views.set(name, makers[name]());
+  if (!views.has(name)) views.set(name, viewFactories[name]());
   return views.get(name);
 }
 
-function missingView() {
+function notFoundView() {
   return {
     element: h(
       "div",
@@ -159,10 +164,10 @@ function missingView() {
       h(
         "div",
         { class: "card narrow-view" },
-        empty(
+        emptyState(
           "search",
-          "There is nothing here",
-          "The address may be mistyped, or out of date.",
+          "Page not found",
+          "The link may be incorrect or out of date.",
           linkButton("/", "Go to the shop", "primary"),
         ),
       ),
@@ -172,33 +177,33 @@ function missingView() {
   };
 }
 
-function nameOf([first = "", ...rest]) {
-  const deeper = { items: ["item", 1], orders: ["order", 1], reset: ["reset", 2] }[first];
-  if (rest.length > 0) return deeper?.[1] === rest.length ? deeper[0] : "missing";
-  return first in makers && !["item", "order", "reset"].includes(first) ? first : "missing";
+function viewName([first = "", ...rest]) {
+  const nested = { items: ["item", 1], orders: ["order", 1], reset: ["reset", 2] }[first];
+  if (rest.length > 0) return nested?.[1] === rest.length ? nested[0] : "missing";
+  return first in viewFactories && !["item", "order", "reset"].includes(first) ? first : "missing";
 }
 
 function show(isBack = false, before = null) {
   if (location.hash !== "" && !location.hash.startsWith("#/")) return;
-  const name = nameOf(route().path);
-  if (before !== null) scrolled.set(before, scrollY);
+  const name = viewName(currentRoute().path);
+  if (before !== null) scrollPositions.set(before, scrollY);
   current?.leave?.();
   current = view(name);
   document.body.dataset.route = name;
-  if ($("view").firstChild !== current.element) fill($("view"), current.element);
+  if ($("view").firstChild !== current.element) setChildren($("view"), current.element);
   current.enter();
   showTitle();
-  showFrame();
-  renew();
+  drawNavigation();
+  reloadIfOutdated();
   if (before === null) return;
-  scrollTo(0, (isBack && scrolled.get(location.href)) || 0);
+  scrollTo(0, (isBack && scrollPositions.get(location.href)) || 0);
   if (current.focus) current.focus();
   else current.element.querySelector("h1")?.focus({ preventScroll: true });
 }
 
-/** Have a new page where this one writes prices as they were, unless that loses anything. */
-function renew() {
-  // What is searched for stands in the address, and so comes back.
+/** Reload the page if the shop's currency settings have changed, unless that would lose input. */
+function reloadIfOutdated() {
+  // The search filters are in the URL, so they survive a reload.
   const fields = [
     ...$("view").querySelectorAll(
       "input:not([type=search], [type=checkbox], [type=radio]), textarea",
@@ -207,18 +212,18 @@ function renew() {
   const typing =
     document.activeElement?.matches("input, textarea") ||
     fields.some((field) => field.value !== field.defaultValue);
-  if (terms.outdated && cart.settled && checkout.state === "idle" && !typing) location.reload();
+  if (settings.outdated && cart.settled && checkout.state === "idle" && !typing) location.reload();
 }
 
 function showTitle() {
-  document.title = `${current.title} · ${terms.name}`;
+  document.title = `${current.title} · ${settings.name}`;
 }
 
-// --- The frame: navigation, banner, the cart at the side ------------------------------
+// --- Navigation, banner and cart sidebar ---------------------------------------------------------
 
-const accountWords = h("span", { class: "nav-words" });
+const accountLabel = h("span", { class: "nav-words" });
 const cartCount = h("span", { class: "count", hidden: true, "aria-hidden": "true" });
-const cartWords = h("span", { class: "nav-words" }, "Cart");
+const cartLabel = h("span", { class: "nav-words" }, "Cart");
 const links = {
   "": h(
     "a",
@@ -236,48 +241,50 @@ const links = {
     "a",
     { class: "nav-link nav-account", href: "/#/account" },
     icon("user"),
-    accountWords,
+    accountLabel,
   ),
   cart: h(
     "a",
     { class: "nav-link nav-cart", href: "/#/cart", id: "cart-link", onclick: openCart },
     icon("bag"),
-    cartWords,
+    cartLabel,
     cartCount,
   ),
 };
 
 function openCart(event) {
-  if (!besideItems() || event.ctrlKey || event.metaKey) return;
+  if (!isCartSidebar() || event.ctrlKey || event.metaKey) return;
   event.preventDefault();
   toggleCart(!document.body.classList.contains("cart-open"));
 }
 
-/** Whether the cart opens and closes at the side of the items; elsewhere it is a page. */
-function besideItems() {
+/** Return whether the cart is a sidebar next to the product list, rather than a page. */
+function isCartSidebar() {
   return (
-    wide.matches && document.body.dataset.route === "" && Boolean(session.user || session.expired)
+    wideScreen.matches &&
+    document.body.dataset.route === "" &&
+    Boolean(session.user || session.expired)
   );
 }
 
-/** Bring the keyboard to the cart, wherever it is. */
+/** Move the focus to the cart, whether it is a sidebar or a page. */
 function goToCart() {
-  if (besideItems()) toggleCart(true);
+  if (isCartSidebar()) toggleCart(true);
   else if (document.body.dataset.route === "cart") panel.focus();
-  else go("/#/cart");
+  else navigate("/#/cart");
 }
 
 function toggleCart(open) {
-  remember("cart_open", open);
-  showFrame();
+  writeStored("cart_open", open);
+  drawNavigation();
   if (open) panel.focus();
   else if (document.activeElement === document.body || $("cart").contains(document.activeElement))
     links.cart.focus();
 }
 
-function showFrame() {
+function drawNavigation() {
   const name = document.body.dataset.route;
-  const here =
+  const activeLink =
     {
       item: "",
       order: "orders",
@@ -287,24 +294,26 @@ function showFrame() {
       reset: "account",
     }[name] ?? name;
   for (const [key, link] of Object.entries(links))
-    setAttribute(link, "aria-current", key === here ? "page" : null);
+    setAttribute(link, "aria-current", key === activeLink ? "page" : null);
   const { user } = session;
-  const named = user && !session.guest;
-  setText(accountWords, named ? "Account" : "Log in");
-  setAttribute(links.account, "href", named ? "/#/account" : "/#/login");
-  setAttribute(links.account, "aria-label", named ? `Account of ${user}` : "Log in");
-  // A guest has none before the first item: by itself it would push aside what they look at.
-  const open = recall("cart_open", !session.guest) && Boolean(user || session.expired);
+  const hasAccount = user && !session.isGuest;
+  setText(accountLabel, hasAccount ? "Account" : "Log in");
+  setAttribute(links.account, "href", hasAccount ? "/#/account" : "/#/login");
+  setAttribute(links.account, "aria-label", hasAccount ? `Account of ${user}` : "Log in");
+  // Closed by default for guests, because opening it on their first item would shift the products.
+  const open = readStored("cart_open", !session.isGuest) && Boolean(user || session.expired);
   document.body.classList.toggle("cart-open", open);
   $("cart").hidden = !(name === "cart" || (name === "" && open));
-  setAttribute(links.cart, "aria-expanded", besideItems() ? String(open) : null);
-  const pieces = session.user || session.expired ? cart.count : 0;
-  cartCount.hidden = pieces === 0;
-  setText(cartCount, pieces > 99 ? "99+" : pieces);
+  setAttribute(links.cart, "aria-expanded", isCartSidebar() ? String(open) : null);
+  const unitCount = session.user || session.expired ? cart.count : 0;
+  cartCount.hidden = unitCount === 0;
+  setText(cartCount, unitCount > 99 ? "99+" : unitCount);
   setAttribute(
     links.cart,
     "aria-label",
-    pieces === 0 ? "Cart, empty" : `Cart, ${plural(pieces, "piece")}, ${money(cart.sum)}`,
+    unitCount === 0
+      ? "Cart, empty"
+      : `Cart, ${plural(unitCount, "item")}, ${formatMoney(cart.sum)}`,
   );
   showBanner(name);
 }
@@ -313,60 +322,62 @@ checkout.subscribe(() => {
   if (checkout.state === "placed" && socket.state === "crowded") cart.load();
   if (checkout.state === "placed" && document.body.dataset.route !== "checkout") {
     const { id, status } = checkout.order;
-    checkout.done();
+    checkout.reset();
     toast(
-      status === "unpaid" ? "The order is kept for you until you pay." : "The order is placed.",
-      ["See it", () => go(addressOf(["orders", id]))],
+      status === "unpaid"
+        ? "Your order is reserved and awaiting payment."
+        : "Your order has been placed.",
+      ["View order", () => navigate(urlFor(["orders", id]))],
     );
   }
 });
 
 function showName() {
-  setText($("brand").querySelector("span"), terms.name);
-  setAttribute($("brand"), "aria-label", `${terms.name}, the shop`);
+  setText($("brand").querySelector("span"), settings.name);
+  setAttribute($("brand"), "aria-label", `${settings.name}, the shop`);
 }
 
 showName();
-terms.subscribe(() => {
+settings.subscribe(() => {
   showName();
   showTitle();
-  renew();
+  reloadIfOutdated();
 });
 $("nav").append(...Object.values(links));
 footer(shop, $("footer"));
-const showBanner = banner(shop, $("banner"));
+const showBanner = statusBanner(shop, $("banner"));
 const panel = cartPanel(shop, $("cart"));
 $("skip").addEventListener("click", (event) => {
-  event.preventDefault(); // The hash is the route.
+  event.preventDefault(); // Following the link would change the hash, which is the route.
   main.focus();
 });
 $("skip-to-cart").addEventListener("click", (event) => {
   event.preventDefault();
   goToCart();
 });
-shop.showShortcuts = shortcuts([
+shop.showShortcuts = installShortcuts([
   [
     "/",
-    "Search the items",
+    "Search products",
     () => {
-      if (document.body.dataset.route !== "") go("/");
+      if (document.body.dataset.route !== "") navigate("/");
       view("").focusSearch();
     },
   ],
-  ["j", "Next item", () => document.body.dataset.route === "" && view("").step(1)],
-  ["k", "Item before", () => document.body.dataset.route === "" && view("").step(-1)],
+  ["j", "Next product", () => document.body.dataset.route === "" && view("").step(1)],
+  ["k", "Previous product", () => document.body.dataset.route === "" && view("").step(-1)],
   ["c", "Cart", goToCart],
-  ["o", "Orders", () => go("/#/orders")],
-  ["s", "Shop", () => go("/")],
+  ["o", "Orders", () => navigate("/#/orders")],
+  ["s", "Shop", () => navigate("/")],
 ]);
-// Changes that wait for the connection are in this page alone.
+// Warn before leaving, because unsent cart changes exist only in this tab.
 addEventListener("beforeunload", (event) => {
   if (!cart.settled) event.preventDefault();
 });
-const drawSoon = oncePerFrame(showFrame);
+const drawSoon = oncePerFrame(drawNavigation);
 for (const store of [session, cart, checkout]) store.subscribe(drawSoon);
 socket.addEventListener("state", drawSoon);
-wide.addEventListener("change", drawSoon);
-follow(show);
+wideScreen.addEventListener("change", drawSoon);
+startRouter(show);
 session.load();
 show();

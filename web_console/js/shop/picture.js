@@ -1,23 +1,22 @@
-// What an item looks like: its picture, or where there is none a pattern of its own.
+// Product images, with a generated placeholder for products that have none.
 
 import { h } from "../lib/dom.js";
-import { tile } from "./parts.js";
+import { placeholderImage } from "./components.js";
 
 /**
- * The picture of an item, or of a thing for sale; sizes and colours of one thing have the
- * same pattern.
+ * Create the image of an item or product. Variants of one product share a placeholder.
  *
- * @param alt what it shows, for who cannot see it; "" beside its name
+ * @param alt the alternative text; use "" if the product's name is next to the image
  */
-export function pictureOf({ id, group, picture }, alt = "") {
-  if (!picture) return tile(group ?? id);
+export function productImage({ id, group, picture }, alt = "") {
+  if (!picture) return placeholderImage(group ?? id);
   const image = h("img", {
     class: "picture",
     src: picture.includes("://") ? picture : `/pictures/${encodeURIComponent(picture)}`,
     alt,
     loading: "lazy",
     decoding: "async",
-    onerror: () => image.replaceWith(tile(group ?? id)),
+    onerror: () => image.replaceWith(placeholderImage(group ?? id)),
   });
   return image;
 }

@@ -1,8 +1,8 @@
-// What is in an order, as a receipt that prints as one page.
+// The receipt of an order, which prints on one page.
 
 import { h } from "../lib/dom.js";
-import { integer, money, when } from "../lib/format.js";
-import { status } from "./order_words.js";
+import { formatDateTime, formatInteger, formatMoney } from "../lib/format.js";
+import { statusBadge } from "./order_labels.js";
 
 export function receipt(order) {
   return h(
@@ -14,18 +14,20 @@ export function receipt(order) {
       h(
         "div",
         {},
-        h("h2", { id: "order-details" }, order.status === "placed" ? "Receipt" : "In this order"),
+        h("h2", { id: "order-details" }, order.status === "placed" ? "Receipt" : "Order summary"),
         h(
           "p",
           { class: "small muted" },
-          order.placed_at === null ? "On its way, not confirmed yet." : when(order.placed_at),
+          order.placed_at === null
+            ? "Submitted, not confirmed yet."
+            : formatDateTime(order.placed_at),
         ),
         !order.number && h("p", { class: "small muted mono wrap-anywhere" }, order.id),
       ),
       h(
         "div",
         { class: "row-s" },
-        status(order),
+        statusBadge(order),
         order.status === "placed" &&
           h(
             "button",
@@ -44,17 +46,17 @@ export function receipt(order) {
       { class: "table-wrap", tabindex: "0", role: "region", "aria-labelledby": "order-details" },
       table(order),
     ),
-    facts(order),
+    deliveryDetails(order),
   );
 }
 
 function table(order) {
-  const pieces = order.lines.reduce((sum, line) => sum + line.quantity, 0);
+  const unitCount = order.lines.reduce((sum, line) => sum + line.quantity, 0);
   const { shipping = null, tax = null } = order;
-  const foot = (look, label, value, count = "") =>
+  const footerRow = (className, label, value, count = "") =>
     h(
       "tr",
-      { class: look },
+      { class: className },
       h("th", { scope: "row" }, label),
       h("td"),
       h("td", { class: "num" }, count),
@@ -69,10 +71,10 @@ function table(order) {
       h(
         "tr",
         {},
-        h("th", { scope: "col" }, "Item"),
+        h("th", { scope: "col" }, "Product"),
         h("th", { scope: "col", class: "num" }, "Price"),
         h("th", { scope: "col", class: "num" }, "Quantity"),
-        h("th", { scope: "col", class: "num" }, "Sum"),
+        h("th", { scope: "col", class: "num" }, "Amount"),
       ),
     ),
     h(
@@ -83,12 +85,12 @@ function table(order) {
           "tr",
           { "data-item": line.item },
           h("th", { scope: "row", class: "wrap-anywhere" }, line.name ?? line.item),
-          h("td", { class: "num" }, money(line.price, order)),
-          h("td", { class: "num" }, integer(line.quantity)),
+          h("td", { class: "num" }, formatMoney(line.price, order)),
+          h("td", { class: "num" }, formatInteger(line.quantity)),
           h(
             "td",
             { class: "num" },
-            line.price === null ? "–" : money(line.price * line.quantity, order),
+            line.price === null ? "–" : formatMoney(line.price * line.quantity, order),
           ),
         ),
       ),
@@ -97,38 +99,42 @@ function table(order) {
       "tfoot",
       {},
       shipping !== null &&
-        foot("order-shipping", "Shipping", shipping === 0 ? "Free" : money(shipping, order)),
-      foot(
+        footerRow(
+          "order-shipping",
+          "Shipping",
+          shipping === 0 ? "Free" : formatMoney(shipping, order),
+        ),
+      footerRow(
         "order-sum-row",
         "Total",
-        h("strong", { id: "order-total" }, money(order.total, order)),
-        integer(pieces),
+        h("strong", { id: "order-total" }, formatMoney(order.total, order)),
+        formatInteger(unitCount),
       ),
-      tax !== null && foot("order-tax muted", "Includes tax of", money(tax, order)),
+      tax !== null && footerRow("order-tax muted", "Tax included", formatMoney(tax, order)),
     ),
   );
 }
 
-/** Who gets it, and how it is on its way. */
-function facts(order) {
+/** Create the list of the delivery address, contact details, note and tracking number. */
+function deliveryDetails(order) {
   const { name, address, email, phone, note } = order.contact ?? {};
-  const known = [
-    (name || address) && ["Deliver to", [name, address].filter(Boolean).join("\n")],
+  const details = [
+    (name || address) && ["Shipping address", [name, address].filter(Boolean).join("\n")],
     (email || phone) && ["Contact", [email, phone].filter(Boolean).join("\n")],
     note && ["Your note", note],
     order.tracking && ["Tracking", tracking(order.tracking)],
   ].filter(Boolean);
-  if (known.length === 0) return null;
+  if (details.length === 0) return null;
   return h(
     "dl",
     { class: "facts receipt-facts card-pad" },
-    known.map(([label, value]) =>
+    details.map(([label, value]) =>
       h("div", {}, h("dt", {}, label), h("dd", { class: "typed" }, value)),
     ),
   );
 }
 
-/** A parcel's number; a link where it is one. */
+/** Return a tracking number as text, or as a link if it is a URL. */
 function tracking(text) {
   const isLink = /^https?:\/\/\S+$/i.test(text) && URL.canParse(text);
   return isLink ? h("a", { href: text, rel: "noreferrer" }, text) : text;

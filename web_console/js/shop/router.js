@@ -1,67 +1,66 @@
-// Where in the shop the page is: an item's own address, such as /items/LAMP-01, or what
-// stands behind the # everywhere else, such as /#/orders/1e9c-6 or /#/?q=lamp.
+// Routing for the shop page. A product has a real path, such as /items/LAMP-01. Every other view is
+// in the hash, such as /#/orders/1e9c-6 or /#/?q=lamp.
 
-/** `{ path: ["orders", "1e9c-6"], query: URLSearchParams }` of the present address. */
-export function route() {
+/** Parse the current URL into `{ path: ["orders", "1e9c-6"], query: URLSearchParams }`. */
+export function currentRoute() {
   const item = /^\/items\/([^/]+)$/.exec(location.pathname);
   if (item && !location.hash.startsWith("#/"))
-    return { path: ["items", decoded(item[1])], query: new URLSearchParams(location.search) };
+    return { path: ["items", safeDecode(item[1])], query: new URLSearchParams(location.search) };
   const [path, query = ""] = location.hash.replace(/^#\/?/, "").split("?", 2);
   const parts = path.split("/").filter((part) => part !== "");
-  return { path: parts.map(decoded), query: new URLSearchParams(query) };
+  return { path: parts.map(safeDecode), query: new URLSearchParams(query) };
 }
 
-/** The address of a path and its query; what is empty in the query is left out. */
-export function addressOf(path, query = {}) {
-  const wanted = Object.entries(query).filter(([, value]) => value);
-  const text = new URLSearchParams(wanted).toString();
+/** Build the URL for a path and a query, leaving out empty parameters. */
+export function urlFor(path, query = {}) {
+  const parameters = Object.entries(query).filter(([, value]) => value);
+  const text = new URLSearchParams(parameters).toString();
   if (path.length === 0 && text === "") return "/";
   return `/#/${path.map(encodeURIComponent).join("/")}${text && `?${text}`}`;
 }
 
-/** The address of an item, to be sent to friends. */
-export function addressOfItem(id) {
+/** Return the shareable URL of an item. */
+export function itemUrl(id) {
   return `/items/${encodeURIComponent(id)}`;
 }
 
-/** The address of a thing (catalogue.js): of several sizes or colours none is chosen there. */
-export function addressOfThing({ id, items }) {
-  return `${addressOfItem(id)}${items.length > 1 ? "?choose" : ""}`;
+/** Return the URL of a product. If it has variants, none of them is preselected. */
+export function productUrl({ id, items }) {
+  return `${itemUrl(id)}${items.length > 1 ? "?choose" : ""}`;
 }
 
-/** Go there; `replace` leaves no step back to here. */
-export function go(address, { replace = false } = {}) {
-  if (replace) history.replaceState(null, "", address);
-  else if (new URL(address, location.href).href !== location.href)
-    history.pushState(null, "", address);
+/** Navigate to `url`. With `replace`, the current history entry is replaced. */
+export function navigate(url, { replace = false } = {}) {
+  if (replace) history.replaceState(null, "", url);
+  else if (new URL(url, location.href).href !== location.href) history.pushState(null, "", url);
   dispatchEvent(new PopStateEvent("popstate"));
 }
 
-let shown = location.href;
+let shownUrl = location.href;
 
-/** Change the address without going anywhere: the view shows it already. */
-export function rewrite(address) {
-  history.replaceState(null, "", address);
-  shown = location.href;
+/** Change the URL without navigating, when the view already matches it. */
+export function replaceUrl(url) {
+  history.replaceState(null, "", url);
+  shownUrl = location.href;
 }
 
-/** Older links have the # alone, and may have been followed from an item's page. */
-function tidy() {
+/** Reset the path to "/" after an old hash-only link was followed from a product page. */
+function normaliseUrl() {
   if (location.pathname !== "/" && location.hash.startsWith("#/"))
     history.replaceState(null, "", `/${location.hash}`);
 }
 
 /**
- * Call `show(isBack, before)` for each new address, with the one before it. Links within the
- * shop load nothing anew; with a key held down, they open elsewhere, as links do.
+ * Call `show(isBack, previousUrl)` after each navigation. Links within the shop do not reload the
+ * page, but a click with a modifier key keeps its normal behaviour.
  */
-export function follow(show) {
-  tidy();
+export function startRouter(show) {
+  normaliseUrl();
   addEventListener("popstate", (event) => {
-    tidy();
-    const before = shown;
-    shown = location.href;
-    show(event.isTrusted, before);
+    normaliseUrl();
+    const previousUrl = shownUrl;
+    shownUrl = location.href;
+    show(event.isTrusted, previousUrl);
   });
   document.addEventListener("click", (event) => {
     if (
@@ -81,16 +80,16 @@ export function follow(show) {
       link.origin !== location.origin
     )
       return;
-    const within =
+    const isInternal =
       link.pathname.startsWith("/items/") ||
       (link.pathname === "/" && (link.hash === "" || link.hash.startsWith("#/")));
-    if (!within) return;
+    if (!isInternal) return;
     event.preventDefault();
-    go(link.href);
+    navigate(link.href);
   });
 }
 
-function decoded(part) {
+function safeDecode(part) {
   try {
     return decodeURIComponent(part);
   } catch {

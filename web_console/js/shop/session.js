@@ -1,124 +1,140 @@
-// Who is logged in, in this tab and the browser's others.
+// The login session, which is shared with the browser's other tabs.
 
-import { api, ApiError, logIn, logInAsGuest } from "../lib/api.js";
-import { onElsewhere, recall, remember } from "../lib/storage.js";
-import { pause, Store } from "../lib/store.js";
+import { ApiError, api, logIn, logInAsGuest } from "../lib/api.js";
+import { onStorageChange, readStored, writeStored } from "../lib/storage.js";
+import { Store, sleep } from "../lib/store.js";
 
 const ATTEMPTS_MAX = 4;
 const RETRY_MS = 700;
-const PATIENCE_MS = 1500;
+const FALLBACK_DELAY_MS = 1500;
 const OPERATOR = "operator";
 
 /**
- * `user` is null where nobody is logged in, and undefined until that is known.
- * `away` says that nobody could say so just now: the name is as last known.
- * `elsewhere` is set by another tab's doing: `[who it was, who it is now or null]`.
- * `expired` is the user whose session has ended under an open page, otherwise null.
+ * The current session.
+ *
+ * - `user` is the username, null if logged out, or undefined until that is known.
+ * - `unavailable` is true if the server cannot confirm the session. `user` is then the last known
+ *   name.
+ * - `externalChange` is `[previous user, new user or null]` after a login or logout in another tab.
+ * - `expired` is the user whose session expired while the page was open, or null.
  */
 export class Session extends Store {
   user = undefined;
   expired = null;
-  away = false;
-  elsewhere = null;
-  #turn = 0;
-  #leaving = false;
-  #entering = null;
+  unavailable = false;
+  externalChange = null;
+  #generation = 0;
+  #loggingOut = false;
+  #guestLogin = null;
 
   constructor() {
     super();
-    // Another tab has logged in or out: the cookie is shared.
-    onElsewhere("session", () => this.load());
+    // Tabs share the session cookie, so reload after a login or logout in another tab.
+    onStorageChange("session", () => this.load());
     document.addEventListener("visibilitychange", () => {
       if (!document.hidden) this.load();
     });
   }
 
-  /** Whether it is who runs the shop, and has no cart. */
-  get operates() {
+  /** Whether the user is the operator, who has no cart. */
+  get isOperator() {
     return this.user === OPERATOR;
   }
 
-  /** Whether it is somebody who shops without an account. */
-  get guest() {
+  /** Whether the user is a guest, who shops without an account. */
+  get isGuest() {
     return Boolean(this.user?.startsWith("~"));
   }
 
-  /** Ask until there is an answer. */
+  /** Load the session, retrying until the server responds. */
   async load() {
-    const turn = (this.#turn += 1);
-    const slow = setTimeout(() => this.#guess(turn), PATIENCE_MS);
-    let answer = null;
-    for (let wait = RETRY_MS; answer === null; wait = Math.min(2 * wait, 8000)) {
+    this.#generation += 1;
+    const generation = this.#generation;
+    const fallbackTimer = setTimeout(() => this.#useLastKnownUser(generation), FALLBACK_DELAY_MS);
+    let response = null;
+    for (let wait = RETRY_MS; response === null; wait = Math.min(2 * wait, 8000)) {
       try {
-        answer = await api("GET", "/session");
+        response = await api("GET", "/session");
       } catch (error) {
         if (error.code === "unauthenticated") {
-          answer = { user: null };
+          response = { user: null };
         } else {
-          this.#guess(turn);
-          await pause(wait);
+          this.#useLastKnownUser(generation);
+          await sleep(wait);
         }
       }
-      if (turn !== this.#turn) break;
+      if (generation !== this.#generation) break;
     }
-    clearTimeout(slow);
-    if (turn !== this.#turn) return;
-    this.#turn += 1;
+    clearTimeout(fallbackTimer);
+    if (generation !== this.#generation) return;
+    this.#generation += 1;
     const before = this.user;
-    if (before && !this.guest && before !== answer.user) this.elsewhere = [before, answer.user];
-    else if (this.elsewhere?.[0] === answer.user) this.elsewhere = null;
-    this.#be(answer);
+    if (before && !this.isGuest && before !== response.user)
+      this.externalChange = [before, response.user];
+    else if (this.externalChange?.[0] === response.user) this.externalChange = null;
+    this.#setUser(response);
   }
 
-  /** Where nobody can say who is logged in: be who was known last, there or in this browser. */
-  async #guess(turn) {
+  /**
+   * While the server cannot confirm the session, use the user from a stale read or from
+   * localStorage.
+   */
+  async #useLastKnownUser(generation) {
     let user = this.user ?? null;
     if (user === null) {
       try {
         ({ user } = await api("GET", "/session?stale=true"));
       } catch {
-        user = recall("user");
+        user = readStored("user");
       }
     }
-    if (turn !== this.#turn || (this.away && this.user === (user ?? undefined))) return;
+    if (generation !== this.#generation || (this.unavailable && this.user === (user ?? undefined)))
+      return;
     if (user !== null && this.user !== user) this.user = user;
-    this.away = true;
+    this.unavailable = true;
     this.changed();
   }
 
   /** @throws ApiError */
   async logIn(username, password) {
     const user = await logIn(username, password);
-    this.#turn += 1;
-    this.elsewhere = null;
-    this.#be({ user });
-    remember("session", Date.now());
+    this.#generation += 1;
+    this.externalChange = null;
+    this.#setUser({ user });
+    writeStored("session", Date.now());
   }
 
-  /** Shop without an account; once, however often this is asked for. @throws ApiError */
-  beGuest() {
-    this.#entering ??= this.#enterAsGuest().finally(() => {
-      this.#entering = null;
+  /**
+   * Start a guest session. Concurrent calls share one request.
+   * @throws ApiError
+   */
+  startGuestSession() {
+    this.#guestLogin ??= this.#logInAsGuest().finally(() => {
+      this.#guestLogin = null;
     });
-    return this.#entering;
+    return this.#guestLogin;
   }
 
-  async #enterAsGuest() {
+  async #logInAsGuest() {
     const user = await logInAsGuest();
-    this.#turn += 1;
-    this.#be({ user });
-    remember("session", Date.now());
+    this.#generation += 1;
+    this.#setUser({ user });
+    writeStored("session", Date.now());
   }
 
-  /** Make an account, which gets a guest's orders, and log in. The same `key` never makes two. @throws ApiError */
+  /**
+   * Create an account and log in. The account takes over a guest's orders. Repeating the call with
+   * the same idempotency `key` creates only one account.
+   * @throws ApiError
+   */
   async register(account, key) {
-    const body = this.guest ? { ...account, keep_orders: true } : account;
-    await insisting(() => api("POST", "/accounts", { body, key }));
+    const body = this.isGuest ? { ...account, keep_orders: true } : account;
+    await withRetry(() => api("POST", "/accounts", { body, key }));
     await this.logIn(account.username, account.password);
   }
 
   logOut() {
-    return this.leave(async () => {
+    return this.endSession(async () => {
       try {
         await api("DELETE", "/session");
       } catch (error) {
@@ -127,55 +143,58 @@ export class Session extends Store {
     });
   }
 
-  /** Do what ends this session: nobody is asked to log in again. @throws ApiError */
-  async leave(end) {
-    this.#leaving = true;
+  /**
+   * Run `end`, a request that ends the session, without prompting for a new login.
+   * @throws ApiError
+   */
+  async endSession(end) {
+    this.#loggingOut = true;
     try {
       await end();
     } finally {
-      this.#leaving = false;
+      this.#loggingOut = false;
     }
-    this.#turn += 1;
-    this.#be({ user: null });
-    remember("session", Date.now());
+    this.#generation += 1;
+    this.#setUser({ user: null });
+    writeStored("session", Date.now());
   }
 
-  /** Some call was answered `unauthenticated`: whoever shows this asks to log in. */
-  ended() {
-    // Who logs out has ended it: others may hear of that before the answer comes.
-    if (this.#leaving) return;
+  /** Handle an `unauthenticated` error by marking the session as expired. */
+  onUnauthenticated() {
+    // During a logout, other requests may fail before the logout's own response arrives.
+    if (this.#loggingOut) return;
     if (!this.user && this.expired === null) return;
-    // A guest has no password to come back by.
-    if (this.user && !this.guest) this.expired = this.user;
+    // A guest has no password and cannot log in again.
+    if (this.user && !this.isGuest) this.expired = this.user;
     this.user = null;
     this.changed();
   }
 
-  #be({ user }) {
-    const same = user === this.user && !this.away;
-    // Only the name, for when the shop cannot say it: the session is its cookie.
-    remember("user", user ?? undefined);
-    this.away = false;
+  #setUser({ user }) {
+    const unchanged = user === this.user && !this.unavailable;
+    // Store only the name, as a fallback during outages. The session itself is in the cookie.
+    writeStored("user", user ?? undefined);
+    this.unavailable = false;
     this.user = user;
     if (user !== null) this.expired = null;
-    if (!same) this.changed();
+    if (!unchanged) this.changed();
   }
 }
 
 /**
- * Do a write until its outcome is known, or `attemptsMax` times. It must carry a key: then
- * repeating it is safe. What goes wrong within the shop gets no more than `ATTEMPTS_MAX`.
+ * Retry a write after temporary errors, making at most `attemptsMax` attempts. The write must have
+ * an idempotency key. Internal errors get at most `ATTEMPTS_MAX` attempts.
  *
- * @throws ApiError the last one
+ * @throws ApiError the last error
  */
-export async function insisting(write, attemptsMax = ATTEMPTS_MAX) {
+export async function withRetry(write, attemptsMax = ATTEMPTS_MAX) {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await write();
     } catch (error) {
-      const most = error.code === "internal" ? ATTEMPTS_MAX : attemptsMax;
-      if (!(error instanceof ApiError) || !error.passing || attempt >= most) throw error;
-      await pause(RETRY_MS * Math.min(attempt, ATTEMPTS_MAX));
+      const limit = error.code === "internal" ? ATTEMPTS_MAX : attemptsMax;
+      if (!(error instanceof ApiError) || !error.isTransient || attempt >= limit) throw error;
+      await sleep(RETRY_MS * Math.min(attempt, ATTEMPTS_MAX));
     }
   }
 }

@@ -1,21 +1,21 @@
-// An order that was refused, as there was not enough of something.
+// The notice for a checkout that failed because of insufficient stock.
 
 import { h, icon } from "../lib/dom.js";
-import { integer } from "../lib/format.js";
+import { formatInteger } from "../lib/format.js";
 
-/** What there is not enough of, and what to do about each. */
-export function shortage({ cart, inventory }, { details }) {
-  const lines = cart.shown();
+/** List the lines that are short of stock, with buttons to reduce or remove each. */
+export function shortageNotice({ cart, inventory }, { details }) {
+  const lines = cart.displayLines();
   const shortages = details.shortages ?? [];
-  const unsold = ({ item }) => inventory.loaded && !inventory.items.has(item);
+  const isDiscontinued = ({ item }) => inventory.loaded && !inventory.items.has(item);
   let title = "Not enough in stock";
-  if (shortages.some(unsold))
-    title = shortages.every(unsold) ? "No longer sold" : "Not all of it can be had";
+  if (shortages.some(isDiscontinued))
+    title = shortages.every(isDiscontinued) ? "No longer sold" : "Some items are unavailable";
   const rows = shortages.map(({ item, wanted, stock }) => {
     const line = lines.find((each) => each.item === item);
     const name = line?.name ?? item;
-    const left = line?.stock ?? stock;
-    const solved = line === undefined || line.quantity <= left;
+    const available = line?.stock ?? stock;
+    const resolved = line === undefined || line.quantity <= available;
     return h(
       "li",
       { class: "shortage", "data-item": item },
@@ -26,29 +26,29 @@ export function shortage({ cart, inventory }, { details }) {
         h(
           "span",
           { class: "small muted" },
-          solved
+          resolved
             ? line
               ? `Now ${line.quantity}`
               : "Removed"
-            : `You wanted ${integer(line?.quantity ?? wanted)}; ${unsold({ item }) ? "it is no longer sold" : left === 0 ? "none is left" : `${integer(left)} left`}`,
+            : `You requested ${formatInteger(line?.quantity ?? wanted)}; ${isDiscontinued({ item }) ? "it is no longer sold" : available === 0 ? "none left" : `${formatInteger(available)} left`}`,
         ),
       ),
-      solved
-        ? h("span", { class: "badge ok" }, icon("check"), "Solved")
+      resolved
+        ? h("span", { class: "badge ok" }, icon("check"), "Resolved")
         : h(
             "div",
             { class: "row-s" },
-            left > 0 &&
+            available > 0 &&
               h(
                 "button",
                 {
                   type: "button",
                   class: "button small",
                   "data-focus": `set ${item}`,
-                  "aria-label": `Set ${name} to ${left}`,
-                  onclick: () => cart.set(item, left),
+                  "aria-label": `Set ${name} to ${available}`,
+                  onclick: () => cart.set(item, available),
                 },
-                `Set to ${left}`,
+                `Set to ${available}`,
               ),
             h(
               "button",
@@ -78,7 +78,7 @@ export function shortage({ cart, inventory }, { details }) {
         h(
           "p",
           { class: "muted" },
-          "Nothing was ordered. Change these lines, then place the order again.",
+          "Nothing was ordered. Update these items, then place the order again.",
         ),
       ),
       h("ul", { class: "shortages", role: "list" }, rows),

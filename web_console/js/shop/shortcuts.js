@@ -1,11 +1,14 @@
-// Keys that do something by themselves, and the list of them.
+// Single-key shortcuts, and the dialog that lists them.
 
-import { h } from "../lib/dom.js";
 import { openDialog } from "../lib/dialog.js";
-import { recall } from "../lib/storage.js";
+import { h } from "../lib/dom.js";
+import { readStored } from "../lib/storage.js";
 
-/** Listen for keys; `keys` has [key, words, what to do]. Returns what shows the list. */
-export function shortcuts(keys) {
+/**
+ * Install shortcuts, each given as `[key, description, action]`. Returns a function that shows the
+ * list.
+ */
+export function installShortcuts(keys) {
   function show() {
     if (document.querySelector("dialog[open]")) return;
     const dialog = openDialog({
@@ -14,11 +17,11 @@ export function shortcuts(keys) {
         h(
           "dl",
           { class: "keys" },
-          [...keys, ["?", "This list"], ["Esc", "Close what is open"]].map(([key, words]) =>
-            h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, words)),
+          [...keys, ["?", "Show this list"], ["Esc", "Close dialog"]].map(([key, text]) =>
+            h("div", {}, h("dt", {}, h("kbd", {}, key)), h("dd", {}, text)),
           ),
         ),
-        h("p", { class: "small muted" }, "Single keys can be switched off in your account."),
+        h("p", { class: "small muted" }, "You can turn off keyboard shortcuts in your account."),
       ],
       actions: [
         h(
@@ -33,10 +36,10 @@ export function shortcuts(keys) {
   document.addEventListener("keydown", (event) => {
     if (event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
     if (event.target.closest("input, select, textarea, [contenteditable], dialog")) return;
-    if (!recall("keys", true)) return;
-    const found = keys.find(([key]) => key === event.key);
+    if (!readStored("keys", true)) return;
+    const shortcut = keys.find(([key]) => key === event.key);
     if (event.key === "?") show();
-    else if (found) found[2]();
+    else if (shortcut) shortcut[2]();
     else return;
     event.preventDefault();
   });

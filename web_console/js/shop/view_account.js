@@ -1,19 +1,19 @@
-// One's own account: where its mail goes, its password, its sessions, and its end.
+// The account page: email address, password, sessions, data download and account deletion.
 
-import { api, newKey } from "../lib/api.js";
+import { api, newIdempotencyKey } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
-import { fill, h } from "../lib/dom.js";
-import { recall, remember } from "../lib/storage.js";
+import { h, setChildren } from "../lib/dom.js";
+import { readStored, writeStored } from "../lib/storage.js";
 import { toast } from "../lib/toast.js";
+import { emptyState, errorText, heading, linkButton, unavailableState } from "./components.js";
 import { emailField, passwordField } from "./credentials.js";
-import { formOf } from "./form.js";
-import { empty, heading, linkButton, unreachable, wordsOf } from "./parts.js";
-import { go } from "./router.js";
-import { insisting } from "./session.js";
+import { createForm } from "./form.js";
+import { navigate } from "./router.js";
+import { withRetry } from "./session.js";
 
-const PAGE_ORDERS = 100;
+const PAGE_SIZE = 100;
 
-/** /#/account. */
+/** Create the view for /#/account. */
 export function accountView(shop) {
   const { session } = shop;
   const body = h("div", { class: "stack" });
@@ -23,63 +23,68 @@ export function accountView(shop) {
     h("div", { class: "page-head" }, heading("Account")),
     body,
   );
-  let drawn;
+  let drawnSignature;
 
   function draw() {
-    const picture = JSON.stringify([
+    const signature = JSON.stringify([
       session.user === undefined,
       session.user,
-      session.away,
-      shop.terms.mail,
+      session.unavailable,
+      shop.settings.mail,
     ]);
-    if (picture === drawn) return; // What is being typed stays.
-    drawn = picture;
-    fill(body, content(), keyboard(shop));
+    if (signature === drawnSignature) return; // Redrawing would discard typed text.
+    drawnSignature = signature;
+    setChildren(body, content(), keyboardCard(shop));
   }
 
   function content() {
     if (session.user === undefined)
-      return session.away && h("div", { class: "card" }, unreachable());
-    if (!session.user || session.guest) {
+      return session.unavailable && h("div", { class: "card" }, unavailableState());
+    if (!session.user || session.isGuest) {
       return h(
         "div",
         { class: "card" },
-        empty(
+        emptyState(
           "user",
           "You are not logged in",
-          "With an account, your cart and your orders are on all your devices.",
+          "Log in to see your cart and your orders on any device.",
           linkButton("/#/login", "Log in", "primary"),
           linkButton("/#/register", "Create an account"),
         ),
       );
     }
-    const who = h(
+    const identity = h(
       "dl",
       { class: "facts" },
       h("div", {}, h("dt", {}, "Username"), h("dd", { class: "wrap-anywhere" }, session.user)),
     );
-    const out = actionButton("Log out", "You are still logged in.", async () => {
+    const logOutButton = actionButton("Log out", "You could not be logged out.", async () => {
       await session.logOut();
       toast("You are logged out.");
-      go("/");
+      navigate("/");
     });
-    const first = (...more) =>
-      h("div", { class: "card card-pad row between" }, who, h("div", { class: "row" }, out, more));
-    if (session.operates) return first(linkButton("/operator", "The operator's page"));
+    const summaryCard = (...extraButtons) =>
+      h(
+        "div",
+        { class: "card card-pad row between" },
+        identity,
+        h("div", { class: "row" }, logOutButton, extraButtons),
+      );
+    if (session.isOperator) return summaryCard(linkButton("/operator", "Open the operator's page"));
     return [
-      first(everywhere(session)),
+      summaryCard(logOutEverywhereButton(session)),
       h(
         "div",
         { class: "card sections" },
-        mail(shop.terms),
-        password(),
-        data(session),
-        ending(session),
+        emailSection(shop.settings),
+        passwordSection(),
+        downloadSection(session),
+        deletionSection(session),
       ),
     ];
   }
 
-  for (const store of [session, shop.terms]) {
+  for (const store of [session, shop.settings]) {
     store.subscribe(() => {
       if (element.isConnected) draw();
     });
@@ -88,7 +93,7 @@ export function accountView(shop) {
     element,
     title: "Account",
     enter() {
-      drawn = null;
+      drawnSignature = null;
       draw();
     },
   };
@@ -103,98 +108,101 @@ function section(title, ...content) {
   );
 }
 
-/** A button that does something that may fail, which is said with `failure`. */
-function actionButton(label, failure, act) {
+/** Create a button that runs `action`. If that fails, a toast shows `failure` and the error. */
+function actionButton(label, failure, action) {
   const button = h("button", { type: "button", class: "button", onclick: run }, label);
   async function run() {
     if (button.ariaBusy === "true") return;
     button.ariaBusy = "true";
     try {
-      await act();
+      await action();
     } catch (error) {
-      toast(`${failure} ${wordsOf(error)}`);
+      toast(`${failure} ${errorText(error)}`);
     }
     button.ariaBusy = null;
   }
   return button;
 }
 
-function everywhere(session) {
-  return actionButton("Log out everywhere", "You are still logged in.", async () => {
-    await session.leave(() =>
-      insisting(() => api("POST", "/account/sessions/end", { body: {}, key: newKey() })),
+function logOutEverywhereButton(session) {
+  return actionButton("Log out everywhere", "You could not be logged out.", async () => {
+    await session.endSession(() =>
+      withRetry(() => api("POST", "/account/sessions/end", { body: {}, key: newIdempotencyKey() })),
     );
     toast("You are logged out on all your devices.");
-    go("/");
+    navigate("/");
   });
 }
 
-function mail(terms) {
+function emailSection(settings) {
   const email = emailField(
     "account-email",
-    terms.mail === false
-      ? "Where the shop can reach you"
-      : "For news of your orders, and for a new password, should you forget yours",
+    settings.mail === false
+      ? "Used by the shop to contact you"
+      : "Used for order updates and password resets",
   );
-  const proof = passwordField("account-email-password", "Your password");
-  const { element } = formOf({
-    fields: [email, proof],
+  const currentPassword = passwordField("account-email-password", "Your password");
+  const { element } = createForm({
+    fields: [email, currentPassword],
     label: "Save",
-    look: "",
-    failure: "The address was not saved",
+    buttonClass: "",
+    failure: "Your email address could not be saved",
     submit: async (key) => {
-      await insisting(() =>
-        api("PATCH", "/account", { body: { email: email.value, password: proof.value }, key }),
-      );
-      proof.clear();
-      toast(email.value === "" ? "The address is removed." : "The address is saved.");
-    },
-    problems: (error) => wrongPassword(error, proof),
-  });
-  const made = section("E-mail address", element);
-  made.addEventListener("toggle", async () => {
-    if (!made.open || email.value !== "") return;
-    const account = await api("GET", "/account").catch(() => ({}));
-    if (email.value === "") email.input.value = account.email ?? "";
-  });
-  return made;
-}
-
-function password() {
-  const before = passwordField("account-password", "Present password");
-  const fresh = passwordField("account-new-password", "New password", true);
-  const { element } = formOf({
-    fields: [before, fresh],
-    label: "Change the password",
-    look: "",
-    failure: "Your password is unchanged",
-    submit: async (key) => {
-      await insisting(() =>
-        api("POST", "/account/password", {
-          body: { password: before.value, new_password: fresh.value },
+      await withRetry(() =>
+        api("PATCH", "/account", {
+          body: { email: email.value, password: currentPassword.value },
           key,
         }),
       );
-      for (const each of [before, fresh]) each.clear();
-      toast("Your password is changed. On other devices you are logged out.");
+      currentPassword.clear();
+      toast(email.value === "" ? "Email address removed." : "Email address saved.");
     },
-    problems: (error) => wrongPassword(error, before),
+    mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
+  });
+  const details = section("Email address", element);
+  details.addEventListener("toggle", async () => {
+    if (!details.open || email.value !== "") return;
+    const account = await api("GET", "/account").catch(() => ({}));
+    if (email.value === "") email.input.value = account.email ?? "";
+  });
+  return details;
+}
+
+function passwordSection() {
+  const currentPassword = passwordField("account-password", "Current password");
+  const newPassword = passwordField("account-new-password", "New password", true);
+  const { element } = createForm({
+    fields: [currentPassword, newPassword],
+    label: "Change password",
+    buttonClass: "",
+    failure: "Your password could not be changed",
+    submit: async (key) => {
+      await withRetry(() =>
+        api("POST", "/account/password", {
+          body: { password: currentPassword.value, new_password: newPassword.value },
+          key,
+        }),
+      );
+      for (const each of [currentPassword, newPassword]) each.clear();
+      toast("Password changed. You have been logged out on your other devices.");
+    },
+    mapErrors: (error) => wrongPasswordErrors(error, currentPassword),
   });
   return section("Password", element);
 }
 
-function wrongPassword({ code }, field) {
-  return code === "forbidden" ? [[field, "This is not your password."]] : undefined;
+function wrongPasswordErrors({ code }, field) {
+  return code === "forbidden" ? [[field, "Incorrect password."]] : undefined;
 }
 
-function data({ user }) {
-  const save = actionButton("Download it", "It could not be put together.", async () => {
+function downloadSection({ user }) {
+  const save = actionButton("Download", "Your data could not be downloaded.", async () => {
     const account = await api("GET", "/account");
     const orders = [];
     for (let next = ""; next !== null; ) {
       const page = await api(
         "GET",
-        `/orders?limit=${PAGE_ORDERS}${next && `&before=${encodeURIComponent(next)}`}`,
+        `/orders?limit=${PAGE_SIZE}${next && `&before=${encodeURIComponent(next)}`}`,
       );
       orders.push(...page.orders);
       next = page.next;
@@ -209,53 +217,54 @@ function data({ user }) {
     setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
   });
   return section(
-    "What the shop knows of you",
-    h("p", { class: "muted" }, "Your account, your cart and all your orders, as one file."),
+    "Your data",
+    h("p", { class: "muted" }, "Download your account details, cart and orders as one file."),
     h("div", {}, save),
   );
 }
 
-function ending(session) {
+function deletionSection(session) {
   const open = h(
     "button",
-    { type: "button", class: "button danger", onclick: () => askToDelete(session) },
-    "Delete the account…",
+    { type: "button", class: "button danger", onclick: () => confirmDeletion(session) },
+    "Delete account…",
   );
   return section(
-    "Delete the account",
+    "Delete account",
     h(
       "p",
       { class: "muted" },
-      "Once nothing that you have ordered is under way. Your orders stay with the shop, which has to keep them; they do not lead to you any more.",
+      "You can delete your account once you have no open orders. The shop must keep its order " +
+        "records, but they will no longer be linked to you.",
     ),
     h("div", {}, open),
   );
 }
 
-/** Say what comes of it, and ask for the password. */
-function askToDelete(session) {
+/** Open a dialog that explains account deletion and asks for the password. */
+function confirmDeletion(session) {
   const password = passwordField("delete-password");
-  const { element } = formOf({
+  const { element } = createForm({
     fields: [password],
-    label: "Delete the account for good",
-    look: "danger block",
-    failure: "The account is still there",
+    label: "Permanently delete account",
+    buttonClass: "danger block",
+    failure: "Your account could not be deleted",
     submit: async (key) => {
       const { user } = session;
-      await session.leave(() =>
-        insisting(() => api("DELETE", "/account", { body: { password: password.value }, key })),
+      await session.endSession(() =>
+        withRetry(() => api("DELETE", "/account", { body: { password: password.value }, key })),
       );
-      remember(`contact.${user}`, undefined);
+      writeStored(`contact.${user}`, undefined);
       dialog.close();
-      toast("Your account is deleted.");
-      go("/");
+      toast("Your account has been deleted.");
+      navigate("/");
     },
-    problems: (error) => wrongPassword(error, password),
+    mapErrors: (error) => wrongPasswordErrors(error, password),
   });
-  const comes = [
-    "Your cart and your address for mail are gone at once.",
-    "You can look up your orders here no more.",
-    "Nobody can bring the account back. Somebody else may take its name.",
+  const consequences = [
+    "Your cart and email address will be deleted immediately.",
+    "You will no longer be able to view your orders.",
+    "This cannot be undone, and your username will become available to others.",
   ];
   const dialog = openDialog({
     title: "Delete your account?",
@@ -263,29 +272,33 @@ function askToDelete(session) {
       h(
         "ul",
         { class: "consequences" },
-        comes.map((words) => h("li", {}, words)),
+        consequences.map((text) => h("li", {}, text)),
       ),
       element,
     ],
     actions: [
-      h("button", { type: "button", class: "button", onclick: () => dialog.close() }, "Keep it"),
+      h(
+        "button",
+        { type: "button", class: "button", onclick: () => dialog.close() },
+        "Keep account",
+      ),
     ],
   });
   password.input.focus();
 }
 
-function keyboard(shop) {
+function keyboardCard(shop) {
   const keys = h("input", {
     type: "checkbox",
     role: "switch",
-    onchange: () => remember("keys", keys.checked),
+    onchange: () => writeStored("keys", keys.checked),
   });
-  keys.checked = recall("keys", true);
+  keys.checked = readStored("keys", true);
   return h(
     "div",
     { class: "card card-pad stack-s" },
     h("h2", {}, "Keyboard"),
-    h("label", { class: "switch" }, keys, "Shortcuts of a single key"),
+    h("label", { class: "switch" }, keys, "Single-key shortcuts"),
     h(
       "p",
       { class: "muted small" },
@@ -295,7 +308,7 @@ function keyboard(shop) {
       h(
         "button",
         { type: "button", class: "link-button", onclick: () => shop.showShortcuts() },
-        "Show the list",
+        "Show shortcuts",
       ),
     ),
   );

@@ -1,26 +1,34 @@
-// The cart: beside the items where there is room, a page of its own where there is not.
+// The cart panel. It is a sidebar on wide screens and a separate page on narrow ones.
 
 import { announce, announceError } from "../lib/announce.js";
-import { fill, h, icon, KeyedList, oncePerFrame, setAttribute, setText } from "../lib/dom.js";
-import { isolated, money, plural } from "../lib/format.js";
-import { toast } from "../lib/toast.js";
-import { lineError } from "./card.js";
 import {
-  asOf,
-  bones,
-  empty,
+  h,
+  icon,
+  KeyedList,
+  oncePerFrame,
+  setAttribute,
+  setChildren,
+  setText,
+} from "../lib/dom.js";
+import { formatMoney, isolateText, plural } from "../lib/format.js";
+import { toast } from "../lib/toast.js";
+import {
+  emptyState,
+  errorNotice,
+  errorText,
   linkButton,
   operatorCard,
-  problem,
   shippingRow,
+  skeletonLines,
+  staleNotice,
   stepper,
-  unreachable,
-  wordsOf,
-} from "./parts.js";
-import { pictureOf } from "./picture.js";
-import { addressOfItem } from "./router.js";
+  unavailableState,
+} from "./components.js";
+import { productImage } from "./picture.js";
+import { lineError } from "./product_card.js";
+import { itemUrl } from "./router.js";
 
-/** Fill the section that index.html has for the cart. */
+/** Build the cart panel inside the cart section of index.html. */
 export function cartPanel(shop, section) {
   const { cart, session } = shop;
   const title = h("h2", { id: "cart-title", tabindex: "-1" }, "Cart");
@@ -30,7 +38,7 @@ export function cartPanel(shop, section) {
     {
       type: "button",
       class: "button quiet icon-only small cart-hide",
-      "aria-label": "Hide the cart",
+      "aria-label": "Hide cart",
       onclick: () => shop.toggleCart(false),
     },
     icon("close"),
@@ -52,7 +60,7 @@ export function cartPanel(shop, section) {
     },
     "Check out",
   );
-  const foot = h(
+  const footer = h(
     "div",
     { class: "cart-foot stack" },
     shipping,
@@ -61,29 +69,29 @@ export function cartPanel(shop, section) {
     checkout,
   );
   const rows = new KeyedList(list, (line) => line.item, row);
-  fill(
+  setChildren(
     section,
     h("div", { class: "card-head" }, h("div", { class: "row-s" }, title, count), hide),
     state,
     list,
-    foot,
+    footer,
   );
 
   function row({ item, name: firstName }) {
     let current;
     let shownFailure = null;
     const picture = h("div", { class: "line-picture" });
-    let pictured;
-    const name = h("a", { href: addressOfItem(item) });
-    const each = h("p", { class: "small muted num line-each" });
+    let shownPicture;
+    const name = h("a", { href: itemUrl(item) });
+    const unitPrice = h("p", { class: "small muted num line-each" });
     const sum = h("p", { class: "num line-sum" });
     const busy = h("span", { class: "spinner", hidden: true });
     const quantity = stepper({
       label: firstName,
       min: 1,
-      onset: (wanted) => {
-        cart.set(item, wanted).then((worked) => {
-          if (worked) announce(`${current.name}: ${current.quantity} in the cart.`);
+      onset: (newQuantity) => {
+        cart.set(item, newQuantity).then((succeeded) => {
+          if (succeeded) announce(`${current.name}: ${current.quantity} in the cart.`);
         });
       },
     });
@@ -99,13 +107,13 @@ export function cartPanel(shop, section) {
     );
     const notes = h("div", { class: "line-notes" });
     const error = h("div");
-    let noted = "";
+    let notesSignature = "";
     return {
       element: h(
         "li",
         { class: "cart-line", "data-item": item },
         picture,
-        h("div", { class: "line-words" }, h("h3", { class: "wrap-anywhere" }, name), each),
+        h("div", { class: "line-words" }, h("h3", { class: "wrap-anywhere" }, name), unitPrice),
         h("div", { class: "line-sum-cell row-s" }, busy, sum),
         h("div", { class: "line-buy row-s" }, quantity.element, remove),
         quantity.error,
@@ -119,31 +127,37 @@ export function cartPanel(shop, section) {
         current = line;
         setText(name, line.name ?? line.item);
         const shown = shop.inventory.picture(item);
-        if (pictured !== shown)
-          fill(picture, pictureOf({ ...shop.inventory.items.get(item), id: item, picture: shown }));
-        pictured = shown;
-        setText(each, line.price === null ? "Price not known" : `${money(line.price)} each`);
-        setText(sum, line.price === null ? "–" : money(line.price * line.quantity));
+        if (shownPicture !== shown)
+          setChildren(
+            picture,
+            productImage({ ...shop.inventory.items.get(item), id: item, picture: shown }),
+          );
+        shownPicture = shown;
+        setText(
+          unitPrice,
+          line.price === null ? "Price unavailable" : `${formatMoney(line.price)} each`,
+        );
+        setText(sum, line.price === null ? "–" : formatMoney(line.price * line.quantity));
         busy.hidden = !line.busy;
         quantity.update(line.quantity);
         if (changedElsewhere)
           announce(`${line.name ?? line.item}: now ${line.quantity} in the cart.`);
-        const wanted = JSON.stringify([
+        const signature = JSON.stringify([
           line.stock,
           line.quantity > line.stock,
-          line.was,
+          line.previousPrice,
           line.price,
-          line.sold,
+          line.forSale,
         ]);
-        if (wanted !== noted) {
-          noted = wanted;
-          fill(notes, lineNotes(shop, line));
+        if (signature !== notesSignature) {
+          notesSignature = signature;
+          setChildren(notes, lineNotes(shop, line));
         }
         if (shownFailure !== line.failed) {
           shownFailure = line.failed;
-          fill(error, line.failed && lineError(line.failed, () => cart.dismiss(item)));
+          setChildren(error, line.failed && lineError(line.failed, () => cart.dismiss(item)));
           if (line.failed)
-            announceError(`${line.name ?? line.item}: ${wordsOf(line.failed.error)}`);
+            announceError(`${line.name ?? line.item}: ${errorText(line.failed.error)}`);
         }
       },
     };
@@ -151,18 +165,18 @@ export function cartPanel(shop, section) {
 
   async function removeLine(line) {
     if (line.quantity === 0 && line.failed) {
-      cart.dismiss(line.item); // It has not come into the cart.
+      cart.dismiss(line.item); // The line never reached the server's cart.
       return;
     }
-    const items = cart.shown().map((each) => each.item);
+    const items = cart.displayLines().map((each) => each.item);
     const at = items.indexOf(line.item);
-    const inside = list.contains(document.activeElement);
+    const hadFocus = list.contains(document.activeElement);
     if (!(await cart.remove(line.item))) return;
-    toast(`${isolated(line.name ?? line.item)} removed.`, [
+    toast(`${isolateText(line.name ?? line.item)} removed.`, [
       "Undo",
       () => cart.add(line.item, line.quantity),
     ]);
-    if (!inside) return;
+    if (!hadFocus) return;
     requestAnimationFrame(() => {
       if (document.activeElement !== document.body) return;
       const next = rows.get(items[at + 1]) ?? rows.get(items[at - 1]);
@@ -172,130 +186,134 @@ export function cartPanel(shop, section) {
   }
 
   let drawn;
-  function drawOnce(what, make) {
-    if (drawn === what) return;
-    drawn = what;
-    fill(state, make());
+  function drawOnce(key, make) {
+    if (drawn === key) return;
+    drawn = key;
+    setChildren(state, make());
   }
 
   function draw() {
-    const lines = cart.shown();
-    const here = session.user || session.expired;
-    const shown = here && cart.loaded && lines.length > 0;
-    rows.show(here ? lines : []);
-    foot.hidden = !shown;
+    const lines = cart.displayLines();
+    const hasUser = session.user || session.expired;
+    const shown = hasUser && cart.loaded && lines.length > 0;
+    rows.show(hasUser ? lines : []);
+    footer.hidden = !shown;
     count.hidden = !shown;
-    setText(count, plural(cart.count, "piece"));
-    fill(shipping, shippingRow(cart.shipping), untilFree());
+    setText(count, plural(cart.count, "item"));
+    setChildren(shipping, shippingRow(cart.shipping), freeShippingHint());
     shipping.hidden = cart.shipping === null;
-    setText(total, money(cart.sum));
+    setText(total, formatMoney(cart.sum));
     total.classList.toggle("unsettled", !cart.settled);
-    const [ready, words] = readiness(cart);
-    setText(note, words);
-    note.hidden = words === "";
+    const [ready, message] = checkoutReadiness(cart);
+    setText(note, message);
+    note.hidden = message === "";
     setAttribute(checkout, "aria-disabled", ready ? null : "true");
     if (session.user === undefined)
-      drawOnce(session.away ? "away" : "waiting", session.away ? unreachable : waiting);
-    else if (!here) {
-      const { guests } = shop.terms;
-      const words = guests
+      drawOnce(
+        session.unavailable ? "away" : "waiting",
+        session.unavailable ? unavailableState : skeleton,
+      );
+    else if (!hasUser) {
+      const { guests } = shop.settings;
+      const message = guests
         ? [
             "Your cart is empty",
-            "Add something, and it appears here. Log in to see what you had before.",
+            "Products you add will appear here. Log in to see your saved cart.",
           ]
-        : [
-            "Your cart is waiting",
-            "Log in to fill it. It will be the same on every device of yours.",
-          ];
+        : ["Log in to use your cart", "Your cart is saved across all your devices."];
       drawOnce(`nobody ${guests}`, () =>
-        empty(
+        emptyState(
           "bag",
-          ...words,
+          ...message,
           guests && linkButton("/", "Go to the shop", "primary to-shop"),
           linkButton("/#/login", "Log in", guests ? "" : "primary"),
           !guests && linkButton("/#/register", "Create an account"),
         ),
       );
-    } else if (session.operates) drawOnce("operator", operatorCard);
-    else if (cart.error?.passing && !cart.loaded) drawOnce("away", unreachable);
+    } else if (session.isOperator) drawOnce("operator", operatorCard);
+    else if (cart.error?.isTransient && !cart.loaded) drawOnce("away", unavailableState);
     else if (cart.error && !cart.loaded) {
       drawOnce(cart.error, () =>
         h(
           "div",
           { class: "card-pad" },
-          problem(cart.error, { title: "The cart could not be loaded", retry: () => cart.load() }),
+          errorNotice(cart.error, {
+            title: "The cart could not be loaded",
+            retry: () => cart.load(),
+          }),
         ),
       );
-    } else if (!cart.loaded) drawOnce("waiting", waiting);
-    else if (cart.asOf !== null && lines.length > 0) drawOnce("as of", () => asOf(cart.asOf));
+    } else if (!cart.loaded) drawOnce("waiting", skeleton);
+    else if (cart.asOf !== null && lines.length > 0)
+      drawOnce("as of", () => staleNotice(cart.asOf));
     else if (lines.length === 0) {
       drawOnce("empty", () =>
-        empty(
+        emptyState(
           "bag",
           "Your cart is empty",
-          session.guest
-            ? "Add something, and it appears here."
-            : "Add something, and it appears here, on all your devices.",
+          session.isGuest
+            ? "Products you add will appear here."
+            : "Products you add will appear here, on all your devices.",
           linkButton("/", "Go to the shop", "to-shop"),
         ),
       );
     } else drawOnce(null, () => []);
   }
 
-  /** How much more has to be in the cart for free shipping. */
-  function untilFree() {
-    const { shipping_free_from: from } = shop.terms;
+  /** Create the hint that shows how much more the customer must spend for free shipping. */
+  function freeShippingHint() {
+    const { shipping_free_from: from } = shop.settings;
     const missing = from - (cart.sum - cart.shipping);
     return (
       from !== null &&
       cart.shipping > 0 &&
       missing > 0 &&
-      h("p", { class: "muted" }, `${money(missing)} more, and shipping is free.`)
+      h("p", { class: "muted" }, `Spend ${formatMoney(missing)} more for free shipping.`)
     );
   }
 
   const drawSoon = oncePerFrame(draw);
   cart.subscribe(drawSoon);
-  shop.terms.subscribe(drawSoon);
+  shop.settings.subscribe(drawSoon);
   session.subscribe(drawSoon);
   draw();
   return { focus: () => title.focus() };
 }
 
-/** Whether the cart can be checked out, and what there is to say about it. */
-export function readiness(cart) {
+/** Return `[ready, message]`: whether the cart can be checked out, and a note for the customer. */
+export function checkoutReadiness(cart) {
   if (cart.pending !== null)
-    return [false, "An order of these is on its way. The cart waits until it is confirmed."];
+    return [false, "Your order is being confirmed. The cart is locked until then."];
   if (!cart.settled) return [false, "Saving…"];
-  const lines = cart.shown().filter((line) => line.quantity > 0);
+  const lines = cart.displayLines().filter((line) => line.quantity > 0);
   if (lines.length === 0) return [false, ""];
-  if (!lines.some((line) => line.sold)) return [false, "Nothing of it is sold any more."];
-  if (lines.every((line) => !line.sold || line.price === null))
-    return [false, "What it costs is not known just now."];
+  if (!lines.some((line) => line.forSale)) return [false, "These items are no longer sold."];
+  if (lines.every((line) => !line.forSale || line.price === null))
+    return [false, "Prices are temporarily unavailable."];
   if (lines.some((line) => line.stock !== null && line.quantity > line.stock))
-    return [true, "Some of it is not in stock any more."];
-  if (cart.shown().some((line) => line.failed))
-    return [true, "Not every change has been saved: see the lines."];
+    return [true, "Some items are no longer in stock."];
+  if (cart.displayLines().some((line) => line.failed))
+    return [true, "Some changes were not saved. Check the items above."];
   return [true, ""];
 }
 
-/** What there is to say about a line, with what can be done about it. */
+/** Create the stock and price notices of a cart line, with buttons that resolve them. */
 export function lineNotes(shop, line) {
   const { cart } = shop;
   const notes = [];
   const label = line.name ?? line.item;
-  const action = (text, words, todo) =>
+  const action = (text, ariaPrefix, onclick) =>
     h(
       "button",
       {
         type: "button",
         class: "link-button small",
-        "aria-label": `${words} ${label}`,
-        onclick: todo,
+        "aria-label": `${ariaPrefix} ${label}`,
+        onclick,
       },
       text,
     );
-  if (!line.sold) {
+  if (!line.forSale) {
     notes.push(
       h(
         "p",
@@ -322,7 +340,7 @@ export function lineNotes(shop, line) {
       ),
     );
   }
-  if (line.was !== null) {
+  if (line.previousPrice !== null) {
     notes.push(
       h(
         "p",
@@ -331,34 +349,34 @@ export function lineNotes(shop, line) {
           "span",
           { class: "badge accent" },
           "Price ",
-          h("s", {}, money(line.was)),
-          ` → ${money(line.price)}`,
+          h("s", {}, formatMoney(line.previousPrice)),
+          ` → ${formatMoney(line.price)}`,
         ),
-        action("All right", "Accept the new price of", () => cart.accept(line.item)),
+        action("Accept", "Accept the new price of", () => cart.accept(line.item)),
       ),
     );
   }
   return notes;
 }
 
-/** The page around the panel where the cart is a page. */
+/** Create the heading of the cart page. The panel provides the rest. */
 export function cartView() {
   return {
     element: h(
       "div",
       { class: "page-head" },
       h("h1", { tabindex: "-1" }, "Your cart"),
-      linkButton("/", "Go on shopping", "small"),
+      linkButton("/", "Continue shopping", "small"),
     ),
     title: "Cart",
     enter() {},
   };
 }
 
-function waiting() {
+function skeleton() {
   return h(
     "div",
     { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
-    bones(60, 90, 40, 80),
+    skeletonLines(60, 90, 40, 80),
   );
 }

@@ -1,90 +1,95 @@
-// From the cart to the order: review, confirm once, and what became of it.
+// The checkout page: the order review, the confirmation button and the outcome.
 
 import { announce, announceError } from "../lib/announce.js";
-import { fill, h, icon, oncePerFrame } from "../lib/dom.js";
-import { integer, money, plural } from "../lib/format.js";
-import { acceptBox } from "./accept.js";
+import { h, icon, oncePerFrame, setChildren } from "../lib/dom.js";
+import { formatInteger, formatMoney, plural } from "../lib/format.js";
 import { Agreement, totalOf } from "./agreement.js";
-import { contactForm, fieldOf } from "./contact.js";
+import { expiredCheckoutNotice, retryingNotice, unknownOutcomeNotice } from "./checkout_status.js";
 import {
-  asOf,
-  bones,
-  empty,
+  emptyState,
+  errorNotice,
+  errorText,
   heading,
   linkButton,
   operatorCard,
-  problem,
   shippingRow,
-  unreachable,
-  wordsOf,
-} from "./parts.js";
-import { addressOf, go } from "./router.js";
-import { shortage } from "./shortage.js";
-import { taxesOf } from "./tax.js";
-import { forgotten, unknown, waiting } from "./undecided.js";
-import { lineNotes, readiness } from "./view_cart.js";
+  skeletonLines,
+  staleNotice,
+  unavailableState,
+} from "./components.js";
+import { contactFieldOf, contactForm } from "./contact.js";
+import { navigate, urlFor } from "./router.js";
+import { shortageNotice } from "./shortage.js";
+import { includedTaxes } from "./tax.js";
+import { termsCheckbox } from "./terms_checkbox.js";
+import { checkoutReadiness, lineNotes } from "./view_cart.js";
 
-const ELSEWHERE = "The cart was changed in another window or on another device";
+const CHANGED_ELSEWHERE = "The cart was changed in another window or on another device";
 
 export function checkoutView(shop) {
   const { cart, checkout, session } = shop;
   const contact = contactForm(shop);
-  const accepting = acceptBox(shop);
-  const welcome = h(
+  const termsBox = termsCheckbox(shop);
+  const loginHint = h(
     "p",
     { class: "checkout-welcome", hidden: true },
-    "Have an account? ",
+    "Already have an account? ",
     h("a", { href: "/#/login?next=checkout" }, "Log in"),
-    ", and what is in your cart comes along.",
+    ". Your cart will be kept.",
   );
   const body = h("div", { class: "stack-l" });
   const element = h(
     "div",
     { class: "narrow-view checkout" },
-    h("div", { class: "page-head" }, heading("Check out"), welcome),
+    h("div", { class: "page-head" }, heading("Checkout"), loginHint),
     contact.element,
     body,
   );
   const agreement = new Agreement();
-  let agreementOf = session.user;
-  let drawn = "";
+  let agreementUser = session.user;
+  let drawnSignature = "";
   let drawnState = "";
-  let seen; // The version of the cart that is on the screen, where a checkout takes it.
+  let shownVersion; // The version of the displayed cart, if the server accepts one.
 
   /**
-   * The cart's lines, and what it costs to send them; a refusal's prices may be newer than
-   * the cart's: then with those.
+   * Return the cart's lines and shipping cost, using any newer prices from a `price_changed` error.
    */
-  function current() {
-    const { error, cartThen } = checkout;
-    const lines = cart.shown();
+  function currentLines() {
+    const { error, pricesAtFailure } = checkout;
+    const lines = cart.displayLines();
     if (checkout.state !== "refused" || error.code !== "price_changed")
       return { lines, shipping: cart.shipping };
     const { lines: newest = [], total } = error.details;
-    const newer = new Map(newest.map((line) => [line.item, line.price]));
-    const sent = total - totalOf(newest);
-    const isOld = (line) => newer.has(line.item) && cartThen.get(line.item) === line.price;
+    const newPrices = new Map(newest.map((line) => [line.item, line.price]));
+    const newShipping = total - totalOf(newest);
+    const isOld = (line) =>
+      newPrices.has(line.item) && pricesAtFailure.get(line.item) === line.price;
     return {
-      lines: lines.map((line) => (isOld(line) ? { ...line, price: newer.get(line.item) } : line)),
-      shipping: lines.every(isOld) && (sent > 0 || cart.shipping !== null) ? sent : cart.shipping,
+      lines: lines.map((line) =>
+        isOld(line) ? { ...line, price: newPrices.get(line.item) } : line,
+      ),
+      shipping:
+        lines.every(isOld) && (newShipping > 0 || cart.shipping !== null)
+          ? newShipping
+          : cart.shipping,
     };
   }
 
   function draw() {
-    // What is being ordered stays in sight, whatever becomes of the cart meanwhile.
-    if (drawn !== "" && checkout.state === "sending" && drawnState === "sending") return;
+    // Keep showing the submitted lines, even if the cart changes in the meantime.
+    if (drawnSignature !== "" && checkout.state === "sending" && drawnState === "sending") return;
     drawnState = checkout.state;
-    seen = cart.takes.includes("version") ? cart.version : undefined;
-    // Redrawn only where something that is shown differs: the focus stays.
-    const picture = JSON.stringify([
-      session.away,
-      // Not known yet and nobody are two things, which JSON writes alike.
+    shownVersion = cart.checkoutArguments.includes("version") ? cart.version : undefined;
+    // Redraw only if something visible has changed, so that the focus is not lost.
+    const signature = JSON.stringify([
+      session.unavailable,
+      // JSON writes undefined (not known yet) and null (logged out) alike.
       session.user === undefined,
       session.user,
       session.expired,
       checkout.state,
       checkout.attempts,
-      checkout.state === "waiting" && checkout.asking,
+      checkout.state === "waiting" && checkout.inFlight,
       checkout.error?.code,
       checkout.order?.id,
       cart.loaded,
@@ -92,110 +97,110 @@ export function checkoutView(shop) {
       cart.pending,
       cart.settled,
       cart.sum,
-      shop.terms.ask,
-      shop.terms.tax,
-      shop.terms.accept,
-      shop.terms.guests,
-      shop.terms.paid,
+      shop.settings.ask,
+      shop.settings.tax,
+      shop.settings.accept,
+      shop.settings.guests,
+      shop.settings.collectsPayment,
       cart.error?.code,
-      cart.shown().map(({ failed, ...line }) => [line, failed?.error.message]),
+      cart.displayLines().map(({ failed, ...line }) => [line, failed?.error.message]),
     ]);
-    if (picture === drawn) return;
-    drawn = picture;
+    if (signature === drawnSignature) return;
+    drawnSignature = signature;
     const focused = document.activeElement?.dataset?.focus;
-    fill(body, content());
+    setChildren(body, content());
     if (focused)
       body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
   }
 
   function content() {
     contact.show(false);
-    welcome.hidden = true;
+    loginHint.hidden = true;
     if (checkout.state === "placed") {
       const { id } = checkout.order;
-      contact.done();
-      accepting.done();
-      checkout.done();
-      go(addressOf(["orders", id], { placed: "1" }), { replace: true });
+      contact.clearNote();
+      termsBox.reset();
+      checkout.reset();
+      navigate(urlFor(["orders", id], { placed: "1" }), { replace: true });
       return [];
     }
-    if (session.user === undefined && session.away)
-      return h("div", { class: "card" }, unreachable());
+    if (session.user === undefined && session.unavailable)
+      return h("div", { class: "card" }, unavailableState());
     if (session.user === undefined)
-      return h("div", { class: "card card-pad stack skeleton" }, bones(60, 90, 40));
+      return h("div", { class: "card card-pad stack skeleton" }, skeletonLines(60, 90, 40));
     if (session.user === null && session.expired === null) {
-      if (shop.terms.guests) return nothing();
+      if (shop.settings.guests) return emptyCart();
       return h(
         "div",
         { class: "card" },
-        empty(
+        emptyState(
           "user",
           "Log in to check out",
-          "Your order is kept in your account.",
+          "Your order will be saved in your account.",
           linkButton("/#/login?next=checkout", "Log in", "primary"),
           linkButton("/#/register?next=checkout", "Create an account"),
         ),
       );
     }
-    if (session.operates) return h("div", { class: "card" }, operatorCard());
-    if (checkout.state === "unknown") return [unknown(checkout)];
-    if (checkout.state === "waiting") return [waiting(checkout)];
-    const above = [];
-    if (checkout.state === "forgotten") above.push(forgotten());
-    if (checkout.state === "refused") above.push(refused());
-    if (cart.loaded && cart.shown().length === 0) agreement.end();
+    if (session.isOperator) return h("div", { class: "card" }, operatorCard());
+    if (checkout.state === "unknown") return [unknownOutcomeNotice(checkout)];
+    if (checkout.state === "waiting") return [retryingNotice(checkout)];
+    const sections = [];
+    if (checkout.state === "forgotten") sections.push(expiredCheckoutNotice());
+    if (checkout.state === "refused") sections.push(rejectionNotice());
+    if (cart.loaded && cart.displayLines().length === 0) agreement.end();
     if (!cart.loaded) {
-      above.push(noCart());
-    } else if (cart.shown().length === 0) {
-      above.push(nothing());
+      sections.push(cartPlaceholder());
+    } else if (cart.displayLines().length === 0) {
+      sections.push(emptyCart());
     } else {
-      if (cart.asOf !== null) above.push(asOf(cart.asOf));
-      above.push(review());
+      if (cart.asOf !== null) sections.push(staleNotice(cart.asOf));
+      sections.push(review());
     }
-    return above;
+    return sections;
   }
 
-  function nothing() {
+  function emptyCart() {
     return h(
       "div",
       { class: "card" },
-      empty(
+      emptyState(
         "bag",
-        "There is nothing to check out",
-        "Put something into the cart first.",
+        "Your cart is empty",
+        "Add a product to your cart before checking out.",
         linkButton("/", "Go to the shop", "primary"),
         linkButton("/#/orders", "Your orders"),
       ),
     );
   }
 
-  function noCart() {
-    if (cart.error?.passing) return h("div", { class: "card" }, unreachable());
+  function cartPlaceholder() {
+    if (cart.error?.isTransient) return h("div", { class: "card" }, unavailableState());
     if (cart.error)
-      return problem(cart.error, {
+      return errorNotice(cart.error, {
         title: "The cart could not be loaded",
         retry: () => cart.load(),
       });
     return h(
       "div",
       { class: "card card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
-      bones(60, 90, 40),
+      skeletonLines(60, 90, 40),
     );
   }
 
-  // --- Review -------------------------------------------------------------------------
+  // --- Review ------------------------------------------------------------------------------------
 
   function review() {
-    const [ready, words] = readiness(cart);
+    const [ready, text] = checkoutReadiness(cart);
     const busy = checkout.state === "sending";
-    const { lines, shipping } = current();
-    if (!agreement.open) agreement.begin(cart.shown(), cart.shipping);
+    const { lines, shipping } = currentLines();
+    if (!agreement.open) agreement.begin(cart.displayLines(), cart.shipping);
     contact.show(true);
-    welcome.hidden = !session.guest;
+    loginHint.hidden = !session.isGuest;
     const differences = busy ? [] : agreement.differences(lines, shipping);
     const { lines: agreed, total } = agreement;
     const changed = differences.length > 0;
-    const confirm = h(
+    const orderButton = h(
       "button",
       {
         type: "button",
@@ -206,25 +211,25 @@ export function checkoutView(shop) {
         "aria-disabled": busy || !ready || changed ? "true" : null,
         "aria-describedby": changed ? "changed-title" : null,
         onclick: () => {
-          if (confirm.ariaDisabled === "true") return;
+          if (orderButton.ariaDisabled === "true") return;
           if (!session.user) {
-            session.ended();
+            session.onUnauthenticated();
             return;
           }
-          if (!contact.check() || !accepting.check()) return;
-          checkout.confirm(
+          if (!contact.check() || !termsBox.check()) return;
+          checkout.placeOrder(
             agreed,
             total,
-            seen,
-            cart.takes.includes("contact") ? contact.value : undefined,
+            shownVersion,
+            cart.checkoutArguments.includes("contact") ? contact.value : undefined,
           );
         },
       },
       busy
-        ? "Placing the order…"
+        ? "Placing order…"
         : cart.settled && !ready
-          ? "Place the order"
-          : `Place the order for ${money(total)}`,
+          ? "Place order"
+          : `Place order for ${formatMoney(total)}`,
     );
     return h(
       "section",
@@ -233,7 +238,7 @@ export function checkoutView(shop) {
         "div",
         { class: "card-head" },
         h("h2", { id: "review-title", tabindex: "-1" }, "Review your order"),
-        h("a", { href: "/#/cart", class: "small" }, "Change the cart"),
+        h("a", { href: "/#/cart", class: "small" }, "Edit cart"),
       ),
       h("ul", { class: "review-lines", role: "list" }, lines.map(reviewLine)),
       h(
@@ -246,61 +251,64 @@ export function checkoutView(shop) {
           h(
             "div",
             { class: "row between" },
-            h("span", { class: "cart-total-label" }, `Total, ${plural(cart.count, "piece")}`),
-            h("strong", { class: "cart-total num" }, money(totalOf(lines, shipping))),
+            h("span", { class: "cart-total-label" }, `Total, ${plural(cart.count, "item")}`),
+            h("strong", { class: "cart-total num" }, formatMoney(totalOf(lines, shipping))),
           ),
-          taxesOf(lines, shipping, shop.inventory.items, shop.terms.tax).map(({ rate, amount }) =>
-            h(
-              "div",
-              { class: "row between small muted tax" },
-              `Includes ${rate} % tax`,
-              h("span", { class: "num" }, money(amount)),
-            ),
+          includedTaxes(lines, shipping, shop.inventory.items, shop.settings.tax).map(
+            ({ rate, amount }) =>
+              h(
+                "div",
+                { class: "row between small muted tax" },
+                `Includes ${rate} % tax`,
+                h("span", { class: "num" }, formatMoney(amount)),
+              ),
           ),
         ),
-        accepting.element,
-        (words || shop.terms.paid) &&
+        termsBox.element,
+        (text || shop.settings.collectsPayment) &&
           h(
             "p",
             { class: "small muted" },
-            words || "You are charged exactly this total, or the order is not placed.",
+            text ||
+              "You will be charged exactly this total. If it changes, the order will not be " +
+                "placed.",
           ),
-        confirm,
-        // Below the button, which so stays where the finger is.
-        changed && changes(differences, { lines, shipping }, total),
+        orderButton,
+        // Show changes below the button, so that it does not move under the user's finger.
+        changed && changesNotice(differences, { lines, shipping }, total),
       ),
     );
   }
 
-  /** What is not as it was when it was agreed to: old, new, and a button to accept it. */
-  function changes(differences, { lines, shipping }, before) {
-    const words = (line, other) => {
+  /** Create the table of changes since the customer agreed, with a button to accept them. */
+  function changesNotice(differences, { lines, shipping }, before) {
+    const describeLine = (line, other) => {
       if (line === null) return "–";
       return line.quantity !== (other?.quantity ?? 1)
-        ? `${integer(line.quantity)} × ${money(line.price)}`
-        : money(line.price);
+        ? `${formatInteger(line.quantity)} × ${formatMoney(line.price)}`
+        : formatMoney(line.price);
     };
     const rows = differences.map(({ item, name, before: old, now }) =>
       h(
         "tr",
         { "data-item": item },
         h("th", { scope: "row", class: "wrap-anywhere" }, name ?? item),
-        h("td", { class: "num" }, h("s", {}, words(old, now))),
-        h("td", { class: "num" }, h("strong", {}, words(now, old))),
+        h("td", { class: "num" }, h("s", {}, describeLine(old, now))),
+        h("td", { class: "num" }, h("strong", {}, describeLine(now, old))),
       ),
     );
-    const prices = differences.every(
+    const onlyPrices = differences.every(
       ({ before: old, now }) => old && now && old.quantity === now.quantity,
     );
-    const elsewhere = !prices || checkout.error?.code === "cart_changed";
+    const isExternal = !onlyPrices || checkout.error?.code === "cart_changed";
     const after = totalOf(lines, shipping);
     const accept = () => {
       agreement.accept(lines, shipping);
       cart.acceptAll();
-      if (checkout.error?.code === "cart_changed") checkout.done();
-      drawn = "";
+      if (checkout.error?.code === "cart_changed") checkout.reset();
+      drawnSignature = "";
       draw();
-      // Not to the order's button: who presses twice has not ordered.
+      // Do not focus the order button, or a double press would place the order.
       body.querySelector("#review-title")?.focus({ preventScroll: true });
     };
     return h(
@@ -316,14 +324,16 @@ export function checkoutView(shop) {
           h(
             "h3",
             { class: "title", id: "changed-title" },
-            elsewhere ? ELSEWHERE : "Prices have changed",
+            isExternal ? CHANGED_ELSEWHERE : "Prices have changed",
           ),
           h(
             "p",
             { class: "muted" },
             "Nothing was ordered. The total ",
-            before === after ? "is still " : ["was ", h("s", {}, money(before)), " and is now "],
-            h("strong", {}, money(after)),
+            before === after
+              ? "is still "
+              : ["was ", h("s", {}, formatMoney(before)), " and is now "],
+            h("strong", {}, formatMoney(after)),
             ".",
           ),
         ),
@@ -336,7 +346,7 @@ export function checkoutView(shop) {
             h(
               "tr",
               {},
-              h("th", { scope: "col" }, "Item"),
+              h("th", { scope: "col" }, "Product"),
               h("th", { scope: "col", class: "num" }, "Old"),
               h("th", { scope: "col", class: "num" }, "New"),
             ),
@@ -355,9 +365,7 @@ export function checkoutView(shop) {
               "data-focus": "accept",
               onclick: accept,
             },
-            before === after
-              ? "Accept the cart as it is now"
-              : `Accept the new total of ${money(after)}`,
+            before === after ? "Accept updated cart" : `Accept new total of ${formatMoney(after)}`,
           ),
         ),
       ),
@@ -365,22 +373,23 @@ export function checkoutView(shop) {
   }
 
   function reviewLine(line) {
-    // What is short is said once: above, where there has been a refusal; a new price below.
-    const short = checkout.state === "refused" && checkout.error.code === "out_of_stock";
+    // Avoid duplicates: a rejected checkout shows shortages above, and price changes are shown
+    // below.
+    const isShortage = checkout.state === "refused" && checkout.error.code === "out_of_stock";
     const notes = lineNotes(
       shop,
-      short ? { ...line, stock: null, was: null } : { ...line, was: null },
+      isShortage ? { ...line, stock: null, previousPrice: null } : { ...line, previousPrice: null },
     );
     return h(
       "li",
       { class: "review-line", "data-item": line.item },
-      h("span", { class: "num review-count" }, `${integer(line.quantity)} ×`),
+      h("span", { class: "num review-count" }, `${formatInteger(line.quantity)} ×`),
       h(
         "div",
         { class: "stack-s" },
         h("span", { class: "review-name wrap-anywhere" }, line.name ?? line.item),
         notes,
-        line.failed && h("p", { class: "field-error" }, wordsOf(line.failed.error)),
+        line.failed && h("p", { class: "field-error" }, errorText(line.failed.error)),
       ),
       h(
         "span",
@@ -389,32 +398,33 @@ export function checkoutView(shop) {
           ? h("span", { class: "spinner" })
           : line.price === null
             ? "–"
-            : money(line.price * line.quantity),
+            : formatMoney(line.price * line.quantity),
       ),
     );
   }
 
-  // --- What became of it --------------------------------------------------------------
+  // --- Outcome -----------------------------------------------------------------------------------
 
-  function refused() {
+  function rejectionNotice() {
     const { error } = checkout;
-    if (error.code === "out_of_stock") return shortage(shop, error);
-    if (error.code === "price_changed") return null; // Said with the review.
-    if (error.code === "cart_changed") return changedElsewhere();
-    if (error.code === "empty_cart") return problem(error, { title: "The cart was empty" });
-    if (fieldOf(error) !== null) return null; // Said at the field.
-    return problem(error, { title: "The order was not placed" });
+    if (error.code === "out_of_stock") return shortageNotice(shop, error);
+    if (error.code === "price_changed") return null; // The review shows this error.
+    if (error.code === "cart_changed") return cartChangedNotice();
+    if (error.code === "empty_cart") return errorNotice(error, { title: "The cart was empty" });
+    if (contactFieldOf(error) !== null) return null; // The contact field shows this error.
+    return errorNotice(error, { title: "The order was not placed" });
   }
 
-  /** The cart has changed, where the review has no difference to show. */
-  function changedElsewhere() {
-    const { lines, shipping } = current();
+  /** Create the notice for a `cart_changed` error, unless the review already shows differences. */
+  function cartChangedNotice() {
+    const { lines, shipping } = currentLines();
     if (lines.length > 0 && agreement.open && agreement.differences(lines, shipping).length > 0)
       return null;
-    const words =
+    const text =
       lines.length > 0
-        ? "Nothing was ordered. This is the cart as it is now: look through it, then place the order."
-        : "It is empty now, and nothing was ordered here. If you have ordered there, it is in your orders.";
+        ? "Nothing was ordered. Review your updated cart, then place the order."
+        : "Your cart is now empty, and nothing was ordered here. If you checked out there, you " +
+          "will find it in your orders.";
     return h(
       "section",
       { class: "notice warn", "aria-labelledby": "refused-title", id: "refused" },
@@ -422,58 +432,60 @@ export function checkoutView(shop) {
       h(
         "div",
         {},
-        h("h2", { class: "title", id: "refused-title" }, ELSEWHERE),
-        h("p", { class: "muted" }, words),
+        h("h2", { class: "title", id: "refused-title" }, CHANGED_ELSEWHERE),
+        h("p", { class: "muted" }, text),
       ),
     );
   }
 
-  let said = "idle";
-  function tell() {
-    if (checkout.state === said) return;
-    said = checkout.state;
-    if (said === "sending") announce("Placing the order.");
-    if (said === "unknown")
-      announce("We do not know yet whether the order was placed. We keep asking.");
-    if (said === "waiting")
-      announceError("The shop cannot take your order for a moment. We try again.");
-    if (said === "refused" && fieldOf(checkout.error) !== null) contact.complain(checkout.error);
-    else if (said === "refused")
+  let announcedState = "idle";
+  function announceState() {
+    if (checkout.state === announcedState) return;
+    announcedState = checkout.state;
+    if (announcedState === "sending") announce("Placing order.");
+    if (announcedState === "unknown")
+      announce("Your order is not confirmed yet. We will keep checking.");
+    if (announcedState === "waiting")
+      announceError("The shop cannot take your order right now. We will keep trying.");
+    if (announcedState === "refused" && contactFieldOf(checkout.error) !== null)
+      contact.showServerError(checkout.error);
+    else if (announcedState === "refused")
       announceError(
-        `The order was not placed. ${checkout.error.code === "cart_changed" ? `${ELSEWHERE}.` : wordsOf(checkout.error)}`,
+        "The order was not " +
+          `placed. ${checkout.error.code === "cart_changed" ? `${CHANGED_ELSEWHERE}.` : errorText(checkout.error)}`,
       );
-    if (said === "placed")
+    if (announcedState === "placed")
       announce(
         checkout.order.status === "unpaid"
-          ? "Everything is kept for you until you pay."
-          : "The order is placed.",
+          ? "Your order is reserved and awaiting payment."
+          : "Your order has been placed.",
       );
   }
 
   const drawSoon = oncePerFrame(() => {
     if (element.isConnected) draw();
   });
-  // At once, not with the next frame: a change of ours may be done by then.
-  cart.subscribe(() => agreement.follow(cart.shown(), cart.shipping));
+  // Do not wait for the next frame, because our own change may have finished by then.
+  cart.subscribe(() => agreement.trackOwnChanges(cart.displayLines(), cart.shipping));
   session.subscribe(() => {
-    if (session.user !== agreementOf && session.expired === null) {
-      agreementOf = session.user;
+    if (session.user !== agreementUser && session.expired === null) {
+      agreementUser = session.user;
       agreement.end();
     }
   });
-  for (const store of [cart, checkout, session, shop.terms]) store.subscribe(drawSoon);
-  checkout.subscribe(tell);
+  for (const store of [cart, checkout, session, shop.settings]) store.subscribe(drawSoon);
+  checkout.subscribe(announceState);
 
   return {
     element,
-    title: "Check out",
+    title: "Checkout",
     enter() {
       agreement.end();
-      drawn = "";
+      drawnSignature = "";
       draw();
     },
     leave() {
-      if (checkout.state === "refused" || checkout.state === "forgotten") checkout.done();
+      if (checkout.state === "refused" || checkout.state === "forgotten") checkout.reset();
     },
   };
 }

@@ -1,32 +1,32 @@
-// One order: what there is to do about it, its receipt, and what became of it.
+// The page of one order: its status and actions, its receipt and its history.
 
-import { api, newKey } from "../lib/api.js";
 import { announce } from "../lib/announce.js";
+import { api, newIdempotencyKey } from "../lib/api.js";
+import { copyButton } from "../lib/clipboard.js";
 import { confirmDialog } from "../lib/dialog.js";
-import { copyButton } from "../lib/copying.js";
-import { fill, h, icon, setText } from "../lib/dom.js";
-import { deadline, money, when } from "../lib/format.js";
+import { h, icon, setChildren, setText } from "../lib/dom.js";
+import { formatDateTime, formatDeadline, formatMoney } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
-import { loading, soon } from "./loading.js";
-import { history, isExpired, isReturned, timeUntil, titleOf } from "./order_words.js";
-import { empty, heading, linkButton, sellerOf, wordsOf } from "./parts.js";
+import { emptyState, errorText, heading, linkButton, sellerAddress } from "./components.js";
+import { isExpired, isReturned, orderHistory, orderTitle, timeUntil } from "./order_labels.js";
+import { orderLoader, pollDelay } from "./order_loader.js";
 import { receipt } from "./receipt.js";
-import { addressOf, go, rewrite, route } from "./router.js";
-import { insisting } from "./session.js";
+import { currentRoute, navigate, replaceUrl, urlFor } from "./router.js";
+import { withRetry } from "./session.js";
 
 export function orderView(shop) {
-  const { session, terms } = shop;
+  const { session, settings } = shop;
   const body = h("div", { class: "stack-l" });
   const title = heading("Order");
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
   const timeLeft = h("strong", { id: "time-left" });
   let order = null;
   let missing = null;
-  let thanked = null;
+  let thankedOrderId = null;
 
-  /** The secret of the private link by which the page was opened, or null. */
+  /** Return the access key from the order's private link, or null. */
   function accessKey() {
-    return route().query.get("key");
+    return currentRoute().query.get("key");
   }
 
   function fetchOrder(id, stale) {
@@ -36,7 +36,7 @@ export function orderView(shop) {
   }
 
   async function load(stale) {
-    const [, id] = route().path;
+    const [, id] = currentRoute().path;
     const before = order?.id === id ? order.status : null;
     missing = null;
     try {
@@ -50,96 +50,98 @@ export function orderView(shop) {
     if (order.status === "placed" && (before === "pending" || before === "unpaid")) {
       announce(
         before === "unpaid"
-          ? "Your payment has arrived. The order is placed."
-          : "The order is placed.",
+          ? "Payment received. Your order has been placed."
+          : "Your order has been placed.",
       );
-      thanked = order.id;
+      thankedOrderId = order.id;
     }
     if (before === "unpaid" && isExpired(order))
-      announce("The time to pay for this order is over.");
+      announce("The payment deadline for this order has passed.");
     if (order.status === "unpaid") setText(timeLeft, `${timeUntil(order.pay_by)} left`);
     return order;
   }
 
   function draw() {
-    fill(seller, sellerOf(terms));
-    setText(title, titleOf(order));
+    setChildren(seller, sellerAddress(settings));
+    setText(title, orderTitle(order));
     if (order === null) {
-      fill(
+      setChildren(
         body,
         h(
           "div",
           { class: "card" },
           missing === "refused"
-            ? empty(
+            ? emptyState(
                 "info",
                 "This order was not placed",
-                "Its checkout was refused. Your cart is as it was.",
-                linkButton("/#/cart", "To the cart", "primary"),
+                "The checkout failed. Your cart is unchanged.",
+                linkButton("/#/cart", "View cart", "primary"),
               )
-            : empty(
+            : emptyState(
                 "receipt",
-                "There is no such order",
-                accessKey() ? "Check that the link is complete." : "Not among yours, at least.",
+                "Order not found",
+                accessKey()
+                  ? "Check that the link is complete."
+                  : "This order is not in your account.",
                 linkButton("/#/orders", "Your orders", "primary"),
               ),
         ),
       );
       return;
     }
-    if (route().query.has("placed")) {
-      thanked = order.id;
-      rewrite(addressOf(["orders", order.id])); // Thanked once, not after a reload.
+    if (currentRoute().query.has("placed")) {
+      thankedOrderId = order.id;
+      replaceUrl(urlFor(["orders", order.id])); // Do not thank the customer again after a reload.
     }
-    fill(
+    setChildren(
       body,
-      standing(),
+      statusPanel(),
       receipt(order),
-      order.placed_at !== null && past(),
-      order.access_key && privateLink(),
+      order.placed_at !== null && historyCard(),
+      order.access_key && privateLinkCard(),
     );
   }
 
-  /** What there is to say and to do first, if anything. */
-  function standing() {
-    if (order.status === "unpaid") return toPay();
-    if (order.status === "cancelled") return cancelled();
-    return order.status === "placed" && thanked === order.id && thanks();
+  /** Create the panel above the receipt, if the order's status needs one. */
+  function statusPanel() {
+    if (order.status === "unpaid") return paymentPanel();
+    if (order.status === "cancelled") return cancellationPanel();
+    return order.status === "placed" && thankedOrderId === order.id && thankYouPanel();
   }
 
-  function panel(id, look, picture, headline, words, ...actions) {
+  function panel(id, className, iconName, headline, text, ...actions) {
     return h(
       "section",
       { class: "card thanks", id, "aria-labelledby": `${id}-title` },
-      h("span", { class: `thanks-mark ${look}` }, icon(picture)),
-      h("div", { class: "stack-s" }, h("h2", { id: `${id}-title` }, headline), words),
+      h("span", { class: `thanks-mark ${className}` }, icon(iconName)),
+      h("div", { class: "stack-s" }, h("h2", { id: `${id}-title` }, headline), text),
       h("div", { class: "row" }, actions),
     );
   }
 
-  function thanks() {
-    const { guest } = session;
-    const words = guest
-      ? "This page shows what becomes of it. If you create an account now, the order moves to it."
-      : "This page shows what becomes of it.";
-    const more = guest
+  function thankYouPanel() {
+    const { isGuest } = session;
+    const text = isGuest
+      ? "You can track your order on this page. Create an account now to save the order in it."
+      : "You can track your order on this page.";
+    const secondaryLink = isGuest
       ? linkButton("/#/register", "Create an account")
       : linkButton("/#/orders", "Your orders");
     return panel(
       "thanks",
       "ok",
       "check",
-      "Thank you, the order is placed",
-      h("p", { class: "muted" }, words),
-      linkButton("/", "Go on shopping", "primary"),
-      more,
+      "Thank you for your order",
+      h("p", { class: "muted" }, text),
+      linkButton("/", "Continue shopping", "primary"),
+      secondaryLink,
     );
   }
 
-  function toPay() {
-    const link = terms.paymentLink(order);
-    const text = terms.payment_text;
-    const name = titleOf(order).toLowerCase();
+  function paymentPanel() {
+    const link = settings.paymentLink(order);
+    const text = settings.payment_text;
+    const name = orderTitle(order).toLowerCase();
     const cancel = h(
       "button",
       {
@@ -148,18 +150,18 @@ export function orderView(shop) {
         "data-focus": "cancel",
         onclick: () => cancelOrder(cancel),
       },
-      "Cancel the order",
+      "Cancel order",
     );
     return panel(
       "to-pay",
       "warn",
       "clock",
-      `${money(order.total, order)} to pay`,
+      `${formatMoney(order.total, order)} to pay`,
       [
         h(
           "p",
           {},
-          `Everything in this order is kept for you until ${deadline(order.pay_by)}: `,
+          `Your items are reserved until ${formatDeadline(order.pay_by)}: `,
           timeLeft,
           ".",
         ),
@@ -171,9 +173,9 @@ export function orderView(shop) {
           "p",
           { class: "small muted" },
           link === null && !text
-            ? `The shop tells you how to pay. Use “${name}” as the payment reference. `
+            ? `The shop will tell you how to pay. Use “${name}” as the payment reference. `
             : "",
-          "Once your payment has arrived, this page says so by itself.",
+          "This page will update when your payment arrives.",
         ),
       ],
       link !== null &&
@@ -186,47 +188,47 @@ export function orderView(shop) {
     );
   }
 
-  /** A picture, a headline and a sentence for an order that is cancelled. */
-  function ending() {
+  /** Return the icon, headline and explanation for a cancelled order. */
+  function cancellationText() {
     if (isExpired(order))
       return [
         "clock",
-        "The time to pay is over",
-        "It was not paid in time, so everything in it went back into the shop.",
+        "The payment deadline has passed",
+        "The order was not paid in time, so its items are no longer reserved.",
       ];
     if (isReturned(order))
-      return ["box", "This order has come back", "It was sent, and is back at the shop."];
-    return ["close", "This order is cancelled", "Nothing of it will be sent."];
+      return ["box", "This order was returned", "The shop has received the returned items."];
+    return ["close", "This order was cancelled", "Nothing will be shipped."];
   }
 
-  function cancelled() {
-    const [picture, headline, words] = ending();
+  function cancellationPanel() {
+    const [iconName, headline, text] = cancellationText();
     const { amount, refund } = order.payment ?? {};
-    const repaid = {
-      due: `The shop still has to pay your ${money(amount, order)} back.`,
-      done: `The shop has paid your ${money(amount, order)} back.`,
+    const refundText = {
+      due: `Your refund of ${formatMoney(amount, order)} is pending.`,
+      done: `You have been refunded ${formatMoney(amount, order)}.`,
     }[refund];
-    const again = h(
+    const reorderButton = h(
       "button",
       {
         type: "button",
         class: "button primary",
         "data-focus": "again",
-        onclick: () => putBack(again),
+        onclick: () => reorder(reorderButton),
       },
-      "Put it all back into the cart",
+      "Order again",
     );
     return panel(
       "cancelled",
       "",
-      picture,
+      iconName,
       headline,
-      [h("p", { class: "muted" }, words), repaid && h("p", {}, repaid)],
-      again,
+      [h("p", { class: "muted" }, text), refundText && h("p", {}, refundText)],
+      reorderButton,
     );
   }
 
-  function past() {
+  function historyCard() {
     return h(
       "section",
       { class: "card order-past", "aria-labelledby": "past-title" },
@@ -234,12 +236,12 @@ export function orderView(shop) {
       h(
         "ol",
         { class: "history card-pad", role: "list" },
-        history(order).map(({ at, words, note }) =>
+        orderHistory(order).map(({ at, label: text, note }) =>
           h(
             "li",
             {},
-            h("strong", {}, words),
-            h("time", { class: "small muted" }, when(at)),
+            h("strong", {}, text),
+            h("time", { class: "small muted" }, formatDateTime(at)),
             note && h("p", { class: "typed" }, note),
           ),
         ),
@@ -247,8 +249,8 @@ export function orderView(shop) {
     );
   }
 
-  function privateLink() {
-    const link = new URL(addressOf(["orders", order.id], { key: order.access_key }), location.href)
+  function privateLinkCard() {
+    const link = new URL(urlFor(["orders", order.id], { key: order.access_key }), location.href)
       .href;
     return h(
       "section",
@@ -260,59 +262,60 @@ export function orderView(shop) {
         h(
           "p",
           { class: "muted" },
-          "It opens this order on any device. Anybody who has it can see the order and its address.",
+          "This link opens the order on any device. Anyone who has it can see the order and the " +
+            "shipping address.",
         ),
         h("p", { class: "small mono wrap-anywhere", id: "private-link" }, link),
-        h("div", {}, copyButton(link, "Copy the link", { "data-focus": "copy" })),
+        h("div", {}, copyButton(link, "Copy link", { "data-focus": "copy" })),
       ),
     );
   }
 
   async function cancelOrder(button) {
     const { id } = order;
-    const sure = await confirmDialog({
+    const confirmed = await confirmDialog({
       title: "Cancel this order?",
-      text: "Everything in it goes back into the shop, where others can buy it.",
-      confirm: "Cancel the order",
-      decline: "Keep it",
+      text: "The items will no longer be reserved for you.",
+      confirmLabel: "Cancel order",
+      cancelLabel: "Keep order",
       danger: true,
     });
-    if (!sure) return;
+    if (!confirmed) return;
     button.ariaBusy = "true";
-    const key = newKey();
+    const key = newIdempotencyKey();
     try {
-      await insisting(() =>
+      await withRetry(() =>
         api("POST", `/orders/${encodeURIComponent(id)}/cancel`, { body: {}, key }),
       );
     } catch (error) {
-      toast(`The order is not cancelled. ${wordsOf(error)}`);
+      toast(`The order could not be cancelled. ${errorText(error)}`);
     }
     button.ariaBusy = null;
-    view.again();
+    view.reload();
   }
 
-  /** What is not sold any more, or has become rare, the cart says itself. */
-  async function putBack(button) {
+  /** Add the order's items to the cart again. The cart flags any that are no longer available. */
+  async function reorder(button) {
     button.ariaBusy = "true";
-    const worked = await Promise.all(
+    const succeeded = await Promise.all(
       order.lines.map(({ item, quantity }) => shop.add(item, quantity)),
     );
     button.ariaBusy = null;
     toast(
-      worked.every(Boolean)
-        ? "Everything is in the cart again."
-        : "Not all of it could be put into the cart.",
+      succeeded.every(Boolean)
+        ? "The items were added to your cart."
+        : "Some items could not be added to your cart.",
     );
-    go("/#/cart");
+    navigate("/#/cart");
   }
 
-  const view = loading(shop, body, {
+  const view = orderLoader(shop, body, {
     load,
     draw,
     isPublic: () => Boolean(accessKey()),
-    next: () => (order === null ? null : soon([order])),
+    nextDelay: () => (order === null ? null : pollDelay([order])),
   });
-  terms.subscribe(() => {
+  settings.subscribe(() => {
     if (order !== null && body.isConnected) draw();
   });
   return {
@@ -326,7 +329,7 @@ export function orderView(shop) {
     ),
     title: "Order",
     leave() {
-      thanked = null;
+      thankedOrderId = null;
       view.leave();
     },
   };

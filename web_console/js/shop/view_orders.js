@@ -1,27 +1,27 @@
-// The orders that were placed, newest first.
+// The list of the customer's orders, newest first.
 
 import { api } from "../lib/api.js";
-import { fill, h } from "../lib/dom.js";
-import { integer, isolated, money, when } from "../lib/format.js";
+import { h, setChildren } from "../lib/dom.js";
+import { formatDateTime, formatInteger, formatMoney, isolateText } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
-import { loading, soon } from "./loading.js";
-import { status, titleOf } from "./order_words.js";
-import { empty, heading, linkButton, wordsOf } from "./parts.js";
-import { addressOf } from "./router.js";
+import { emptyState, errorText, heading, linkButton } from "./components.js";
+import { orderTitle, statusBadge } from "./order_labels.js";
+import { orderLoader, pollDelay } from "./order_loader.js";
+import { urlFor } from "./router.js";
 
-const PAGE_ORDERS = 20;
+const PAGE_SIZE = 20;
 
 export function ordersView(shop) {
   const body = h("div", { class: "stack" });
   let orders = [];
   let next = null;
-  let older = []; // what was asked for besides the newest
+  let older = []; // Orders loaded with "Show older orders".
 
   async function load(stale) {
-    const page = await api("GET", `/orders?limit=${PAGE_ORDERS}${stale ? "&stale=true" : ""}`);
+    const page = await api("GET", `/orders?limit=${PAGE_SIZE}${stale ? "&stale=true" : ""}`);
     const last = page.orders.at(-1)?.id;
-    // Those that were asked for stay, unless others have come before them.
-    if (older.length === 0 || orders[PAGE_ORDERS - 1]?.id !== last) {
+    // Keep the older orders, unless new ones have shifted the first page.
+    if (older.length === 0 || orders[PAGE_SIZE - 1]?.id !== last) {
       older = [];
       next = page.next;
     }
@@ -35,7 +35,7 @@ export function ordersView(shop) {
     try {
       const page = await api(
         "GET",
-        `/orders?limit=${PAGE_ORDERS}&before=${encodeURIComponent(next)}`,
+        `/orders?limit=${PAGE_SIZE}&before=${encodeURIComponent(next)}`,
       );
       older = [...older, ...page.orders];
       orders = [...orders, ...page.orders];
@@ -44,28 +44,28 @@ export function ordersView(shop) {
       body.querySelectorAll(".order-row")[first]?.focus();
     } catch (error) {
       button.ariaBusy = null;
-      toast(`The older orders could not be loaded. ${wordsOf(error)}`);
+      toast(`The older orders could not be loaded. ${errorText(error)}`);
     }
   }
 
   function draw() {
     if (orders.length === 0) {
-      fill(
+      setChildren(
         body,
         h(
           "div",
           { class: "card" },
-          empty(
+          emptyState(
             "receipt",
             "No orders yet",
-            "What you order appears here, and stays.",
+            "Your orders will appear here.",
             linkButton("/", "Go to the shop", "primary"),
           ),
         ),
       );
       return;
     }
-    fill(
+    setChildren(
       body,
       h("ul", { class: "orders", role: "list" }, orders.map(orderRow)),
       next !== null &&
@@ -86,7 +86,7 @@ export function ordersView(shop) {
     );
   }
 
-  const view = loading(shop, body, { load, draw, next: () => soon(orders) });
+  const view = orderLoader(shop, body, { load, draw, nextDelay: () => pollDelay(orders) });
   return {
     ...view,
     element: h(
@@ -104,10 +104,10 @@ export function ordersView(shop) {
 }
 
 function orderRow(order) {
-  const words = order.lines
-    .map((line) => `${integer(line.quantity)} × ${isolated(line.name ?? line.item)}`)
+  const itemSummary = order.lines
+    .map((line) => `${formatInteger(line.quantity)} × ${isolateText(line.name ?? line.item)}`)
     .join(", ");
-  const date = order.placed_at === null ? "On its way" : when(order.placed_at);
+  const date = order.placed_at === null ? "Submitted" : formatDateTime(order.placed_at);
   return h(
     "li",
     { class: "card" },
@@ -115,7 +115,7 @@ function orderRow(order) {
       "a",
       {
         class: "order-row",
-        href: addressOf(["orders", order.id]),
+        href: urlFor(["orders", order.id]),
         "data-order": order.id,
         "data-focus": order.id,
       },
@@ -123,12 +123,12 @@ function orderRow(order) {
         "span",
         { class: "order-when" },
         order.number
-          ? [titleOf(order), h("span", { class: "small muted order-date" }, date)]
+          ? [orderTitle(order), h("span", { class: "small muted order-date" }, date)]
           : date,
       ),
-      status(order),
-      h("span", { class: "order-words muted small truncate" }, words),
-      h("strong", { class: "num order-sum" }, money(order.total, order)),
+      statusBadge(order),
+      h("span", { class: "order-words muted small truncate" }, itemSummary),
+      h("strong", { class: "num order-sum" }, formatMoney(order.total, order)),
     ),
   );
 }

@@ -1,30 +1,30 @@
-// A forgotten password: where a link to a new one is asked for, and what it opens.
+// The pages that request a password reset link and set the new password.
 
 import { api } from "../lib/api.js";
-import { fill, h, setText } from "../lib/dom.js";
+import { h, setChildren, setText } from "../lib/dom.js";
 import { toast } from "../lib/toast.js";
-import { passwordField, usernameField, usernameProblems } from "./credentials.js";
-import { formOf } from "./form.js";
-import { heading } from "./parts.js";
-import { go, route } from "./router.js";
-import { insisting } from "./session.js";
+import { heading } from "./components.js";
+import { passwordField, usernameErrors, usernameField } from "./credentials.js";
+import { createForm } from "./form.js";
+import { currentRoute, navigate } from "./router.js";
+import { withRetry } from "./session.js";
 
-/** /#/forgot. */
-export function forgotView({ terms }) {
+/** Create the view for /#/forgot. */
+export function forgotPasswordView({ settings }) {
   const username = usernameField("forgot-username");
   const card = h("div", { class: "card card-pad stack-l" });
-  const { element: form } = formOf({
+  const { element: form } = createForm({
     fields: [username],
-    label: "Send the link",
-    failure: "No link was sent",
-    problems: (error) => usernameProblems(username, error),
+    label: "Send reset link",
+    failure: "The link could not be sent",
+    mapErrors: (error) => usernameErrors(username, error),
     submit: async (key) => {
-      await insisting(() =>
+      await withRetry(() =>
         api("POST", "/password-reset", { body: { username: username.value }, key }),
       );
-      const title = heading("Look into your mail");
-      // Whether there is such an account is nobody's business.
-      fill(
+      const title = heading("Check your email");
+      // The text must not reveal whether the account exists.
+      setChildren(
         card,
         h(
           "div",
@@ -33,7 +33,8 @@ export function forgotView({ terms }) {
           h(
             "p",
             { class: "muted" },
-            "If this account has an e-mail address, a link to a new password is on its way there. It may take some minutes.",
+            "If this account has an email address, we have sent a password reset link to it. It " +
+              "may take a few minutes to arrive.",
           ),
         ),
         h("p", {}, h("a", { href: "/#/login" }, "Log in")),
@@ -41,33 +42,37 @@ export function forgotView({ terms }) {
       title.focus();
     },
   });
-  const way = h("p", { class: "muted" });
+  const explanation = h("p", { class: "muted" });
   const draw = () => {
-    form.hidden = terms.mail === false;
+    form.hidden = settings.mail === false;
     setText(
-      way,
+      explanation,
       form.hidden
-        ? "This shop sends no mail. Ask it for a link to a new password: it can make one."
-        : "We send a link to a new one to the e-mail address of your account.",
+        ? "This shop does not send email. Contact the shop to get a password reset link."
+        : "We will send a reset link to your account's email address.",
     );
   };
-  terms.subscribe(draw);
+  settings.subscribe(draw);
   return {
     element: h("div", { class: "entry" }, card),
     title: "Forgot your password?",
     enter() {
       draw();
-      fill(card, h("div", { class: "stack-s" }, heading("Forgot your password?"), way), form);
+      setChildren(
+        card,
+        h("div", { class: "stack-s" }, heading("Forgot your password?"), explanation),
+        form,
+      );
     },
     focus: () => (form.hidden ? card.querySelector("h1") : username.input).focus(),
   };
 }
 
-/** /#/reset/USERNAME/TOKEN, which such a mail leads to. */
-export function resetView({ session }) {
+/** Create the view for /#/reset/USERNAME/TOKEN, the target of the reset link. */
+export function resetPasswordView({ session }) {
   const password = passwordField("reset-password", "New password", true);
   const name = h("strong", { class: "wrap-anywhere" });
-  // Read by password managers alone: the password is kept with it.
+  // This hidden field tells password managers which account the new password belongs to.
   const username = h("input", {
     type: "text",
     name: "username",
@@ -75,26 +80,26 @@ export function resetView({ session }) {
     hidden: true,
     readonly: true,
   });
-  const { element: form } = formOf({
+  const { element: form } = createForm({
     fields: [password],
-    label: "Save it and log in",
-    failure: "Your password is unchanged",
+    label: "Save and log in",
+    failure: "Your password could not be changed",
     submit: async (key) => {
-      const [, user, token] = route().path;
-      await insisting(() =>
+      const [, user, token] = currentRoute().path;
+      await withRetry(() =>
         api("PUT", "/password-reset", {
           body: { username: user, reset_token: token, password: password.value },
           key,
         }),
       );
-      go("/#/login", { replace: true });
-      toast("Your new password is set.");
+      navigate("/#/login", { replace: true });
+      toast("Your password has been changed.");
       await session.logIn(user, password.value);
       password.clear();
     },
-    problems: ({ code }) =>
+    mapErrors: ({ code }) =>
       code === "not_found"
-        ? [[null, "This link is used up or too old. Ask for another one."]]
+        ? [[null, "This link has expired or was already used. Request a new one."]]
         : undefined,
   });
   form.prepend(username);
@@ -109,16 +114,22 @@ export function resetView({ session }) {
           "div",
           { class: "stack-s" },
           heading("Choose a new password"),
-          h("p", { class: "muted" }, "For ", name, ". You are logged out everywhere else."),
+          h(
+            "p",
+            { class: "muted" },
+            "For ",
+            name,
+            ". You will be logged out on your other devices.",
+          ),
         ),
         form,
-        h("p", { class: "muted" }, h("a", { href: "/#/forgot" }, "Ask for another link")),
+        h("p", { class: "muted" }, h("a", { href: "/#/forgot" }, "Request a new link")),
       ),
     ),
     title: "Choose a new password",
     enter() {
-      const [, user] = route().path;
-      fill(name, user);
+      const [, user] = currentRoute().path;
+      setChildren(name, user);
       username.value = user;
       password.clear();
     },

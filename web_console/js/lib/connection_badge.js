@@ -1,0 +1,38 @@
+// The badge that shows the state of the live connection, such as "Live" or "Reconnecting".
+
+import { announce } from "./announce.js";
+import { h, setAttribute, setText } from "./dom.js";
+import { formatTime } from "./format.js";
+
+const STATES = {
+  connecting: ["pill waiting", () => "Connecting"],
+  live: ["pill ok", () => "Live"],
+  stale: ["pill warn", (socket) => `Stale since ${formatTime(socket.since)}`],
+  unavailable: ["pill bad", () => "No majority"],
+  crowded: ["pill warn", () => "Not live"],
+  reconnecting: [
+    "pill warn waiting",
+    (socket) => (socket.seconds > 0 ? `Reconnecting in ${socket.seconds} s` : "Reconnecting"),
+  ],
+  offline: ["pill bad", () => "Offline"],
+};
+
+/** Create the badge for `socket`. `labels` overrides the default text of some states. */
+export function connectionBadge(socket, labels = {}) {
+  const element = h("span", { class: "pill", "data-state": "connecting", id: "connection" });
+  let announcedState = "live";
+  const show = () => {
+    const [className, defaultLabel] = STATES[socket.state];
+    const text = labels[socket.state] ?? defaultLabel(socket);
+    setAttribute(element, "class", className);
+    setAttribute(element, "data-state", socket.state);
+    setText(element, text);
+    if (socket.state !== announcedState && socket.state !== "connecting") {
+      announcedState = socket.state;
+      announce(announcedState === "live" ? "Connected, live." : `${text}.`);
+    }
+  };
+  socket.addEventListener("state", show);
+  show();
+  return element;
+}

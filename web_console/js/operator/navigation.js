@@ -1,0 +1,128 @@
+// The tabs of the operator's page, and the parsing of its URLs.
+
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
+
+/** Each tab's `[title, required permission]`. Null means that only the operator may open it. */
+const TABS = {
+  orders: ["Orders", "orders"],
+  items: ["Products", "catalogue"],
+  people: ["Customers", "customers"],
+  programs: ["API tokens", null],
+  cluster: ["Cluster", "cluster"],
+};
+
+/** The views in the Cluster tab. The first is the default. */
+const CLUSTER_VIEWS = {
+  overview: "Overview",
+  replicas: "Replicas",
+  charts: "Charts",
+  timeline: "Timeline",
+};
+
+/** Subpages that have their own URL, and the tab that each belongs to. */
+const SUBPAGES = { "add-item": "items", import: "items" };
+
+/** Aliases for the URLs of earlier releases. */
+const ALIASES = { inventory: "items", cluster: "overview" };
+
+/** The views that have detail pages, such as `#orders/ID`. */
+const DETAIL_VIEWS = ["orders", "items", "people", "replicas"];
+
+/** Return the tab that a view belongs to. */
+function tabOf(name) {
+  return Object.hasOwn(CLUSTER_VIEWS, name) ? "cluster" : (SUBPAGES[name] ?? name);
+}
+
+/** Parse a URL hash into the view's `name`, the `id` of a detail page (or null) and the `query`. */
+function parseHash(hash) {
+  const [path, query = ""] = hash.slice(1).split("?", 2);
+  const [first, id = ""] = path.split("/", 2);
+  const name = ALIASES[first] ?? first;
+  return {
+    name,
+    id: id && DETAIL_VIEWS.includes(name) ? safeDecode(id) : null,
+    query: new URLSearchParams(query),
+  };
+}
+
+/** Two rows of links: `nav` holds the tabs, and `subnav` the views of the Cluster tab. */
+export class Navigation {
+  current = "orders";
+  #allowedTabs = [];
+
+  constructor(nav, subnav) {
+    Object.assign(this, { nav, subnav });
+    this.problemMark = h("span", { class: "tab-mark", hidden: true });
+    this.problemText = h("span", { id: "cluster-trouble", hidden: true });
+    this.links = new Map(
+      Object.entries(TABS).map(([name, [title]]) => [name, link("tab", name, title)]),
+    );
+    this.links.get("cluster").append(this.problemMark);
+    setChildren(
+      subnav,
+      Object.entries(CLUSTER_VIEWS).map(([name, title]) => link("chip", name, title)),
+    );
+  }
+
+  /** Show the tabs that `account` may open, and return whether there are any. */
+  showTabsFor(account) {
+    this.#allowedTabs = Object.keys(TABS).filter((name) => {
+      const [, permission] = TABS[name];
+      return permission === null ? account.isOperator : account.hasPermission(permission);
+    });
+    setChildren(
+      this.nav,
+      this.#allowedTabs.map((name) => this.links.get(name)),
+      this.problemText,
+    );
+    return this.#allowedTabs.length > 0;
+  }
+
+  /** Resolve a URL hash to a route. An unknown or forbidden one leads to the first allowed tab. */
+  find(hash) {
+    const route = parseHash(hash);
+    if (this.#allowedTabs.includes(tabOf(route.name))) return route;
+    return parseHash(`#${this.#allowedTabs[0]}`);
+  }
+
+  /** Highlight the current view. `isSubpage` is true on a page such as that of one order. */
+  show(name, isSubpage) {
+    this.current = tabOf(name);
+    this.nav.hidden = false;
+    this.subnav.hidden = this.current !== "cluster";
+    for (const each of [...this.nav.children, ...this.subnav.children]) {
+      const isActive = [name, this.current].includes(each.dataset.view);
+      const exact = isActive && !isSubpage && each.dataset.view === name;
+      setAttribute(each, "aria-current", isActive && (exact ? "page" : "true"));
+      if (isActive) each.scrollIntoView({ block: "nearest", inline: "nearest" });
+    }
+  }
+
+  hide() {
+    this.nav.hidden = true;
+    this.subnav.hidden = true;
+  }
+
+  /** Show a problem, given as `[tone, text]`, on the Cluster tab. Null clears it. */
+  warn(problem) {
+    const [tone, text] = problem ?? ["", ""];
+    this.problemMark.hidden = problem === null;
+    this.problemMark.dataset.tone = tone;
+    setText(this.problemText, text);
+    const cluster = this.links.get("cluster");
+    setAttribute(cluster, "title", text || null);
+    setAttribute(cluster, "aria-describedby", text ? this.problemText.id : null);
+  }
+}
+
+function link(classes, name, title) {
+  return h("a", { class: classes, href: `#${name}`, "data-view": name }, title);
+}
+
+function safeDecode(text) {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    return text;
+  }
+}

@@ -1,0 +1,87 @@
+// The labels for order statuses, and the filters of the order list.
+
+import { h } from "../lib/dom.js";
+
+/** The filters by their name in the URL, each as `[label, search parameters]`. */
+export const FILTERS = {
+  "to-pack": ["To pack", { status: "placed", delivery: "open" }],
+  packed: ["Packed", { status: "placed", delivery: "packed" }],
+  shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
+  unpaid: ["Unpaid", { status: "unpaid" }],
+  "pay-back": ["Refund due", { refund: true }],
+  cancelled: ["Cancelled", { status: "cancelled" }],
+  all: ["All", {}],
+};
+
+const DELIVERY_LABELS = {
+  open: ["To pack", "accent"],
+  packed: ["Packed", "accent"],
+  shipped: ["Shipped", "ok"],
+  returned: ["Returned", ""],
+};
+
+/** Return `[label, tone]` for an order's status. */
+export function statusLabel({ status, delivery = "open" }) {
+  if (status === "unpaid") return ["Unpaid", "warn"];
+  if (status === "cancelled") {
+    return [delivery === "returned" ? "Returned" : "Cancelled", ""];
+  }
+  return DELIVERY_LABELS[delivery];
+}
+
+/** Return whether an order's payment still has to be refunded. */
+export function owesRefund({ payment }) {
+  return payment?.refund === "due";
+}
+
+/**
+ * Describe how an order's status differs between `before` and `after`. Returns null if it is the
+ * same.
+ */
+export function describeChange(before, after) {
+  const [state] = statusLabel(after);
+  if (state !== statusLabel(before)[0]) return `is now “${state}”`;
+  if (owesRefund(after) === owesRefund(before)) return null;
+  return owesRefund(after) ? "now needs a refund" : "has already been refunded";
+}
+
+/** Create the badges that show an order's status. */
+export function statusBadges(order) {
+  const [label, tone] = statusLabel(order);
+  return [
+    h("span", { class: `badge ${tone}` }, label),
+    owesRefund(order) ? h("span", { class: "badge bad" }, "Refund due") : null,
+  ];
+}
+
+/** The prefix of guests' usernames. On its own, it stands for a deleted account. */
+const GUEST_PREFIX = "~";
+
+export function isGuest(user) {
+  return user?.startsWith(GUEST_PREFIX) ?? false;
+}
+
+/** Return the display name for an order that has no contact name. */
+export function displayName(user) {
+  if (!user || user === GUEST_PREFIX) return "Account deleted";
+  return isGuest(user) ? "Guest" : user;
+}
+
+/** Return an order's number, or its id if it comes from an early release and has no number. */
+export function orderName({ number, id }) {
+  return String(number ?? id);
+}
+
+/** The labels of the changes in an order's history. */
+export const CHANGE_LABELS = {
+  open: "Marked as unpacked",
+  packed: "Packed",
+  shipped: "Shipped",
+  returned: "Returned",
+  cancelled: "Cancelled",
+  paid: "Paid",
+  refunded: "Refunded",
+  settled: "Paid",
+  unpaid: "Awaiting payment",
+  placed: "Placed",
+};

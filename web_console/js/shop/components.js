@@ -1,0 +1,317 @@
+// Small components that several shop views share.
+
+import { announceError } from "../lib/announce.js";
+import { h, icon, setAttribute, setText, svg } from "../lib/dom.js";
+import { formatInteger, formatMoney, formatTime } from "../lib/format.js";
+import { parseInteger } from "../lib/input.js";
+
+const LOW_STOCK_MAX = 5;
+const QUANTITY_MAX = 1_000_000;
+
+/** Create a stock badge. Call its `update(stock)` with null if the stock is unknown. */
+export function stockBadge() {
+  const element = h("span", { class: "badge dot", "data-stock": "" });
+  let before;
+  return {
+    element,
+    update(stock) {
+      if (stock === before) return;
+      const [className, text] = stockLabel(stock);
+      setAttribute(element, "class", `badge dot ${className}`);
+      setAttribute(element, "data-stock", stock);
+      setText(element, text);
+      if (before !== undefined) flash(element);
+      before = stock;
+    },
+  };
+}
+
+/** Return the CSS class and the text of a stock badge. */
+export function stockLabel(stock) {
+  if (stock === null) return ["", "Stock unknown"];
+  if (stock === 0) return ["bad", "Sold out"];
+  if (stock <= LOW_STOCK_MAX) return ["warn", `Only ${stock} left`];
+  return ["ok", `${formatInteger(stock)} in stock`];
+}
+
+/** Format a product's price, as "from ..." if its variants differ in price. */
+export function priceLabel({ price, priceVaries }) {
+  return priceVaries ? `from ${formatMoney(price)}` : formatMoney(price);
+}
+
+/** Highlight an element briefly to show that its value has changed. */
+export function flash(element) {
+  element.classList.remove("changed");
+  void element.offsetWidth; // Force a reflow to restart the animation.
+  element.classList.add("changed");
+}
+
+let stepperCount = 0;
+
+/**
+ * Create a quantity input with minus and plus buttons. The caller must also insert its `error`
+ * element.
+ *
+ * @param label the product's name, for screen readers
+ * @param min the smallest allowed value
+ * @param onset called with each new value that the user commits
+ */
+export function stepper({ label, min = 1, value = min, onset = () => {} }) {
+  let typing = false;
+  let shown = value;
+  stepperCount += 1;
+  const error = h("p", {
+    class: "field-error",
+    id: `quantity-${stepperCount}-error`,
+    hidden: true,
+  });
+  // With type="number", browsers read 1,5 as 15 and 1.000 as 1.
+  const input = h("input", {
+    role: "spinbutton",
+    inputmode: "numeric",
+    "aria-valuemin": min,
+    "aria-valuemax": QUANTITY_MAX,
+    "aria-describedby": error.id,
+    value,
+    "aria-label": `Quantity of ${label}`,
+    autocomplete: "off",
+    oninput: () => {
+      typing = true;
+    },
+    onchange: read,
+    onblur: () => {
+      if (typing && error.hidden) read();
+    },
+    onkeydown: (event) => {
+      if (event.isComposing) return;
+      if (event.key === "Escape") commit(shown);
+      const delta = { ArrowUp: 1, ArrowDown: -1 }[event.key];
+      if (delta === undefined) return;
+      event.preventDefault();
+      step(delta);
+    },
+  });
+  const button = (iconName, text, delta) =>
+    h(
+      "button",
+      {
+        type: "button",
+        "aria-label": `${text} quantity of ${label}`,
+        onclick: () => step(delta),
+      },
+      icon(iconName),
+    );
+  const less = button("minus", "Decrease", -1);
+  const more = button("plus", "Increase", 1);
+  const element = h("div", { class: "stepper" }, less, input, more);
+
+  function step(delta) {
+    commit(Math.min(QUANTITY_MAX, Math.max(min, (parseInteger(input.value) ?? shown) + delta)));
+  }
+
+  /** Commit and return the typed value. If it is invalid, show an error and return null. */
+  function read() {
+    const typed = input.value.trim() === "" ? shown : parseInteger(input.value);
+    if (typed !== null && typed >= min && typed <= QUANTITY_MAX) {
+      commit(typed);
+      return typed;
+    }
+    setError(`Enter a whole number from ${min} to ${formatInteger(QUANTITY_MAX)}.`);
+    announceError(error.textContent);
+    return null;
+  }
+
+  function setError(text) {
+    setText(error, text);
+    error.hidden = text === "";
+    setAttribute(input, "aria-invalid", text === "" ? null : "true");
+  }
+
+  function commit(next) {
+    typing = false;
+    setError("");
+    const changed = next !== shown;
+    show(next);
+    if (changed) onset(next);
+  }
+
+  function show(next) {
+    shown = next;
+    if (input.value !== String(next)) input.value = String(next);
+    setAttribute(input, "aria-valuenow", next);
+    // The `disabled` attribute would take the focus away.
+    setAttribute(less, "aria-disabled", next <= min ? "true" : null);
+  }
+
+  show(value);
+  return {
+    element,
+    input,
+    error,
+    read,
+    /** Show a new value, unless the user is typing. */
+    update(next) {
+      if (!typing && next !== shown) show(next);
+    },
+  };
+}
+
+/** Return an error message for customers that leaves out the shop's internals. */
+export function errorText(error) {
+  if (error.code === "internal") return "Something went wrong. Try again in a moment.";
+  if (error.code === "timeout") return "The request timed out. It is safe to try again.";
+  if (error.isTransient && error.code !== "network")
+    return "The shop is temporarily unavailable. Try again in a moment.";
+  // The server's text is meant for developers. This error means that page and server differ in
+  // version.
+  if (error.code === "bad_request" && error.status > 0)
+    return "This page may be out of date. Reload it, or try again later.";
+  return error.message[0].toUpperCase() + error.message.slice(1);
+}
+
+/** Create an error notice with the request's reference and an optional retry button. */
+export function errorNotice(error, { title, retry, label = "Try again" }) {
+  return h(
+    "div",
+    { class: "notice bad", role: "group", "aria-label": title },
+    icon("alert"),
+    h(
+      "div",
+      { class: "stack-s grow" },
+      h("p", { class: "title" }, title),
+      h("p", { class: "muted wrap-anywhere" }, errorText(error)),
+      errorReference(error),
+      retry &&
+        h("div", {}, h("button", { type: "button", class: "button small", onclick: retry }, label)),
+    ),
+  );
+}
+
+/** Show the request id under which the server logged an error. Returns null if there is none. */
+export function errorReference(error) {
+  return error?.requestId
+    ? h(
+        "p",
+        { class: "small faint wrap-anywhere" },
+        "If you contact us, quote this reference: ",
+        h("span", { class: "mono" }, error.requestId),
+      )
+    : null;
+}
+
+/** Create an empty state with an icon, a title, a sentence and action buttons. */
+export function emptyState(iconName, title, text, ...actions) {
+  return h(
+    "div",
+    { class: "empty" },
+    icon(iconName),
+    h("h2", {}, title),
+    h("p", {}, text),
+    actions.length > 0 && h("div", { class: "row" }, actions),
+  );
+}
+
+export const UNAVAILABLE = "Temporarily unavailable";
+
+/** Create the placeholder for data that is temporarily unavailable and is being retried. */
+export function unavailableState() {
+  return emptyState(
+    "clock",
+    UNAVAILABLE,
+    "Nothing has been lost. This page will update automatically.",
+  );
+}
+
+/** Create the warning that the data below it may be out of date. */
+export function staleNotice(date) {
+  return h(
+    "div",
+    { class: "notice warn" },
+    icon("clock"),
+    h(
+      "p",
+      {},
+      `${UNAVAILABLE}. This information was loaded at ${formatTime(date)} and may be out of date.`,
+    ),
+  );
+}
+
+/** Create the notice that the operator account cannot buy. */
+export function operatorCard() {
+  return emptyState(
+    "user",
+    "The operator has no cart",
+    "This account manages the shop. To buy, log in as a customer.",
+    linkButton("/operator", "Open the operator's page"),
+  );
+}
+
+/** Create a link that looks like a button. */
+export function linkButton(href, text, className = "") {
+  return h("a", { class: `button ${className}`, href }, text);
+}
+
+/**
+ * Return the shop's name and address lines, without repeating the name if the address starts with
+ * it.
+ */
+export function sellerAddress({ name, address }) {
+  const lines = (address ?? "").split("\n");
+  const first = lines[0].startsWith(name) ? lines.shift() : name;
+  return [h("strong", {}, first), lines.filter(Boolean).map((line) => `\n${line}`)];
+}
+
+/** Create the row for the shipping cost. Returns null if the shop has no shipping setting. */
+export function shippingRow(shipping) {
+  if (shipping === null) return null;
+  return h(
+    "div",
+    { class: "row between muted shipping" },
+    "Shipping",
+    h("span", { class: "num" }, shipping === 0 ? "Free" : formatMoney(shipping)),
+  );
+}
+
+/** Create grey placeholder lines for loading content. `widths` are percentages. */
+export function skeletonLines(...widths) {
+  return widths.map((width) => h("span", { class: `bone w${width}` }));
+}
+
+/** Create a view's heading, which receives the focus after navigation. */
+export function heading(text) {
+  return h("h1", { tabindex: "-1" }, text);
+}
+
+// The shapes for the 2 by 2 cells of a placeholder image, each on a 20 by 20 grid.
+const SHAPES = [
+  "M0 0h20a20 20 0 0 1-20 20z",
+  "M20 0v20a20 20 0 0 1-20-20z",
+  "M20 20h-20a20 20 0 0 1 20-20z",
+  "M0 20v-20a20 20 0 0 1 20 20z",
+  "M10 0a10 10 0 0 1 0 20a10 10 0 0 1 0-20z",
+  "M0 20l20-20v20z",
+  "M0 0h10v20h-10z",
+  "M0 0h20v20h-20z",
+];
+
+/** Generate a placeholder image for an item. The same id always gives the same pattern. */
+export function placeholderImage(id) {
+  let bits = 2166136261; // The FNV-1a hash.
+  for (const character of id) bits = Math.imul(bits ^ character.codePointAt(0), 16777619);
+  bits ^= bits >>> 15; // Mix the bits, so that similar ids look different.
+  bits = Math.imul(bits, 2246822507);
+  bits = (bits ^ (bits >>> 13)) >>> 0;
+  const cells = [0, 1, 2, 3].map((cell) => {
+    const part = (bits >>> (cell * 7)) & 127;
+    return svg("path", {
+      d: SHAPES[part & 7],
+      class: `tone-${(part >>> 3) % 4}`,
+      transform: `translate(${(cell % 2) * 22} ${cell > 1 ? 22 : 0})`,
+    });
+  });
+  return svg(
+    "svg",
+    { class: "tile", viewBox: "-8 -8 58 58", "aria-hidden": "true", focusable: "false" },
+    cells,
+  );
+}
