@@ -1,1 +1,1 @@
-"""The console's pages in a real browser, before a real cluster."""
+"""Tests of the web pages in a real browser against a real cluster."""

@@ -1,6 +1,7 @@
-"""A cluster with a console, and a browser before it: one of each for all tests here.
+"""Fixtures for the browser tests, which share one cluster and one Chromium.
 
-They end with the last of these: an idle cluster takes a tenth of a core.
+Both stop after this package's last test, because an idle cluster still uses a tenth of
+a CPU core.
 """
 
 from __future__ import annotations
@@ -13,8 +14,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Playwright, sync_playwright
 
-from tests.browser.scenes import furnish
-from tests.browser.visits import Shop, Visits, visiting
+from tests.browser.browsers import Browsers, ShopHelper, open_browsers
+from tests.browser.scenes import add_sample_items
 from tests.postgres.server import Server
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
@@ -23,11 +24,11 @@ CHROMIUM = (
     or shutil.which("chromium-headless-shell")
     or shutil.which("chromium")
 )
-"""The shell is Chromium without its windows, which take half of the tests' time."""
+"""The path of Chromium. The headless shell is preferred: it halves the test time."""
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Nothing here can be tried without a browser."""
+    """Skip the browser tests if Chromium is not installed."""
     if CHROMIUM is None:
         reason = "no chromium: install it, or name one in CARTNET_CHROMIUM"
         for item in items:
@@ -36,16 +37,15 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    marker = "engines(*names): what has the shop's objects, if not replicas alone"
+    marker = "engines(*names): the storage engines to test on (default: replicas)"
     config.addinivalue_line("markers", marker)
 
 
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
-    """Run each test on replicas, or on the engines that its marker names.
+    """Run each test on replicas, or on the engines that its ``engines`` marker names.
 
-    Those run on PostgreSQL, too, in which it matters what the engine answers, or how
-    soon a page hears of what others have done. What is left is the pages' own doing,
-    or that of replicas.
+    A test should also run on PostgreSQL if it depends on the engine's responses, or on
+    how quickly a page learns of other users' changes.
     """
     if "cluster" in metafunc.fixturenames:
         marker = metafunc.definition.get_closest_marker("engines")
@@ -57,15 +57,15 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 
 def launch(playwright: Playwright) -> Browser:
-    """A browser that finds this machine alone.
+    """Launch a Chromium that can resolve only localhost.
 
-    Else it would ask its maker's servers about every form that a page shows.
+    Otherwise it would contact Google's servers about every form on a page.
     """
-    known = ("EXCLUDE localhost", "EXCLUDE 127.0.0.1")
-    nobody_else = f"--host-resolver-rules={', '.join(('MAP * ~NOTFOUND', *known))}"
+    allowed = ("EXCLUDE localhost", "EXCLUDE 127.0.0.1")
+    resolver_rules = f"--host-resolver-rules={', '.join(('MAP * ~NOTFOUND', *allowed))}"
     return playwright.chromium.launch(
         executable_path=CHROMIUM,
-        args=[nobody_else, "--disable-dev-shm-usage", "--disable-gpu"],
+        args=[resolver_rules, "--disable-dev-shm-usage", "--disable-gpu"],
     )
 
 
@@ -81,7 +81,7 @@ def chromium() -> Iterator[Browser]:
 def cluster(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[ProcessCluster]:
-    """The whole cluster in one process, with its console."""
+    """Run the whole cluster, including its console, in one process."""
     folder = tmp_path_factory.mktemp("browser") / "cluster"
     if request.param == "postgresql":
         server: Server = request.getfixturevalue("server")
@@ -95,28 +95,28 @@ def cluster(
 
 
 @pytest.fixture(scope="package")
-def stocked(cluster: ProcessCluster) -> Iterator[Shop]:
-    """The shop's other side: its operator, and accounts that no other test has."""
+def shared_shop(cluster: ProcessCluster) -> Iterator[ShopHelper]:
+    """Provide operator access to the cluster's shop, shared by all tests."""
     with cluster.operator() as operator:
-        yield Shop(cluster, operator)
+        yield ShopHelper(cluster, operator)
 
 
 @pytest.fixture
-def shop(stocked: Shop) -> Shop:
-    """The shop without the items of other tests, which would fill the page."""
-    stocked.operator.call("reset_inventory")
-    return stocked
+def shop(shared_shop: ShopHelper) -> ShopHelper:
+    """Provide the shop, after removing the items that earlier tests added."""
+    shared_shop.operator.call("reset_inventory")
+    return shared_shop
 
 
 @pytest.fixture(scope="module")
-def furnished(stocked: Shop) -> Shop:
-    """The shop with the items that the scenes show."""
-    furnish(stocked)
-    return stocked
+def sample_shop(shared_shop: ShopHelper) -> ShopHelper:
+    """Provide the shop with the sample catalogue that the scenes need."""
+    add_sample_items(shared_shop)
+    return shared_shop
 
 
 @pytest.fixture
-def visits(chromium: Browser, cluster: ProcessCluster) -> Iterator[Visits]:
-    """Browsers that share nothing, each with a page; what it complains of fails."""
-    with visiting(chromium, cluster) as visits:
-        yield visits
+def browsers(chromium: Browser, cluster: ProcessCluster) -> Iterator[Browsers]:
+    """Provide isolated browser contexts. An unexpected page error fails the test."""
+    with open_browsers(chromium, cluster) as browsers:
+        yield browsers

@@ -1,4 +1,4 @@
-"""A page as somebody has it who has no mouse."""
+"""Checks that a page can be used with the keyboard alone."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import Final
 
 from playwright.sync_api import Page
 
-_BEGIN: Final = """() => {
+_START_WALK: Final = """() => {
   const within = document.querySelector("dialog:modal") ?? document.body;
   const controls = [...within.querySelectorAll(
       "a[href], button, input, select, textarea, summary, [tabindex='0']")]
@@ -40,20 +40,20 @@ _BEGIN: Final = """() => {
 }"""
 
 _ROUNDS_MAX: Final = 12
-"""The browser has stops of its own, so that one Tab a control is not enough."""
+"""Tab also stops in the browser's own interface, so one round may not be enough."""
 
 
-def obstacles(page: Page) -> list[str]:
-    """Go round a page or its dialog by Tab, from wherever the focus is.
+def keyboard_problems(page: Page) -> list[str]:
+    """Tab through the page or its open dialog, starting at the current focus.
 
-    Return the controls that were not reached, or on which the focus cannot be seen.
+    Return the controls that were never reached or whose focus is not visible.
     """
-    walk = page.evaluate_handle(_BEGIN)
+    walk = page.evaluate_handle(_START_WALK)
     for _ in range(_ROUNDS_MAX):
-        ahead = walk.evaluate("walk => walk.ahead()")
-        if not ahead:
+        remaining = walk.evaluate("walk => walk.ahead()")
+        if not remaining:
             break
-        for _ in range(ahead):
+        for _ in range(remaining):
             page.keyboard.press("Tab")
-    found: list[str] = walk.evaluate("walk => walk.end()")
-    return found
+    problems: list[str] = walk.evaluate("walk => walk.end()")
+    return problems

@@ -1,4 +1,4 @@
-"""Every view of the shop in every state that it has, and how a page gets there."""
+"""Scenes: functions that bring a page to each view and state of the shop."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from typing import Any, Final
 
 from playwright.sync_api import Page, Route, expect
 
-from tests.browser.visits import Shop, log_in
+from tests.browser.browsers import ShopHelper, log_in
 
-Scene = Callable[[Page, Shop], None]
-"""Brings a page that has not been anywhere yet to what is to be looked at."""
+Scene = Callable[[Page, ShopHelper], None]
+"""A function that takes a blank page to the state to be checked or photographed."""
 
 CATALOGUE: Final = (
     ("LAMP-01", "Desk lamp, brass", 6850, 24, "Desk"),
@@ -33,21 +33,21 @@ ITEM: Final = ".item[data-item]"
 CHECKOUT: Final = "**/api/v1/checkout"
 
 
-def furnish(shop: Shop) -> None:
-    """Put the items there that the scenes show."""
+def add_sample_items(shop: ShopHelper) -> None:
+    """Add the items that the scenes display."""
     for item, name, price, stock, category in CATALOGUE:
-        shop.put(item, name, price, stock, category=category)
-    about = "Woven from European flax.\n\nWash at 40 degrees.\nDo not tumble dry."
-    shirt = {"group": "Linen shirt", "category": "Clothes", "description": about}
+        shop.put_item(item, name, price, stock, category=category)
+    description = "Woven from European flax.\n\nWash at 40 degrees.\nDo not tumble dry."
+    shirt = {"group": "Linen shirt", "category": "Clothes", "description": description}
     for size, price, stock in SIZES:
         name = f"Linen shirt, {size}"
-        shop.put(f"SHIRT-{size}", name, price, stock, option=size, **shirt)
+        shop.put_item(f"SHIRT-{size}", name, price, stock, option=size, **shirt)
 
 
 def visitor(path: str, ready: str) -> Scene:
-    """A view as somebody sees it who is not logged in."""
+    """Return a scene that opens ``path`` without logging in."""
 
-    def scene(page: Page, shop: Shop) -> None:
+    def scene(page: Page, shop: ShopHelper) -> None:
         page.goto(path)
         page.locator(ready).first.wait_for()
 
@@ -61,10 +61,10 @@ def shopper(
     orders: int = 0,
     then: Scene | None = None,
 ) -> Scene:
-    """A view as a shopper sees it who has placed ``orders`` and has this cart."""
+    """Return a scene that opens ``path`` as a customer with a cart and past orders."""
 
-    def scene(page: Page, shop: Shop) -> None:
-        user = shop.account("robin")
+    def scene(page: Page, shop: ShopHelper) -> None:
+        user = shop.create_account("robin")
         with shop.customer(user) as customer:
             for n in range(orders):
                 for item in list(CART)[: n + 1]:
@@ -84,11 +84,11 @@ def shopper(
 
 
 def _refused(code: str, status: int, **details: Any) -> Scene:
-    """The order is answered with an error."""
-    message = "Said by the test."
+    """Return a scene that places the order and gets an error response."""
+    message = "Test error."
     error = {"code": code, "message": message, "details": details}
 
-    def then(page: Page, shop: Shop) -> None:
+    def then(page: Page, shop: ShopHelper) -> None:
         page.route(
             CHECKOUT, lambda route: route.fulfill(status=status, json={"error": error})
         )
@@ -98,47 +98,49 @@ def _refused(code: str, status: int, **details: Any) -> Scene:
     return then
 
 
-def _new_price(page: Page, shop: Shop) -> None:
+def _new_price(page: Page, shop: ShopHelper) -> None:
     price = shop.price("KETTLE")
-    shop.put("KETTLE", "Field kettle", price + 400, 8)
+    shop.put_item("KETTLE", "Field kettle", price + 400, 8)
     page.locator(".line-note s").wait_for()
 
 
-def _placed(page: Page, shop: Shop) -> None:
+def _placed(page: Page, shop: ShopHelper) -> None:
     page.locator("#confirm:not([aria-disabled])").click()
     page.locator("#thanks").wait_for()
 
 
-def _printed(page: Page, shop: Shop) -> None:
+def _printed(page: Page, shop: ShopHelper) -> None:
     _placed(page, shop)
     page.emulate_media(media="print")
 
 
-def _newest_order(page: Page, shop: Shop) -> None:
+def _newest_order(page: Page, shop: ShopHelper) -> None:
     page.locator(".order-row").first.click()
     page.locator(".order-table").wait_for()
 
 
-def _asked(page: Page, shop: Shop) -> None:
-    """The shop asks who buys, and nothing was typed."""
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json=ASKING))
+def _missing_contact(page: Page, shop: ShopHelper) -> None:
+    """Submit an empty form in a shop that requires contact details."""
+    page.route("**/api/v1/shop", lambda route: route.fulfill(json=SHOP_SETTINGS))
     page.reload()
     page.locator("#contact").wait_for()
     page.locator("#confirm:not([aria-disabled])").click()
     page.locator("#contact .field-error:visible").first.wait_for()
 
 
-def _newest_is(ready: str, order: Mapping[str, Any], **terms: Any) -> Scene:
-    """The newest order stands otherwise, in a shop with these terms."""
+def _newest_order_with(ready: str, order: Mapping[str, Any], **settings: Any) -> Scene:
+    """Return a scene that opens the newest order with other fields and settings."""
 
-    def answer(route: Route) -> None:
+    def respond(route: Route) -> None:
         placed = route.fetch().json()
         pay_by = placed["placed_at"] + 1800
         route.fulfill(json={**placed, "pay_by": pay_by, "contact": ROBIN, **order})
 
-    def then(page: Page, shop: Shop) -> None:
-        page.route("**/api/v1/shop", lambda route: route.fulfill(json=ASKING | terms))
-        page.route("**/api/v1/orders/*", answer)
+    def then(page: Page, shop: ShopHelper) -> None:
+        page.route(
+            "**/api/v1/shop", lambda route: route.fulfill(json=SHOP_SETTINGS | settings)
+        )
+        page.route("**/api/v1/orders/*", respond)
         page.reload()
         page.locator(".order-row").first.click()
         page.locator(ready).wait_for()
@@ -146,7 +148,7 @@ def _newest_is(ready: str, order: Mapping[str, Any], **terms: Any) -> Scene:
     return then
 
 
-def _broken_orders(page: Page, shop: Shop) -> None:
+def _broken_orders(page: Page, shop: ShopHelper) -> None:
     details = {"request_id": "7f3a1c9e2b04d6a8"}
     error = {"code": "internal", "message": "It went wrong here.", "details": details}
     page.route(
@@ -157,7 +159,7 @@ def _broken_orders(page: Page, shop: Shop) -> None:
     page.get_by_role("button", name="Try again").wait_for()
 
 
-def _failed_line(page: Page, shop: Shop) -> None:
+def _failed_line(page: Page, shop: ShopHelper) -> None:
     error = {"code": "rate_limited", "message": "Too fast.", "details": {}}
     page.route(
         "**/api/v1/cart/items",
@@ -167,18 +169,18 @@ def _failed_line(page: Page, shop: Shop) -> None:
     page.locator(".line-error").first.wait_for()
 
 
-def _removed(page: Page, shop: Shop) -> None:
+def _removed(page: Page, shop: ShopHelper) -> None:
     page.get_by_role("button", name="Remove Desk lamp, brass").click()
     page.locator(".toast").wait_for()
 
 
-def _session_ended(page: Page, shop: Shop) -> None:
+def _session_ended(page: Page, shop: ShopHelper) -> None:
     page.locator(".cart-line").first.wait_for(state="attached")
     page.context.request.delete("/api/v1/session")
     page.get_by_role("dialog").wait_for()
 
 
-def _guest_checkout(page: Page, shop: Shop) -> None:
+def _guest_checkout(page: Page, shop: ShopHelper) -> None:
     page.goto("/")
     page.get_by_role("button", name="Add Canvas tote").click()
     page.locator(ITEM, has_text="1 in cart").wait_for()
@@ -186,36 +188,38 @@ def _guest_checkout(page: Page, shop: Shop) -> None:
     page.locator("#confirm").wait_for()
 
 
-def _forgotten(page: Page, shop: Shop) -> None:
-    """In a shop with mail."""
+def _forgot_password(page: Page, shop: ShopHelper) -> None:
+    """Open the forgotten-password page of a shop that sends email."""
     page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
     page.goto("/#/forgot")
-    page.get_by_text("We send a link").wait_for()
+    page.get_by_text("We will send a reset link").wait_for()
 
 
-def _shortcuts(page: Page, shop: Shop) -> None:
+def _shortcuts(page: Page, shop: ShopHelper) -> None:
     page.keyboard.press("?")
     page.get_by_role("dialog").wait_for()
 
 
-def _empty_form(page: Page, shop: Shop) -> None:
+def _empty_form(page: Page, shop: ShopHelper) -> None:
     page.goto("/#/register")
-    page.get_by_role("button", name="Create the account").click()
+    page.get_by_role("button", name="Create account").click()
     page.get_by_role("alert").first.wait_for()
 
 
-def _socket_says(*events: dict[str, Any]) -> Scene:
-    """The items come over a socket that says only this; none: it cannot be had."""
+def _socket_sends(*events: dict[str, Any]) -> Scene:
+    """Return a scene whose WebSocket sends only ``events``, or closes if there are
+    none.
+    """
 
-    def scene(page: Page, shop: Shop) -> None:
+    def scene(page: Page, shop: ShopHelper) -> None:
         def serve(socket: Any) -> None:
-            def hear(message: str) -> None:
+            def on_message(message: str) -> None:
                 if '"watch_inventory"' in message:
                     for event in events:
                         socket.send(json.dumps({"id": 1, "event": event}))
 
             if events:
-                socket.on_message(hear)
+                socket.on_message(on_message)
             else:
                 socket.close()
 
@@ -225,34 +229,34 @@ def _socket_says(*events: dict[str, Any]) -> Scene:
     return scene
 
 
-def _stale(page: Page, shop: Shop) -> None:
+def _stale(page: Page, shop: ShopHelper) -> None:
     fields = ("id", "name", "price", "stock", "category")
     items = [dict(zip(fields, each, strict=True)) for each in CATALOGUE]
     full = {"revision": 1, "full": True, "items": items, "removed": [], "stale": True}
-    _socket_says(full)(page, shop)
+    _socket_sends(full)(page, shop)
     expect(page.locator("#connection")).to_have_text("Not up to date")
 
 
-def _reconnecting(page: Page, shop: Shop) -> None:
-    _socket_says()(page, shop)
+def _reconnecting(page: Page, shop: ShopHelper) -> None:
+    _socket_sends()(page, shop)
     expect(page.locator("#connection")).to_have_attribute("data-state", "reconnecting")
     page.locator(ITEM).first.wait_for()
 
 
-def _loading(page: Page, shop: Shop) -> None:
+def _loading(page: Page, shop: ShopHelper) -> None:
     page.route_web_socket("**/ws", lambda socket: None)
     page.route("**/api/v1/inventory?*", lambda route: None)
     page.goto("/")
     expect(page.locator(".skeleton").first).to_have_css("opacity", "1")
 
 
-def _operator(page: Page, shop: Shop) -> None:
+def _operator(page: Page, shop: ShopHelper) -> None:
     log_in(page, "operator", shop.cluster.operator_password())
     page.goto("/#/cart")
-    expect(page.locator("#cart")).to_contain_text("No cart for the operator")
+    expect(page.locator("#cart")).to_contain_text("The operator has no cart")
 
 
-ASKING: Final = {
+SHOP_SETTINGS: Final = {
     "name": "Lamps & Co",
     "timezone": "UTC",
     "ask": ["name", "email", "address", "phone", "note"],
@@ -273,8 +277,8 @@ RETURNED: Final = {
     "payment": {"amount": 6850, "reference": "TX 1", "refund": "due"},
 }
 TRANSFER: Final = "Lamps & Co, 8001 Zürich\nIBAN CH93 0076 2011 6238 5295 7"
-SHORT: Final = {"shortages": [{"item": "MUG-350", "wanted": 9, "stock": 4}]}
-DEARER: Final = {
+SHORTAGE: Final = {"shortages": [{"item": "MUG-350", "wanted": 9, "stock": 4}]}
+HIGHER_PRICE: Final = {
     "total": 14520,
     "lines": [
         {"item": "LAMP-01", "name": "Desk lamp, brass", "quantity": 1, "price": 7250},
@@ -316,7 +320,7 @@ MAIN: Final[Mapping[str, Scene]] = {
     "orders": shopper("/#/orders", ".order-row", orders=3),
     "login": visitor("/#/login", "form"),
 }
-"""The main views, as they mostly are."""
+"""The main views in their usual state."""
 
 STATES: Final[Mapping[str, Scene]] = {
     "shop of a visitor": visitor("/", ITEM),
@@ -339,19 +343,21 @@ STATES: Final[Mapping[str, Scene]] = {
     "cart, removed": shopper("/#/cart", ".cart-line", CART, then=_removed),
     "checkout of a visitor": visitor("/#/checkout", ".empty"),
     "checkout of a guest": _guest_checkout,
-    "checkout, asked": shopper("/#/checkout", "#confirm", CART, then=_asked),
+    "checkout, contact missing": shopper(
+        "/#/checkout", "#confirm", CART, then=_missing_contact
+    ),
     "checkout, empty": shopper("/#/checkout", ".empty"),
     "checkout, shortage": shopper(
         "/#/checkout",
         "#confirm",
         {**CART, "MUG-350": 9},
-        then=_refused("out_of_stock", 409, **SHORT),
+        then=_refused("out_of_stock", 409, **SHORTAGE),
     ),
-    "checkout, dearer": shopper(
+    "checkout, price changed": shopper(
         "/#/checkout",
         "#confirm",
         CART,
-        then=_refused("price_changed", 409, **DEARER),
+        then=_refused("price_changed", 409, **HIGHER_PRICE),
     ),
     "checkout, changed": shopper(
         "/#/checkout",
@@ -376,27 +382,30 @@ STATES: Final[Mapping[str, Scene]] = {
     "orders, broken": shopper("/#/orders", ".empty", then=_broken_orders),
     "order, older": shopper("/#/orders", ".order-row", orders=1, then=_newest_order),
     "order, unpaid": shopper(
-        "/#/orders", ".order-row", orders=1, then=_newest_is("#pay", UNPAID)
+        "/#/orders", ".order-row", orders=1, then=_newest_order_with("#pay", UNPAID)
     ),
     "order, unpaid, by transfer": shopper(
         "/#/orders",
         ".order-row",
         orders=1,
-        then=_newest_is(
+        then=_newest_order_with(
             "#payment-text", UNPAID, payment_url=None, payment_text=TRANSFER
         ),
     ),
     "order, returned": shopper(
-        "/#/orders", ".order-row", orders=1, then=_newest_is("#cancelled", RETURNED)
+        "/#/orders",
+        ".order-row",
+        orders=1,
+        then=_newest_order_with("#cancelled", RETURNED),
     ),
     "order, printed": shopper("/#/checkout", "#confirm", CART, then=_printed),
     "order, unknown": shopper("/#/orders/nothing", ".empty"),
     "register, wrong": _empty_form,
     "account": shopper("/#/account", ".facts"),
     "account of a visitor": visitor("/#/account", ".empty"),
-    "password forgotten": _forgotten,
+    "password forgotten": _forgot_password,
     "password forgotten, no mail": visitor("/#/forgot", "h1"),
     "password, new": visitor("/#/reset/robin/link", "form"),
-    "nowhere": visitor("/#/nowhere", ".empty"),
+    "not found": visitor("/#/nowhere", ".empty"),
 }
-"""What else there is to be seen."""
+"""All other states, such as empty, loading and failed ones."""

@@ -1,4 +1,4 @@
-"""A shop in a database: a process is killed, and the database itself."""
+"""The pages of a shop on PostgreSQL, while a server process or the database fails."""
 
 from __future__ import annotations
 
@@ -8,20 +8,26 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
 
-from tests.browser.operating import command, open_page
+from tests.browser.browsers import (
+    Browsers,
+    ShopHelper,
+    log_in,
+    open_browsers,
+    violations,
+)
+from tests.browser.operator_page import open_page, run_command
 from tests.browser.test_shop import item, line, quantity
-from tests.browser.visits import Shop, Visits, log_in, violations, visiting
 from tests.postgres.server import Server
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
-ADD = "Add Enamel mug to the cart"
+ADD = "Add Enamel mug to cart"
 
 
 @pytest.fixture
 def processes(
     tmp_path: Path, server: Server
 ) -> Iterator[tuple[ProcessCluster, ProcessCluster]]:
-    """Two processes that know nothing of each other but the database."""
+    """Run two server processes that share only the database."""
     engine = server.database(tmp_path.name)
     with (
         temporary_cluster(
@@ -37,53 +43,58 @@ def processes(
         yield first, second
 
 
-def test_shopping_goes_on_through_a_kill(
+def test_shopping_continues_when_a_process_is_killed(
     chromium: Browser, processes: tuple[ProcessCluster, ProcessCluster]
 ) -> None:
-    """A process is killed before it has answered an order: whoever shops at the other
-    one notices nothing, and the first one's shopper has the order, once, as soon as the
-    process is back."""
+    """A process is killed after placing an order but before responding.
+
+    Customers of the other process are unaffected. The first customer sees exactly one
+    order once the process is back.
+    """
     first, second = processes
     with (
         first.operator() as operator,
-        visiting(chromium, first) as here,
-        visiting(chromium, second) as there,
+        open_browsers(chromium, first) as first_browsers,
+        open_browsers(chromium, second) as second_browsers,
     ):
-        shop = Shop(second, operator)
-        mug = shop.put("MUG", "Enamel mug", price=900, stock=20)
-        ann, ben = shop.account("ann"), shop.account("ben")
-        at_first, at_second = enter(here, ann), enter(there, ben)
-        phone = enter(there, ann)
-        at_first.get_by_role("button", name=ADD).click()
-        at_second.get_by_role("button", name=ADD).click()
+        shop = ShopHelper(second, operator)
+        mug = shop.put_item("MUG", "Enamel mug", price=900, stock=20)
+        ann, ben = shop.create_account("ann"), shop.create_account("ben")
+        first_page, second_page = (
+            open_shop(first_browsers, ann),
+            open_shop(second_browsers, ben),
+        )
+        phone = open_shop(second_browsers, ann)
+        first_page.get_by_role("button", name=ADD).click()
+        second_page.get_by_role("button", name=ADD).click()
         expect(quantity(line(phone, mug))).to_have_value("1")
 
-        here.tolerate("net::ERR_|WebSocket connection to")
+        first_browsers.allow_error("net::ERR_|WebSocket connection to")
 
-        def done_but_unanswered(route: Route) -> None:
+        def drop_response(route: Route) -> None:
             route.fetch()
             first.kill("all")
             route.abort()
 
-        at_first.route("**/api/v1/checkout", done_but_unanswered, times=1)
-        at_first.get_by_role("link", name="Check out").click()
-        at_first.get_by_role("button", name="Place the order for 9.00").click()
-        expect(at_first.locator("#unknown")).to_contain_text("We do not know yet")
-        expect(at_first.locator("#connection")).not_to_have_text("Live")
+        first_page.route("**/api/v1/checkout", drop_response, times=1)
+        first_page.get_by_role("link", name="Check out").click()
+        first_page.get_by_role("button", name="Place order for 9.00").click()
+        expect(first_page.locator("#unknown")).to_contain_text("Confirming your order")
+        expect(first_page.locator("#connection")).not_to_have_text("Live")
 
-        expect(item(at_second, mug)).to_contain_text("19 in stock")
+        expect(item(second_page, mug)).to_contain_text("19 in stock")
         expect(line(phone, mug)).to_have_count(0)
-        at_second.get_by_role("button", name=ADD).click()
-        at_second.get_by_role("link", name="Check out").click()
-        at_second.get_by_role("button", name="Place the order for 18.00").click()
-        expect(at_second.get_by_text("Thank you, the order is placed")).to_be_visible()
+        second_page.get_by_role("button", name=ADD).click()
+        second_page.get_by_role("link", name="Check out").click()
+        second_page.get_by_role("button", name="Place order for 18.00").click()
+        expect(second_page.get_by_text("Thank you for your order")).to_be_visible()
 
         first.start_all()
-        expect(at_first.get_by_text("Thank you, the order is placed")).to_be_visible()
-        expect(at_first.locator("#connection")).to_have_text("Live")
-        at_first.get_by_role("navigation").get_by_role("link", name="Shop").click()
-        expect(item(at_first, mug)).to_contain_text("17 in stock")
-        at_first.get_by_role("button", name=ADD).click()
+        expect(first_page.get_by_text("Thank you for your order")).to_be_visible()
+        expect(first_page.locator("#connection")).to_have_text("Live")
+        first_page.get_by_role("navigation").get_by_role("link", name="Shop").click()
+        expect(item(first_page, mug)).to_contain_text("17 in stock")
+        first_page.get_by_role("button", name=ADD).click()
         expect(quantity(line(phone, mug))).to_have_value("1")
         for user in (ann, ben):
             with shop.customer(user) as customer:
@@ -91,9 +102,9 @@ def test_shopping_goes_on_through_a_kill(
         assert shop.stock(mug) == 17
 
 
-def enter(visits: Visits, user: str) -> Page:
-    """Log in, and go to the shop."""
-    page = visits.page()
+def open_shop(browsers: Browsers, user: str) -> Page:
+    """Log in and open the shop in a new browser context."""
+    page = browsers.page()
     log_in(page, user)
     page.goto("/")
     expect(page.locator("#connection")).to_have_text("Live")
@@ -101,29 +112,28 @@ def enter(visits: Visits, user: str) -> Page:
 
 
 @pytest.mark.engines("postgresql")
-def test_the_operator_is_told_of_the_database(
-    visits: Visits, shop: Shop, server: Server
+def test_overview_shows_database_health(
+    browsers: Browsers, shop: ShopHelper, server: Server
 ) -> None:
-    """The operator hears whether the database answers, and nothing of leaders and
-    tables that are not there."""
-    overview, items = open_page(visits, shop), open_page(visits, shop, "items")
+    """The overview reports whether the database responds, and hides Raft details."""
+    overview, items = open_page(browsers, shop), open_page(browsers, shop, "items")
     health, notice = overview.locator(".health"), items.locator(".notice")
-    silent = "The database does not answer."
-    expect(health).to_contain_text("The database answers")
-    expect(overview.get_by_text("leader")).to_have_count(0)
+    outage_text = "The database is not responding."
+    expect(health).to_contain_text("The database is responding")
+    expect(overview.get_by_text("leader")).to_be_hidden()
     expect(overview.locator(".lights")).to_be_hidden()
     expect(notice).to_be_hidden()
     assert violations(overview) == []
-    command(overview, "Restart", "lb0")
-    led = shop.cluster.admin_command("leader s1")
-    assert led == "error: nobody leads s1: a database has it\n"
+    run_command(overview, "Restart", "lb0")
+    reply = shop.cluster.admin_command("leader s1")
+    assert reply == "error: nobody leads s1: a database has it\n"
 
     server.control("stop", "-m", "immediate")
     try:
-        expect(health).to_contain_text(silent)
-        expect(notice).to_contain_text(silent)
+        expect(health).to_contain_text(outage_text)
+        expect(notice).to_contain_text(outage_text)
     finally:
         server.control("start")
 
-    expect(health).to_contain_text("Everything works.")
+    expect(health).to_contain_text("All systems operational.")
     expect(notice).to_be_hidden()

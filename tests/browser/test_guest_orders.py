@@ -8,15 +8,15 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.operating import dialog, open_page
-from tests.browser.visits import (
+from tests.browser.browsers import (
     PASSWORD,
     UNREPLICATED,
-    Shop,
+    ShopHelper,
     log_in,
+    open_browsers,
     violations,
-    visiting,
 )
+from tests.browser.operator_page import dialog, open_page
 from tests.system.clusters import temporary_cluster
 
 SHOP = """[shop]
@@ -34,18 +34,18 @@ def shop(tmp_path_factory):
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=SHOP) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
-            yield Shop(cluster, operator)
+            yield ShopHelper(cluster, operator)
 
 
 @pytest.fixture
-def visits(chromium, shop):
-    with visiting(chromium, shop.cluster) as visits:
-        yield visits
+def browsers(chromium, shop):
+    with open_browsers(chromium, shop.cluster) as browsers:
+        yield browsers
 
 
-def guest_orders(visits):
-    """Return a guest's page, which shows their unpaid order, and the order."""
-    page = visits.page()
+def place_guest_order(browsers):
+    """Place an order as a guest, and return the page that shows it and the order."""
+    page = browsers.page()
     api = page.context.request
     assert api.post("/api/v1/session/guest", data={}).ok
     assert api.post("/api/v1/cart/items", data={"item": "B", "quantity": 2}).ok
@@ -56,51 +56,51 @@ def guest_orders(visits):
 
 
 @pytest.mark.standard
-def test_private_link_and_registration(visits, shop):
-    page, order = guest_orders(visits)
+def test_private_link_and_registration(browsers, shop):
+    page, order = place_guest_order(browsers)
     expect(page.locator("#to-pay-title")).to_have_text(re.compile(r"RWF\s500 to pay"))
     expect(page.locator("#to-pay")).to_contain_text(
         re.compile(r"until .*(UTC|GMT|[A-Z]{2,4}T)")
     )
     assert violations(page) == []
 
-    phone = visits.page(width=360)
+    phone = browsers.page(width=360)
     phone.goto(page.locator("#private-link").inner_text())
     expect(phone.locator("#payment-text")).to_contain_text("IBAN CH93")
-    expect(phone.get_by_role("button", name="Cancel the order")).to_have_count(0)
+    expect(phone.get_by_role("button", name="Cancel order")).to_have_count(0)
 
     page.goto("/#/register?next=orders")
-    page.get_by_label("Username").fill(shop.fresh("robin"))
+    page.get_by_label("Username").fill(shop.unique_name("robin"))
     page.get_by_label("Password", exact=True).fill(PASSWORD)
-    page.get_by_role("button", name="Create the account").click()
+    page.get_by_role("button", name="Create account").click()
     page.locator(f'[data-order="{order["id"]}"]').click()
-    expect(page.get_by_role("button", name="Cancel the order")).to_be_visible()
+    expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
 
 
-def test_checkout_prefills_the_account_address(visits, shop):
-    user = f"{shop.fresh('ann')}@example.org"
+def test_checkout_prefills_the_account_address(browsers, shop):
+    user = f"{shop.unique_name('ann')}@example.org"
     shop.operator.call("create_account", {"username": user, "password": PASSWORD})
     with shop.customer(user) as customer:
         customer.call("add_to_cart", {"item": "A", "quantity": 1})
-    page = visits.page()
+    page = browsers.page()
     log_in(page, user)
 
     page.goto("/#/checkout")
 
-    expect(page.get_by_label("E-mail address")).to_have_value(user)
+    expect(page.get_by_label("Email address")).to_have_value(user)
 
 
-def test_ship_dialog_keeps_the_internal_note_from_the_customer(visits, shop):
-    customer, order = guest_orders(visits)
+def test_ship_dialog_keeps_the_internal_note_from_the_customer(browsers, shop):
+    customer, order = place_guest_order(browsers)
     payment = {"order": order["id"], "amount": order["total"], "reference": "bank"}
     shop.operator.call("confirm_payment", payment)
-    staff = open_page(visits, shop, f"orders/{order['id']}")
+    staff = open_page(browsers, shop, f"orders/{order['id']}")
 
-    staff.get_by_role("button", name="Ship …").click()
-    asked = dialog(staff, f"Ship order {order['number']}")
-    asked.get_by_label("Message to the customer").fill("Enjoy it")
-    asked.get_by_label("Internal note").fill("Left out the sample")
-    asked.get_by_role("button", name="It is on its way").click()
+    staff.get_by_role("button", name="Mark as shipped …").click()
+    modal = dialog(staff, f"Ship order {order['number']}")
+    modal.get_by_label("Message to the customer").fill("Enjoy it")
+    modal.get_by_label("Internal note").fill("Left out the sample")
+    modal.get_by_role("button", name="Mark as shipped", exact=True).click()
 
     history = staff.get_by_role("region", name="History")
     expect(history).to_contain_text("Left out the sample")
@@ -109,8 +109,8 @@ def test_ship_dialog_keeps_the_internal_note_from_the_customer(visits, shop):
     expect(customer.locator("#view")).not_to_contain_text("sample")
 
 
-def test_an_order_is_shown_in_its_own_currency(visits, shop):
-    page, order = guest_orders(visits)
+def test_an_order_is_shown_in_its_own_currency(browsers, shop):
+    page, order = place_guest_order(browsers)
     earlier = {**order, "currency": "CHF", "decimals": 2}
     page.route(f"**/orders/{order['id']}", lambda route: route.fulfill(json=earlier))
 
@@ -119,24 +119,24 @@ def test_an_order_is_shown_in_its_own_currency(visits, shop):
     expect(page.locator("#order-total")).to_have_text(re.compile(r"CHF\s5\.00"))
 
 
-def test_operator_is_warned_of_a_new_currency(visits, shop):
-    page = open_page(visits, shop, "items")
+def test_operator_is_warned_of_a_new_currency(browsers, shop):
+    page = open_page(browsers, shop, "items")
     expect(page.locator("#currency")).to_be_empty()
-    seen = '{"currency": "CHF", "decimals": 2}'
-    page.evaluate("text => localStorage.setItem('cartnet.currency', text)", seen)
+    stored = '{"currency": "CHF", "decimals": 2}'
+    page.evaluate("text => localStorage.setItem('cartnet.currency', text)", stored)
 
     page.reload()
 
     example = re.compile(r"CHF\s12\.50 now costs RWF\s1,250")
     expect(page.locator("#currency")).to_contain_text(example)
     assert violations(page) == []
-    page.get_by_role("button", name="I have checked them").click()
+    page.get_by_role("button", name="I have checked the prices").click()
     expect(page.locator("#currency")).to_be_empty()
 
 
-def test_page_works_until_the_decimals_are_known(visits):
-    visits.tolerate("503")
-    page = visits.page()
+def test_page_works_until_the_decimals_are_known(browsers):
+    browsers.allow_error("503")
+    page = browsers.page()
     page.route("**/api/v1/shop", lambda route: route.fulfill(status=503))
     page.goto("/")
     expect(page.locator("#view")).to_contain_text("Item B")
@@ -148,16 +148,19 @@ def test_page_works_until_the_decimals_are_known(visits):
 
 
 def test_setup_card_completes_a_bank_transfer(chromium, tmp_path):
-    """The shop has an IBAN, but never asks anybody to pay."""
+    """The setup guide adds the missing payment settings and keeps the shop's IBAN."""
     extra = "[shop]\npayment_text = My own IBAN\n"
     with temporary_cluster(
         tmp_path / "c", UNREPLICATED, console=True, extra=extra
     ) as cluster:
         cluster.warnings.append(r"warning  .*payment_text: customers never see it.*\n")
         cluster.start_all()
-        with cluster.operator() as operator, visiting(chromium, cluster) as visits:
-            page = open_page(visits, Shop(cluster, operator), "orders")
-            page.get_by_text("Set the shop up").click()
+        with (
+            cluster.operator() as operator,
+            open_browsers(chromium, cluster) as browsers,
+        ):
+            page = open_page(browsers, ShopHelper(cluster, operator), "orders")
+            page.get_by_text("Configure your shop").click()
             lines = configparser.ConfigParser(interpolation=None)
             lines.read_string(page.locator(".setup pre").inner_text())
     assert lines["shop"]["payment"] == "outside"

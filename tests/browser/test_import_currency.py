@@ -7,8 +7,8 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, expect
 
-from tests.browser.operating import open_page
-from tests.browser.visits import Shop, violations, visiting
+from tests.browser.browsers import ShopHelper, open_browsers, violations
+from tests.browser.operator_page import open_page
 from tests.system.clusters import temporary_cluster
 
 MEDUSA = """\
@@ -20,22 +20,22 @@ wax,Wax,draft,{}-wax,6,7
 
 
 @pytest.fixture(scope="module")
-def euro_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
+def euro_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
     folder = tmp_path_factory.mktemp("currency") / "cluster"
     groups = {"lb": 1, "s1": 1, "it": 1}
     extra = "[shop]\ncurrency = EUR\n"
     with temporary_cluster(folder, groups, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
-            yield Shop(cluster, operator)
+            yield ShopHelper(cluster, operator)
 
 
 def test_page_asks_before_using_another_currency(
-    chromium: Browser, euro_shop: Shop
+    chromium: Browser, euro_shop: ShopHelper
 ) -> None:
     content = MEDUSA.format("DKK", "page", "page").encode()
-    with visiting(chromium, euro_shop.cluster) as visits:
-        page = open_page(visits, euro_shop, "import")
+    with open_browsers(chromium, euro_shop.cluster) as browsers:
+        page = open_page(browsers, euro_shop, "import")
         page.locator("#view input[type=file]").first.set_input_files(
             {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
         )
@@ -47,14 +47,16 @@ def test_page_asks_before_using_another_currency(
         expect(page.get_by_role("row", name="Wax")).to_contain_text("Hidden")
         expect(page.get_by_role("row", name="Ink")).not_to_contain_text("Hidden")
         assert violations(page) == []
-        page.get_by_role("button", name="Import 2 items").click()
-        expect(page.get_by_role("link", name="See them")).to_be_visible()
+        page.get_by_role("button", name="Import 2 products").click()
+        expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert euro_shop.price("page-ink") == 900
 
 
 @pytest.mark.standard
 @pytest.mark.parametrize("route", ["balancer", "console"])
-def test_command_line_uses_the_shops_currency(route: str, euro_shop: Shop) -> None:
+def test_command_line_uses_the_shops_currency(
+    route: str, euro_shop: ShopHelper
+) -> None:
     cluster = euro_shop.cluster
     (cluster.folder / "products.csv").write_text(MEDUSA.format("EUR", route, route))
     url = ["--url", f"http://127.0.0.1:{cluster.console_port}"]

@@ -1,4 +1,4 @@
-"""Pages in a browser that reports having no network, as on a laptop without Wi-Fi."""
+"""The pages in a browser that reports no network, as on a laptop without Wi-Fi."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import re
 import pytest
 from playwright.sync_api import Route, WebSocketRoute, expect
 
-from tests.browser.visits import Visits
+from tests.browser.browsers import Browsers
 
 LOSE_NETWORK = """() => {
   Object.defineProperty(navigator, "onLine", { value: false });
@@ -16,8 +16,8 @@ LOSE_NETWORK = """() => {
 }"""
 
 
-def test_a_shop_on_this_machine_stays_connected(visits: Visits) -> None:
-    page = visits.page()
+def test_a_shop_on_this_machine_stays_connected(browsers: Browsers) -> None:
+    page = browsers.page()
     page.goto("/")
     expect(page.locator("#connection")).to_have_text("Live")
 
@@ -27,18 +27,20 @@ def test_a_shop_on_this_machine_stays_connected(visits: Visits) -> None:
 @pytest.mark.parametrize(
     ("host", "state"), [("localhost", "reconnecting"), ("shop.test", "offline")]
 )
-def test_only_a_remote_shop_is_offline(visits: Visits, host: str, state: str) -> None:
-    page = visits.page()
-    address = visits.url.replace("127.0.0.1", host)
+def test_only_a_remote_shop_is_offline(
+    browsers: Browsers, host: str, state: str
+) -> None:
+    page = browsers.page()
+    address = browsers.url.replace("127.0.0.1", host)
 
     def fetch_locally(route: Route) -> None:
-        local = route.request.url.replace(address, visits.url)
+        local = route.request.url.replace(address, browsers.url)
         route.fulfill(response=route.fetch(url=local))
 
     def refuse(socket: WebSocketRoute) -> None:
         socket.close()
 
-    visits.tolerate("Cross-Origin-Opener-Policy header has been ignored")
+    browsers.allow_error("Cross-Origin-Opener-Policy header has been ignored")
     page.route(f"{address}/**", fetch_locally)
     page.route_web_socket("**/ws", refuse)
     page.goto(address)

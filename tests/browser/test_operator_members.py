@@ -1,4 +1,4 @@
-"""The operator's page while the members of a group change."""
+"""The operator's page during a change of a group's members."""
 
 from __future__ import annotations
 
@@ -6,20 +6,25 @@ from pathlib import Path
 
 from playwright.sync_api import Browser, expect
 
-from tests.browser.operating import menu, node, open_page
-from tests.browser.visits import Shop, visiting
+from tests.browser.browsers import ShopHelper, open_browsers
+from tests.browser.operator_page import node, open_menu, open_page
 from tests.system.clusters import free_ports, temporary_cluster
 
 
-def test_a_replica_comes_and_goes(chromium: Browser, tmp_path: Path) -> None:
-    """One that was added and never started takes no majority away, so the group needs
-    no recovery; once it is removed, it is gone from the page, with its menu."""
+def test_add_and_remove_a_replica(chromium: Browser, tmp_path: Path) -> None:
+    """A new replica that never starts does not cost the group its majority.
+
+    When it is removed, it disappears from the page, and its open menu closes.
+    """
     groups = {"lb": 1, "s1": 1, "it": 1}
     with temporary_cluster(tmp_path / "cluster", groups, console=True) as cluster:
         cluster.start_all()
         cluster.wait_until_upgraded()
-        with cluster.operator() as operator, visiting(chromium, cluster) as visits:
-            page = open_page(visits, Shop(cluster, operator))
+        with (
+            cluster.operator() as operator,
+            open_browsers(chromium, cluster) as browsers,
+        ):
+            page = open_page(browsers, ShopHelper(cluster, operator))
             address = f"127.0.0.1:{free_ports(1)[0]}"
             added = cluster.admin_command(f"add-replica s1 {address}")
             assert f"\nreplicas = {cluster.addresses['s1r0']} {address}\n" in added
@@ -28,7 +33,7 @@ def test_a_replica_comes_and_goes(chromium: Browser, tmp_path: Path) -> None:
             assert again.startswith(f"s1r1 at {address} is a member already\n")
             assert "the last voter" in cluster.admin_command("remove-replica s1r0")
             assert "needs no recovery" in cluster.tool("recover", "s1").stderr
-            opened = menu(page, "s1r1")
+            opened = open_menu(page, "s1r1")
             expect(opened).to_be_visible()
             assert cluster.admin_command("remove-replica s1r1").startswith(
                 "removed s1r1\n"

@@ -1,4 +1,4 @@
-"""Buying without an account, and what becomes of accounts."""
+"""Guest checkout, and managing an account."""
 
 from __future__ import annotations
 
@@ -7,30 +7,31 @@ from pathlib import Path
 
 from playwright.sync_api import Page, expect
 
-from tests.browser.keyboard import obstacles
+from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
+from tests.browser.keyboard import keyboard_problems
 from tests.browser.test_shop import item, line, quantity
-from tests.browser.visits import PASSWORD, Shop, Visits, log_in, violations
 
-OTHER = "another horse battery"
+NEW_PASSWORD = "another horse battery"
 
 
-def account_page(visits: Visits, user: str, section: str, width: int = 1280) -> Page:
-    """A part of somebody's account page."""
-    page = visits.page(width=width)
+def account_page(
+    browsers: Browsers, user: str, section: str, width: int = 1280
+) -> Page:
+    """Log in, open the account page and expand one of its sections."""
+    page = browsers.page(width=width)
     log_in(page, user)
     page.goto("/#/account")
     page.get_by_role("heading", name=section).click()
     return page
 
 
-def test_a_guest_buys(visits: Visits, shop: Shop) -> None:
-    """A stranger puts something into the cart, orders it without an account, sees the
-    order again after a reload, and is offered an account."""
-    lamp = shop.put(shop.fresh("LAMP"), "Desk lamp", price=1250, stock=9)
-    page = visits.page(width=360)
-    terms = page.request.get("/api/v1/shop").json()
-    terms |= {"pages": [{"name": "Terms", "url": "/terms"}], "accept": "Terms"}
-    page.route("**/api/v1/shop", lambda route: route.fulfill(json=terms))
+def test_guest_checkout(browsers: Browsers, shop: ShopHelper) -> None:
+    """A guest orders, sees the order after a reload, and is offered an account."""
+    lamp = shop.put_item(shop.unique_name("LAMP"), "Desk lamp", price=1250, stock=9)
+    page = browsers.page(width=360)
+    settings = page.request.get("/api/v1/shop").json()
+    settings |= {"pages": [{"name": "Terms", "url": "/terms"}], "accept": "Terms"}
+    page.route("**/api/v1/shop", lambda route: route.fulfill(json=settings))
     page.goto("/")
     item(page, lamp).get_by_role("button", name="Add").click()
     expect(item(page, lamp)).to_contain_text("1 in cart")
@@ -41,21 +42,21 @@ def test_a_guest_buys(visits: Visits, shop: Shop) -> None:
 
     page.get_by_role("link", name="Check out").click()
     expect(page.get_by_text("Have an account?")).to_be_visible()
-    confirm = page.get_by_role("button", name="Place the order for 12.50")
+    confirm = page.get_by_role("button", name="Place order for 12.50")
     confirm.click()
-    expect(page.get_by_label("E-mail address")).to_be_focused()
+    expect(page.get_by_label("Email address")).to_be_focused()
     page.keyboard.type("robin@example")
     confirm.click()
-    expect(page.locator("#contact .field-error")).to_contain_text("looks like")
-    expect(page.get_by_text("You are charged")).to_have_count(0)
+    expect(page.locator("#contact .field-error")).to_contain_text("valid email")
+    expect(page.get_by_text("You will be charged")).to_have_count(0)
     page.keyboard.type(".org")
     confirm.click()
     expect(page.get_by_label("I accept: Terms")).to_be_focused()
     page.keyboard.press("Space")
-    assert obstacles(page) == []
+    assert keyboard_problems(page) == []
     confirm.click()
     thanks = page.locator("#thanks")
-    expect(thanks).to_contain_text("Thank you, the order is placed")
+    expect(thanks).to_contain_text("Thank you for your order")
     expect(thanks.get_by_role("link", name="Create an account")).to_be_visible()
     assert violations(page) == []
     page.reload()
@@ -64,114 +65,117 @@ def test_a_guest_buys(visits: Visits, shop: Shop) -> None:
     assert shop.stock(lamp) == 8
 
 
-def test_a_guest_logs_in(visits: Visits, shop: Shop) -> None:
-    """Who logs in on the way to the order has both carts, and who registers the own."""
-    user = shop.account()
-    before = shop.put(shop.fresh("OLD"), "Chosen before")
-    now = shop.put(shop.fresh("NEW"), "Chosen now")
+def test_guest_cart_is_merged(browsers: Browsers, shop: ShopHelper) -> None:
+    """A guest's cart is merged into the account at login and at registration."""
+    user = shop.create_account()
+    old_item = shop.put_item(shop.unique_name("OLD"), "Chosen before")
+    new_item = shop.put_item(shop.unique_name("NEW"), "Chosen now")
     with shop.customer(user) as elsewhere:
-        elsewhere.call("add_to_cart", {"item": before, "quantity": 1})
-        elsewhere.call("add_to_cart", {"item": now, "quantity": 1})
-    page, other = visits.page(), visits.page()
+        elsewhere.call("add_to_cart", {"item": old_item, "quantity": 1})
+        elsewhere.call("add_to_cart", {"item": new_item, "quantity": 1})
+    page, other = browsers.page(), browsers.page()
     for each in (page, other):
         each.goto("/")
-        item(each, now).get_by_role("button", name="Add").dblclick()
-        expect(item(each, now)).to_contain_text("2 in cart")
+        item(each, new_item).get_by_role("button", name="Add").dblclick()
+        expect(item(each, new_item)).to_contain_text("2 in cart")
 
     page.goto("/#/checkout")
     page.get_by_role("paragraph").get_by_role("link", name="Log in").click()
     page.get_by_label("Username").fill(user)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     page.get_by_role("button", name="Log in").click()
-    expect(page.locator("#confirm")).to_have_text("Place the order for 10.00")
+    expect(page.locator("#confirm")).to_have_text("Place order for 10.00")
     other.goto("/#/register")
-    other.get_by_label("Username").fill(shop.fresh("ben"))
+    other.get_by_label("Username").fill(shop.unique_name("ben"))
     other.get_by_label("Password", exact=True).fill(PASSWORD)
-    other.get_by_role("button", name="Create the account").click()
+    other.get_by_role("button", name="Create account").click()
 
-    expect(quantity(line(other, now))).to_have_value("2")
+    expect(quantity(line(other, new_item))).to_have_value("2")
 
 
-def test_the_password_is_forgotten(visits: Visits, shop: Shop) -> None:
-    """A link sets a new password, once, and logs in; the old one is worth nothing."""
-    visits.tolerate("status of 40")
-    user = shop.account()
-    page = visits.page(width=360)
+def test_password_reset(browsers: Browsers, shop: ShopHelper) -> None:
+    """A reset link sets a new password and logs in, but works only once."""
+    browsers.allow_error("status of 40")
+    user = shop.create_account()
+    page = browsers.page(width=360)
     page.goto("/#/login")
     page.get_by_role("link", name="Forgot your password?").click()
-    expect(page.locator("#view")).to_contain_text("This shop sends no mail")
-    expect(page.get_by_role("button", name="Send the link")).to_be_hidden()
+    expect(page.locator("#view")).to_contain_text("This shop does not send email")
+    expect(page.get_by_role("button", name="Send reset link")).to_be_hidden()
     page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
     page.reload()
     page.get_by_label("Username").fill(user)
-    mailing = "**/api/v1/password-reset"
-    page.route(mailing, lambda route: route.fulfill(status=204), times=1)
-    page.get_by_role("button", name="Send the link").click()
-    expect(page.get_by_role("heading", name="Look into your mail")).to_be_focused()
+    reset_url = "**/api/v1/password-reset"
+    page.route(reset_url, lambda route: route.fulfill(status=204), times=1)
+    page.get_by_role("button", name="Send reset link").click()
+    expect(page.get_by_role("heading", name="Check your email")).to_be_focused()
     assert violations(page) == []
 
     token = shop.operator.call("create_reset", {"user": user})["token"]
     page.goto(f"/#/reset/{user}/{token}")
-    page.get_by_label("New password", exact=True).fill(OTHER)
+    page.get_by_label("New password", exact=True).fill(NEW_PASSWORD)
     page.keyboard.press("Enter")
     expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
     page.goto(f"/#/reset/{user}/{token}")
     page.get_by_label("New password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
 
-    expect(page.get_by_role("alert")).to_contain_text("used up or too old")
-    log_in(visits.page(), user, OTHER)
+    expect(page.get_by_role("alert")).to_contain_text("expired or was already used")
+    log_in(browsers.page(), user, NEW_PASSWORD)
 
 
-def test_the_password_is_changed(visits: Visits, shop: Shop) -> None:
-    """A new password needs the old one, and other devices are out."""
-    visits.tolerate("status of 40")
-    user = shop.account()
-    phone = visits.page(width=360)
+def test_password_change(browsers: Browsers, shop: ShopHelper) -> None:
+    """Changing the password needs the current one, and logs out other devices."""
+    browsers.allow_error("status of 40")
+    user = shop.create_account()
+    phone = browsers.page(width=360)
     log_in(phone, user)
-    page = account_page(visits, user, "Password")
+    page = account_page(browsers, user, "Password")
 
-    page.get_by_label("Present password", exact=True).fill("not this one")
-    page.get_by_label("New password", exact=True).fill(OTHER)
+    page.get_by_label("Current password", exact=True).fill("not this one")
+    page.get_by_label("New password", exact=True).fill(NEW_PASSWORD)
     page.keyboard.press("Enter")
-    expect(page.get_by_role("alert")).to_contain_text("This is not your password")
+    expect(page.get_by_role("alert")).to_contain_text("Incorrect password")
     assert violations(page) == []
-    page.get_by_label("Present password", exact=True).fill(PASSWORD)
+    page.get_by_label("Current password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
-    expect(page.locator(".toast")).to_contain_text("Your password is changed")
+    expect(page.locator(".toast")).to_contain_text("Password changed")
 
     assert phone.context.request.get("/api/v1/session").json()["user"] is None
     assert page.context.request.get("/api/v1/session").json()["user"] == user
 
 
-def test_the_account_is_deleted(visits: Visits, shop: Shop) -> None:
-    """Everything that the shop knows can be had as a file; then the account goes, once
-    its consequences were said and its orders were sent, and nobody can log in to it."""
-    visits.tolerate("status of 40")
-    user = shop.account()
+def test_data_download_and_account_deletion(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """Customers can download their data, and delete the account once orders have
+    shipped.
+    """
+    browsers.allow_error("status of 40")
+    user = shop.create_account()
     with shop.customer(user) as elsewhere:
         elsewhere.call("add_to_cart", {"item": "A", "quantity": 1})
         order = elsewhere.call("checkout")["id"]
-    page = account_page(visits, user, "What the shop knows of you", width=360)
-    with page.expect_download() as saving:
-        page.get_by_role("button", name="Download it").click()
-    known = json.loads(Path(saving.value.path()).read_text())
-    assert known["account"]["user"] == user
-    assert [each["id"] for each in known["orders"]] == [order]
+    page = account_page(browsers, user, "Your data", width=360)
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Download").click()
+    data = json.loads(Path(download.value.path()).read_text())
+    assert data["account"]["user"] == user
+    assert [each["id"] for each in data["orders"]] == [order]
 
-    page.get_by_role("heading", name="Delete the account").click()
-    page.get_by_role("button", name="Delete the account…").click()
+    page.get_by_role("heading", name="Delete account").click()
+    page.get_by_role("button", name="Delete account…").click()
     dialog = page.get_by_role("dialog", name="Delete your account?")
-    expect(dialog).to_contain_text("You can look up your orders here no more")
+    expect(dialog).to_contain_text("no longer be able to view your orders")
     assert violations(page) == []
     dialog.get_by_label("Password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
     expect(dialog.get_by_role("alert")).to_contain_text("orders that are under way")
     shop.operator.call("mark_order", {"order": order, "delivery": "shipped"})
-    dialog.get_by_role("button", name="Delete the account for good").click()
-    expect(page.locator(".toast")).to_contain_text("Your account is deleted")
+    dialog.get_by_role("button", name="Permanently delete account").click()
+    expect(page.locator(".toast")).to_contain_text("Your account has been deleted")
     expect(page.get_by_role("link", name="Log in")).to_be_visible()
 
     credentials = {"username": user, "password": PASSWORD}
-    answer = page.context.request.post("/api/v1/session", data=credentials)
-    assert answer.status == 401
+    response = page.context.request.post("/api/v1/session", data=credentials)
+    assert response.status == 401

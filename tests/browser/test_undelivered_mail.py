@@ -1,4 +1,4 @@
-"""Addresses as Chromium sends them, and undelivered mails on the operator's pages."""
+"""Email addresses entered in Chromium, and undelivered email on the operator's page."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Browser, expect
 
-from tests.browser.operating import open_page
-from tests.browser.visits import (
+from tests.browser.browsers import (
     UNREPLICATED,
-    Shop,
-    Visits,
+    Browsers,
+    ShopHelper,
     log_in,
+    open_browsers,
     violations,
-    visiting,
 )
+from tests.browser.operator_page import open_page
 from tests.shop.notifications.smtp_server import SmtpServer
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import eventually
@@ -31,8 +31,10 @@ def smtp() -> Iterator[SmtpServer]:
 
 
 @pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer) -> Iterator[Shop]:
-    """A shop that asks for an address and mails it."""
+def shop(
+    tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer
+) -> Iterator[ShopHelper]:
+    """Run a shop that requires an email address and sends order emails to it."""
     extra = (
         "[shop]\nask = email\nurl = https://shop.test\n"
         f"[mail]\nserver = 127.0.0.1\nport = {smtp.port}\ntls = none\nfrom = {SENDER}\n"
@@ -41,18 +43,18 @@ def shop(tmp_path_factory: pytest.TempPathFactory, smtp: SmtpServer) -> Iterator
     with temporary_cluster(folder, UNREPLICATED, console=True, extra=extra) as cluster:
         cluster.start_all()
         with cluster.operator() as operator:
-            yield Shop(cluster, operator)
+            yield ShopHelper(cluster, operator)
 
 
 @pytest.fixture
-def visits(chromium: Browser, shop: Shop) -> Iterator[Visits]:
-    with visiting(chromium, shop.cluster) as visits:
-        visits.tolerate("50[34]")
-        yield visits
+def browsers(chromium: Browser, shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, shop.cluster) as browsers:
+        browsers.allow_error("50[34]")
+        yield browsers
 
 
-def order(shop: Shop, address: str) -> str:
-    with shop.customer(shop.account()) as customer:
+def order(shop: ShopHelper, address: str) -> str:
+    with shop.customer(shop.create_account()) as customer:
         customer.call("add_to_cart", {"item": "A", "quantity": 1})
         return str(customer.call("checkout", {"contact": {"email": address}})["id"])
 
@@ -64,18 +66,18 @@ def order(shop: Shop, address: str) -> str:
         ("jörg@example.org", "jörg@example.org"),
     ],
 )
-def test_checkout(
-    visits: Visits, shop: Shop, smtp: SmtpServer, typed: str, sent: str
+def test_checkout_validates_the_address(
+    browsers: Browsers, shop: ShopHelper, smtp: SmtpServer, typed: str, sent: str
 ) -> None:
-    """An invalid address is refused at its field, and the corrected one is mailed."""
-    visits.tolerate("400")
-    user = shop.account()
+    """An invalid address is rejected at its field, and the corrected one gets email."""
+    browsers.allow_error("400")
+    user = shop.create_account()
     with shop.customer(user) as customer:
         customer.call("add_to_cart", {"item": "A", "quantity": 1})
-    page = visits.page()
+    page = browsers.page()
     log_in(page, user)
     page.goto("/#/checkout")
-    field = page.get_by_label("E-mail address")
+    field = page.get_by_label("Email address")
     field.fill("a..b@example.org")
     page.locator("#confirm:not([aria-disabled])").click()
     expect(page.locator("#contact")).to_contain_text("before the @ is not valid")
@@ -88,8 +90,10 @@ def test_checkout(
     assert eventually(lambda: smtp.recipients()[before:], "it is mailed") == [sent]
 
 
-def test_operator(visits: Visits, shop: Shop, smtp: SmtpServer) -> None:
-    """The order and the receiver show what was not delivered, until it is."""
+def test_operator_sees_undelivered_email(
+    browsers: Browsers, shop: ShopHelper, smtp: SmtpServer
+) -> None:
+    """Undelivered emails are listed by order and recipient until they are sent."""
     smtp.replies["RCPT", "bob@example.org"] = "554 5.7.1 Relay access denied"
     smtp.replies["RCPT", "eve@example.org"] = "550 5.1.1 User unknown"
     delayed = order(shop, "bob@example.org")
@@ -99,12 +103,12 @@ def test_operator(visits: Visits, shop: Shop, smtp: SmtpServer) -> None:
         "both are recorded",
     )
 
-    page = open_page(visits, shop, "programs")
-    receivers = page.get_by_role("table", name="Receivers")
-    expect(receivers).to_contain_text("1 mail delayed")
-    expect(receivers).to_contain_text("1 mail failed")
-    expect(receivers).not_to_contain_text("Works")
-    card = page.get_by_role("region", name="Undelivered mail")
+    page = open_page(browsers, shop, "programs")
+    receivers = page.get_by_role("table", name="Recipients")
+    expect(receivers).to_contain_text("1 email delayed")
+    expect(receivers).to_contain_text("1 email failed")
+    expect(receivers).not_to_contain_text("Working")
+    card = page.get_by_role("region", name="Undelivered email")
     expect(card).to_contain_text("550 5.1.1: the address is unknown")
     assert violations(page) == []
 
@@ -122,8 +126,8 @@ def test_operator(visits: Visits, shop: Shop, smtp: SmtpServer) -> None:
     assert smtp.recipients().count("bob@example.org") == 1
 
 
-def test_registration_prefills_a_guests_address(visits: Visits) -> None:
-    page = visits.page()
+def test_registration_prefills_a_guests_address(browsers: Browsers) -> None:
+    page = browsers.page()
     api = page.context.request
     assert api.post("/api/v1/session/guest", data={}).ok
     assert api.post("/api/v1/cart/items", data={"item": "A", "quantity": 1}).ok

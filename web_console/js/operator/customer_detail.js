@@ -200,7 +200,7 @@ export class CustomerDetail {
         new TextField("typed", `Type ${this.user} to confirm`, {
           missing: "Type the username to confirm.",
           spellcheck: "false",
-          autocapitalize: "None",
+          autocapitalize: "none",
         }),
       ],
       confirmLabel: "Delete account",

@@ -1,5 +1,5 @@
-# ruff: noqa: RUF001 (digits and letters that look alike are what this is about)
-"""What files have, typed into the fields of both pages: read as meant, or refused."""
+# ruff: noqa: RUF001 (these tests are about look-alike digits and letters)
+"""Input fields accept the same formats as imported files, and reject ambiguous text."""
 
 from __future__ import annotations
 
@@ -8,35 +8,35 @@ from urllib.parse import quote
 
 from playwright.sync_api import Locator, expect
 
-from tests.browser.operating import dialog, open_page, row, stock_of
-from tests.browser.visits import PASSWORD, Shop, Visits, violations
+from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, violations
+from tests.browser.operator_page import dialog, open_page, row, stock_input
 
 THOUSANDS = ("1.000", "1,000", "1'000", "1\u202f000", " １０００ ", "١٠٠٠", "1000,00")
 NOT_WHOLE = ("1,5", "2.5", "0.500", "1 2", "1e3", "0x10", "2²", "two")
 
-READ = """async ([field, texts]) => {
+READ_FIELD = """async ([field, texts]) => {
   const loaded = performance.getEntriesByType("resource");
   const { name } = loaded.find(({ name }) => name.includes("item_fields"));
-  const made = new (await import(name)).ItemField(field, field);
+  const itemField = new (await import(name)).ItemField(field, field);
   return Object.fromEntries(texts.map((text) => {
-    made.input.value = text;
-    return [text, made.read() ?? (made.error.textContent && null)];
+    itemField.input.value = text;
+    return [text, itemField.read() ?? (itemField.error.textContent && null)];
   }));
 }"""
-"""What a field of an item makes of each text; null where it says what is wrong."""
+"""A script that returns a product field's value for each text, or null."""
 
 
 def enter(field: Locator, text: str) -> None:
-    """Put a text there as a paste does, which the browser may sift, and press Enter."""
+    """Paste text into a field, which the browser may filter, and press Enter."""
     field.select_text()
     field.page.keyboard.insert_text(text)
     field.page.keyboard.press("Enter")
 
 
-def test_numbers_of_an_item(visits: Visits, shop: Shop) -> None:
-    """Price, stock and tax mean what they mean in a file, or are asked for again."""
-    page = open_page(visits, shop, "items")
-    meant: dict[str, dict[str, object]] = {
+def test_product_number_fields(browsers: Browsers, shop: ShopHelper) -> None:
+    """Price, stock and tax are parsed as in imported files, or rejected."""
+    page = open_page(browsers, shop, "items")
+    expected: dict[str, dict[str, object]] = {
         "price": {
             **dict.fromkeys(("8.59", "8,59", "CHF 8.59", "8,59 €", "８．５９"), 859),
             **dict.fromkeys(("٨٫٥٩", "Fr. 8.59", "8,59 eur", "\u200e8.59"), 859),
@@ -55,14 +55,17 @@ def test_numbers_of_an_item(visits: Visits, shop: Shop) -> None:
             "": "",
         },
     }
-    read = {name: page.evaluate(READ, [name, [*each]]) for name, each in meant.items()}
-    assert read == meant
+    actual = {
+        name: page.evaluate(READ_FIELD, [name, [*each]])
+        for name, each in expected.items()
+    }
+    assert actual == expected
 
 
-def test_quantities(visits: Visits, shop: Shop) -> None:
-    """A cart gets as many as were meant, and nothing for what is no quantity."""
-    nail = shop.put(shop.fresh("NAIL"), "Nail", stock=50_000)
-    page = visits.page()
+def test_quantities(browsers: Browsers, shop: ShopHelper) -> None:
+    """A quantity may have thousands separators, and an invalid one changes nothing."""
+    nail = shop.put_item(shop.unique_name("NAIL"), "Nail", stock=50_000)
+    page = browsers.page()
     page.goto(f"/items/{nail}")
     field = page.locator(".item-buy").get_by_role("spinbutton")
     enter(field, "1.000")
@@ -84,70 +87,70 @@ def test_quantities(visits: Visits, shop: Shop) -> None:
     expect(field).to_have_accessible_description("")
 
 
-def test_stock_in_the_list(visits: Visits, shop: Shop) -> None:
-    """What there is, has come or has gone is read in any spelling."""
-    nail = shop.put(shop.fresh("NAIL"), "Nail")
-    page = open_page(visits, shop, "items")
-    enter(stock_of(page, nail), "1 2")
-    expect(row(page, nail)).to_contain_text("A whole number")
+def test_stock_in_the_list(browsers: Browsers, shop: ShopHelper) -> None:
+    """Absolute and relative stock edits accept international number formats."""
+    nail = shop.put_item(shop.unique_name("NAIL"), "Nail")
+    page = open_page(browsers, shop, "items")
+    enter(stock_input(page, nail), "1 2")
+    expect(row(page, nail)).to_contain_text("Enter a whole number")
     for text, stock in (("1.000", 1000), ("＋１２", 1012), ("– 2", 1010)):
-        enter(stock_of(page, nail), text)
-        expect(stock_of(page, nail)).to_have_value(str(stock))
+        enter(stock_input(page, nail), text)
+        expect(stock_input(page, nail)).to_have_value(str(stock))
     assert shop.stock(nail) == 1010
 
 
-def test_stock_of_an_import(visits: Visits, shop: Shop) -> None:
-    """No file comes in with another stock than the one that stands in the field."""
-    page = open_page(visits, shop, "import")
+def test_stock_of_an_import(browsers: Browsers, shop: ShopHelper) -> None:
+    """An import uses exactly the stock in the field, and an invalid value blocks it."""
+    page = open_page(browsers, shop, "import")
     page.locator("input[type=file]").set_input_files(
         {"name": "a.csv", "mimeType": "text/csv", "buffer": b"name,price\nPin,1.50"}
     )
-    field = page.get_by_label("Stock of new items")
+    field = page.get_by_label("Stock for new products")
     enter(field, "2,5")
-    page.get_by_role("button", name="Import 1 item").click()
+    page.get_by_role("button", name="Import 1 product").click()
     expect(field).to_be_focused()
     expect(field).to_have_accessible_description(re.compile("whole number"))
     enter(field, "1.000")
     expect(field).to_have_value("1000")
-    page.get_by_role("button", name="Import 1 item").click()
-    expect(page.get_by_role("link", name="See them")).to_be_visible()
+    page.get_by_role("button", name="Import 1 product").click()
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert shop.stock("pin") == 1000
 
 
-def test_days_of_a_token(visits: Visits, shop: Shop) -> None:
-    """A token for 1.000 days does not end tomorrow."""
-    page = open_page(visits, shop, "programs")
-    page.get_by_role("button", name="New token").click()
-    page.get_by_label("Name of the program").fill("typed")
-    with page.expect_response(lambda each: each.request.method == "POST") as made:
-        enter(page.get_by_label("Days that it lasts"), "1.000")
+def test_token_lifetime(browsers: Browsers, shop: ShopHelper) -> None:
+    """ "1.000" days means a thousand days, not one."""
+    page = open_page(browsers, shop, "programs")
+    page.get_by_role("button", name="Create token").click()
+    page.get_by_label("Token name").fill("typed")
+    with page.expect_response(lambda each: each.request.method == "POST") as created:
+        enter(page.get_by_label("Expires after (days)"), "1.000")
     shop.operator.call("remove_token", {"name": "typed"})
-    assert (made.value.request.post_data_json or {})["days"] == 1000
+    assert (created.value.request.post_data_json or {})["days"] == 1000
 
 
-def test_days_of_a_download(visits: Visits, shop: Shop) -> None:
-    """Days that cannot be meant give a reason, not a file without orders."""
-    page = open_page(visits, shop, "orders", width=320)
-    page.get_by_role("button", name="Download").click()
-    asked = dialog(page, "Download orders")
-    asked.get_by_label("From").fill("2024-03-01")
-    until = asked.get_by_label("To", exact=True)
-    for keys, why in (
-        ("03/05/24", "four digits"),
+def test_export_dates(browsers: Browsers, shop: ShopHelper) -> None:
+    """An invalid date shows an error instead of exporting an empty file."""
+    page = open_page(browsers, shop, "orders", width=320)
+    page.get_by_role("button", name="Export").click()
+    modal = dialog(page, "Export orders")
+    modal.get_by_label("From").fill("2024-03-01")
+    until = modal.get_by_label("To", exact=True)
+    for keys, error_text in (
+        ("03/05/24", "four-digit"),
         ("02/01/2024", "before"),
-        ("04/31/2024", "no such day"),
+        ("04/31/2024", "valid date"),
     ):
         until.blur()
         until.press_sequentially(keys)
-        asked.get_by_role("button", name="Download").click()
-        expect(until).to_have_accessible_description(re.compile(why))
-    assert asked.evaluate("each => each.scrollWidth <= each.clientWidth"), "it fits"
+        modal.get_by_role("button", name="Export").click()
+        expect(until).to_have_accessible_description(re.compile(error_text))
+    assert modal.evaluate("each => each.scrollWidth <= each.clientWidth"), "it fits"
 
 
-def test_items_are_found(visits: Visits, shop: Shop) -> None:
-    """Shoppers and staff find an item by the same words."""
-    cup = shop.put("CH 1042/b", "Große Café-Tasse d’Or")
-    staff, shopper = open_page(visits, shop, "items"), visits.page()
+def test_product_search(browsers: Browsers, shop: ShopHelper) -> None:
+    """The shop and the operator's page find an item with the same search texts."""
+    cup = shop.put_item("CH 1042/b", "Große Café-Tasse d’Or")
+    staff, shopper = open_page(browsers, shop, "items"), browsers.page()
     shopper.goto("/")
     for text in ("GROSSE", " tasse  cafe ", "ｃｈ\u3000１０４２", "d'or", "Tas\xadse"):
         for page in (shopper, staff):
@@ -158,15 +161,15 @@ def test_items_are_found(visits: Visits, shop: Shop) -> None:
             expect(found).to_be_visible()
 
 
-def test_orders_are_found(visits: Visits, shop: Shop) -> None:
-    """An order is found by its number, name or reference as they stand in a mail."""
-    with shop.customer(shop.account()) as customer:
+def test_order_search(browsers: Browsers, shop: ShopHelper) -> None:
+    """An order is found by a number, name or reference copied from an email."""
+    with shop.customer(shop.create_account()) as customer:
         customer.call("add_to_cart", {"item": "A", "quantity": 1})
         order = customer.call("checkout", {"contact": {"name": "Zoë Weiß"}})
     paid = {"order": order["id"], "amount": order["total"], "reference": "RF18 5390"}
     shop.operator.call("confirm_payment", paid)
     number = order["number"]
-    page = open_page(visits, shop, "orders")
+    page = open_page(browsers, shop, "orders")
     for text in (
         *(f"＃00{number}", f"# {number}", f"Order #{number}", f"No. {number}"),
         *("ZOE  WEISS", "ＲＦ１８\xa0５３９０", "\u202aRF18 5390\u202c"),
@@ -176,12 +179,11 @@ def test_orders_are_found(visits: Visits, shop: Shop) -> None:
         expect(page.get_by_role("table", name="Orders")).to_contain_text("Zoë Weiß")
 
 
-def test_usernames(visits: Visits, shop: Shop) -> None:
-    """Case, width and what a paste brings along make no other username, and what can
-    be none is told so."""
-    visits.tolerate("status of 40[01]")
-    user = shop.account("ann")
-    page = visits.page()
+def test_usernames(browsers: Browsers, shop: ShopHelper) -> None:
+    """Usernames are normalised, and invalid ones are rejected."""
+    browsers.allow_error("status of 40[01]")
+    user = shop.create_account("ann")
+    page = browsers.page()
     page.route("**/api/v1/shop", lambda route: route.fulfill(json={"mail": True}))
     page.goto("/#/forgot")
     enter(page.get_by_label("Username"), "Ann Smith")
@@ -194,31 +196,33 @@ def test_usernames(visits: Visits, shop: Shop) -> None:
     expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
 
 
-def test_mail_addresses(visits: Visits, shop: Shop) -> None:
-    """An order gets an address that mail can be sent to."""
-    page = visits.page()
+def test_email_addresses(browsers: Browsers, shop: ShopHelper) -> None:
+    """A checkout rejects invalid email addresses and normalises valid ones."""
+    page = browsers.page()
     page.goto("/items/A")
     page.locator(".item-buy [type=submit]").first.click()
     expect(page.locator(".in-cart")).to_contain_text("1")
     page.goto("/#/checkout")
-    field, confirm = page.get_by_label("E-mail address"), page.locator("#confirm")
+    field, confirm = page.get_by_label("Email address"), page.locator("#confirm")
     for text in ("ann@example,org", "a nn@example.org", "ann@.example.org"):
         enter(field, text)
         confirm.click()
-        expect(field).to_have_accessible_description(re.compile("looks like"))
+        expect(field).to_have_accessible_description(re.compile("valid email"))
     enter(field, " \u200bＡnn＠example。org ")
     with page.expect_response("**/api/v1/checkout") as placed:
         confirm.click()
     assert placed.value.json()["contact"] == {"email": "Ann@example.org"}
 
 
-def test_what_staff_type_of_people(visits: Visits, shop: Shop) -> None:
-    """Usernames and mail addresses are read as in the shop."""
-    user = shop.account("ann")
-    page = open_page(visits, shop, "people")
+def test_customer_fields_on_the_operator_page(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The operator's page normalises usernames and email addresses as the shop does."""
+    user = shop.create_account("ann")
+    page = open_page(browsers, shop, "people")
     enter(page.get_by_role("searchbox"), f" ＡNN{user[3:]} ")
-    page.get_by_role("button", name=re.compile("e-mail", re.IGNORECASE)).click()
-    enter(page.get_by_role("textbox", name="E-mail"), "ａｎｎ@example.org")
-    expect(page.get_by_text("The address is changed.").first).to_be_visible()
+    page.get_by_role("button", name=re.compile("email", re.IGNORECASE)).click()
+    enter(page.get_by_role("textbox", name="Email"), "ａｎｎ@example.org")
+    expect(page.get_by_text("Email address changed.").first).to_be_visible()
     account = shop.operator.call("get_account", {"user": user})
     assert account["email"] == "ann@example.org"

@@ -1,4 +1,4 @@
-"""Pages that stay open while the server, the session or an answer goes away."""
+"""Open pages that lose the server, the session or a response."""
 
 from __future__ import annotations
 
@@ -6,22 +6,22 @@ import re
 
 from playwright.sync_api import APIResponse, Route, WebSocketRoute, expect
 
+from tests.browser.browsers import PASSWORD, Browsers, ShopHelper, log_in, violations
 from tests.browser.test_shop import item, line, quantity
-from tests.browser.visits import PASSWORD, Shop, Visits, log_in, violations
 
 ADDITIONS = "**/api/v1/cart/items"
 
 
-def test_a_restart_loses_nothing_that_was_typed(visits: Visits, shop: Shop) -> None:
-    """A page outlives its server: it reconnects, and what was typed is still there."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("STAY"), "Still here", stock=40)
-    page = visits.page()
-    visits.tolerate("WebSocket connection to")
-    visits.tolerate("ERR_CONNECTION_REFUSED")
+def test_server_restart_keeps_typed_text(browsers: Browsers, shop: ShopHelper) -> None:
+    """After a server restart, the page reconnects and keeps the typed text."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("STAY"), "Still here", stock=40)
+    page = browsers.page()
+    browsers.allow_error("WebSocket connection to")
+    browsers.allow_error("ERR_CONNECTION_REFUSED")
     log_in(page, user)
     page.goto("/")
-    page.get_by_role("searchbox").fill(thing)
+    page.get_by_role("searchbox").fill(product)
 
     shop.cluster.stop()
     expect(page.locator("#connection")).to_have_text("Not connected")
@@ -29,20 +29,22 @@ def test_a_restart_loses_nothing_that_was_typed(visits: Visits, shop: Shop) -> N
     shop.cluster.start_all()
     expect(page.locator("#connection")).to_have_text("Live")
 
-    expect(page.get_by_role("searchbox")).to_have_value(thing)
-    item(page, thing).get_by_role("button", name="Add").click()
-    expect(quantity(line(page, thing))).to_have_value("1")
-    shop.put(thing, "Still here", stock=4)
-    expect(item(page, thing)).to_contain_text("Only 4 left")
+    expect(page.get_by_role("searchbox")).to_have_value(product)
+    item(page, product).get_by_role("button", name="Add").click()
+    expect(quantity(line(page, product))).to_have_value("1")
+    shop.put_item(product, "Still here", stock=4)
+    expect(item(page, product)).to_contain_text("Only 4 left")
 
 
-def test_a_clock_set_back_does_not_stop_it(visits: Visits, shop: Shop) -> None:
-    """Whatever becomes of the time of day, a page tries again when it has said."""
-    page = visits.page()
-    away = True
+def test_reconnects_after_the_clock_is_set_back(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """Reconnecting does not depend on the time of day."""
+    page = browsers.page()
+    unavailable = True
 
     def serve(socket: WebSocketRoute) -> None:
-        if away:
+        if unavailable:
             socket.close()
         else:
             socket.connect_to_server()
@@ -56,15 +58,15 @@ def test_a_clock_set_back_does_not_stop_it(visits: Visits, shop: Shop) -> None:
     expect(page.locator("#connection")).to_have_attribute("data-state", "reconnecting")
 
     page.evaluate("window.back = 3_600_000")
-    away = False
+    unavailable = False
 
     expect(page.locator("#connection")).to_have_text("Live")
 
 
-def test_a_browser_that_denies_storage(visits: Visits, shop: Shop) -> None:
-    """Both pages work, and remember what was chosen until they are left."""
-    user = shop.account()
-    page = visits.page()
+def test_browser_that_blocks_storage(browsers: Browsers, shop: ShopHelper) -> None:
+    """Both pages work without localStorage, and keep choices in memory."""
+    user = shop.create_account()
+    page = browsers.page()
     page.add_init_script(
         """const denied = () => { throw new DOMException("denied", "SecurityError"); };
         Object.defineProperty(window, "localStorage", { get: denied });
@@ -74,45 +76,43 @@ def test_a_browser_that_denies_storage(visits: Visits, shop: Shop) -> None:
     page.goto("/")
 
     expect(item(page, "A")).to_contain_text("Item A")
-    page.get_by_role("button", name="Hide the cart").click()
+    page.get_by_role("button", name="Hide cart").click()
     expect(page.get_by_role("region", name="Cart")).to_be_hidden()
     page.goto("/operator")
-    expect(page.locator("#main")).to_contain_text(
-        "This page is for those who run the shop"
-    )
+    expect(page.locator("#main")).to_contain_text("This page is for staff only")
 
 
-def test_a_browser_that_keeps_no_cookies(visits: Visits, shop: Shop) -> None:
-    """Both forms say why nobody is logged in."""
-    page = visits.page()
+def test_browser_that_blocks_cookies(browsers: Browsers, shop: ShopHelper) -> None:
+    """Both login forms explain that cookies are blocked."""
+    page = browsers.page()
 
-    def forget(route: Route) -> None:
-        answer = route.fetch()
+    def drop_cookies(route: Route) -> None:
+        response = route.fetch()
         page.context.clear_cookies()
-        kept = {k: v for k, v in answer.headers.items() if k != "set-cookie"}
-        route.fulfill(response=answer, headers=kept)
+        kept = {k: v for k, v in response.headers.items() if k != "set-cookie"}
+        route.fulfill(response=response, headers=kept)
 
-    page.route("**/api/v1/session*", forget)
+    page.route("**/api/v1/session*", drop_cookies)
 
     page.goto("/#/login")
-    page.locator("#login-username").fill(shop.account())
+    page.locator("#login-username").fill(shop.create_account())
     page.locator("#login-password").fill(PASSWORD)
     page.locator("form").get_by_role("button", name="Log in").click()
-    expect(page.get_by_role("alert")).to_contain_text("keeps no cookies")
+    expect(page.get_by_role("alert")).to_contain_text("blocking cookies")
     page.goto("/operator")
     page.locator("#password").fill(shop.cluster.operator_password())
     page.get_by_role("button", name="Log in").click()
-    expect(page.get_by_role("alert")).to_contain_text("keeps no cookies")
+    expect(page.get_by_role("alert")).to_contain_text("blocking cookies")
 
 
-def test_a_session_that_ends_keeps_what_was_typed(visits: Visits, shop: Shop) -> None:
-    """Who is logged out under an open page is asked for the password, and goes on."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("KEEP"), "Kept quantity")
-    page = visits.page()
-    visits.tolerate("status of 401")
+def test_expired_session_keeps_typed_text(browsers: Browsers, shop: ShopHelper) -> None:
+    """An expired session opens a login dialog, and the customer can then continue."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("KEEP"), "Kept quantity")
+    page = browsers.page()
+    browsers.allow_error("status of 401")
     log_in(page, user)
-    page.goto(f"/items/{thing}")
+    page.goto(f"/items/{product}")
     article = page.locator("article")
     quantity(article).fill("6")
     expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
@@ -128,16 +128,16 @@ def test_a_session_that_ends_keeps_what_was_typed(visits: Visits, shop: Shop) ->
     page.keyboard.press("Enter")
     expect(dialog).to_be_hidden()
 
-    expect(article).to_contain_text("6 pieces in your cart")
+    expect(article).to_contain_text("6 items in your cart")
     expect(quantity(article)).to_have_value("6")
 
 
-def test_a_line_that_fails_says_so_where_it_is(visits: Visits, shop: Shop) -> None:
-    """An addition that fails is said beside its item, and retried with the same key."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("FAIL"), "Fails once")
-    page = visits.page()
-    visits.tolerate("status of 429")
+def test_failed_addition_can_be_retried(browsers: Browsers, shop: ShopHelper) -> None:
+    """A failed addition shows its error in place, and a retry reuses its key."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("FAIL"), "Fails once")
+    page = browsers.page()
+    browsers.allow_error("status of 429")
     log_in(page, user)
     page.goto("/")
     keys = []
@@ -155,37 +155,36 @@ def test_a_line_that_fails_says_so_where_it_is(visits: Visits, shop: Shop) -> No
         lambda route: route.fulfill(status=429, json={"error": error}),
     )
 
-    item(page, thing).get_by_role("button", name="Add").click()
-    expect(item(page, thing)).to_contain_text("Too fast.")
+    item(page, product).get_by_role("button", name="Add").click()
+    expect(item(page, product)).to_contain_text("Too fast.")
     page.unroute("**/api/v1/cart/items")
-    item(page, thing).get_by_role("button", name="Try again").click()
+    item(page, product).get_by_role("button", name="Try again").click()
 
-    expect(quantity(line(page, thing))).to_have_value("1")
-    expect(item(page, thing)).not_to_contain_text("Too fast.")
+    expect(quantity(line(page, product))).to_have_value("1")
+    expect(item(page, product)).not_to_contain_text("Too fast.")
     assert len(keys) == 2
     assert keys[0] == keys[1]
 
 
-def test_what_is_added_offline_is_ordered(visits: Visits, shop: Shop) -> None:
-    """An addition waits for as long as nobody answers: the checkout has it in its
-    total, and takes no lost attempt for a change from elsewhere."""
-    user = shop.account()
-    first = shop.put(shop.fresh("NEAR"), "At first", price=100)
-    second = shop.put(shop.fresh("AWAY"), "While offline", price=250)
+def test_item_added_offline_is_ordered(browsers: Browsers, shop: ShopHelper) -> None:
+    """An addition is retried while offline, and the checkout counts it as agreed."""
+    user = shop.create_account()
+    first = shop.put_item(shop.unique_name("NEAR"), "At first", price=100)
+    second = shop.put_item(shop.unique_name("AWAY"), "While offline", price=250)
     with shop.customer(user) as elsewhere:
         elsewhere.call("add_to_cart", {"item": first, "quantity": 1})
-    page = visits.page()
-    visits.tolerate("ERR_FAILED")
+    page = browsers.page()
+    browsers.allow_error("ERR_FAILED")
     log_in(page, user)
     page.goto("/")
     expect(quantity(line(page, first))).to_have_value("1")
     attempts: list[Route] = []
 
-    def unheard(route: Route) -> None:
+    def abort_request(route: Route) -> None:
         attempts.append(route)
         route.abort()
 
-    page.route(ADDITIONS, unheard, times=5)
+    page.route(ADDITIONS, abort_request, times=5)
 
     item(page, second).get_by_role("button", name="Add").click()
     page.evaluate("location.hash = '#/checkout'")
@@ -198,16 +197,17 @@ def test_what_is_added_offline_is_ordered(visits: Visits, shop: Shop) -> None:
     expect(page.locator("#order-total")).to_have_text("3.50")
 
 
-def test_a_refused_addition_is_seen_at_the_checkout(visits: Visits, shop: Shop) -> None:
-    """What the shop does not take stands in the review with the reason, and nobody else
-    is said to have changed the cart."""
-    user = shop.account()
-    first = shop.put(shop.fresh("TAKEN"), "Taken", price=100)
-    second = shop.put(shop.fresh("LEFT"), "Left out", price=250)
+def test_rejected_addition_is_shown_at_checkout(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """The review shows why an addition failed, and does not blame another tab."""
+    user = shop.create_account()
+    first = shop.put_item(shop.unique_name("TAKEN"), "Taken", price=100)
+    second = shop.put_item(shop.unique_name("LEFT"), "Left out", price=250)
     with shop.customer(user) as elsewhere:
         elsewhere.call("add_to_cart", {"item": first, "quantity": 1})
-    page = visits.page()
-    visits.tolerate("status of 429")
+    page = browsers.page()
+    browsers.allow_error("status of 429")
     log_in(page, user)
     page.goto("/")
     expect(quantity(line(page, first))).to_have_value("1")
@@ -221,7 +221,7 @@ def test_a_refused_addition_is_seen_at_the_checkout(visits: Visits, shop: Shop) 
     (route,) = held
     route.fulfill(status=429, json={"error": error})
 
-    expect(page.locator("#confirm")).to_have_text("Place the order for 1.00")
+    expect(page.locator("#confirm")).to_have_text("Place order for 1.00")
     expect(page.locator("#confirm")).to_be_enabled()
     expect(page.locator(f'.review-line[data-item="{second}"]')).to_contain_text(
         "Too fast."
@@ -229,12 +229,12 @@ def test_a_refused_addition_is_seen_at_the_checkout(visits: Visits, shop: Shop) 
     expect(page.locator("#changed")).to_have_count(0)
 
 
-def test_what_is_added_during_a_retry_is_added(visits: Visits, shop: Shop) -> None:
-    """Pieces that are added while a failed addition is tried again come after it."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("MORE"), "More of it", stock=40)
-    page = visits.page()
-    visits.tolerate("status of 429")
+def test_addition_during_a_retry_is_sent(browsers: Browsers, shop: ShopHelper) -> None:
+    """Units that are added during a retry are sent after it."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("MORE"), "More of it", stock=40)
+    page = browsers.page()
+    browsers.allow_error("status of 429")
     log_in(page, user)
     page.goto("/")
     error = {"code": "rate_limited", "message": "Too fast.", "details": {}}
@@ -245,89 +245,95 @@ def test_what_is_added_during_a_retry_is_added(visits: Visits, shop: Shop) -> No
         lambda route: route.fulfill(status=429, json={"error": error}),
         times=1,
     )
-    item(page, thing).get_by_role("button", name="Add").click()
-    expect(item(page, thing)).to_contain_text("Too fast.")
+    item(page, product).get_by_role("button", name="Add").click()
+    expect(item(page, product)).to_contain_text("Too fast.")
 
     with page.expect_request(ADDITIONS):
-        item(page, thing).get_by_role("button", name="Try again").click()
-    item(page, thing).get_by_role("button", name="Add").click()
-    expect(quantity(line(page, thing))).to_have_value("1")
+        item(page, product).get_by_role("button", name="Try again").click()
+    item(page, product).get_by_role("button", name="Add").click()
+    expect(quantity(line(page, product))).to_have_value("1")
     (route,) = held
     route.continue_()
 
-    expect(quantity(line(page, thing))).to_have_value("2")
+    expect(quantity(line(page, product))).to_have_value("2")
     page.reload()
-    expect(quantity(line(page, thing))).to_have_value("2")
+    expect(quantity(line(page, product))).to_have_value("2")
 
 
-def test_additions_survive_the_session(visits: Visits, shop: Shop) -> None:
-    """Of two additions that both meet an ended session each can be tried again after
-    the next login, and none is under way for ever."""
-    user = shop.account()
-    things = [shop.put(shop.fresh("BOTH"), f"One of two, {n}") for n in range(2)]
-    page = visits.page()
-    visits.tolerate("status of 401")
+def test_additions_survive_an_expired_session(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """Two additions that meet an expired session can be retried after login."""
+    user = shop.create_account()
+    products = [
+        shop.put_item(shop.unique_name("BOTH"), f"One of two, {n}") for n in range(2)
+    ]
+    page = browsers.page()
+    browsers.allow_error("status of 401")
     log_in(page, user)
     page.goto("/")
     error = {"code": "unauthenticated", "message": "Log in.", "details": {}}
     held: list[Route] = []
     page.route(ADDITIONS, lambda route: held.append(route), times=2)
-    for thing in things:
+    for product in products:
         with page.expect_request(ADDITIONS):
-            item(page, thing).get_by_role("button", name="Add").click()
+            item(page, product).get_by_role("button", name="Add").click()
 
     for route in held:
         route.fulfill(status=401, json={"error": error})
     page.get_by_role("dialog").get_by_label("Password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_be_hidden()
-    for thing in things:
-        item(page, thing).get_by_role("button", name="Try again").click()
-        expect(quantity(line(page, thing))).to_have_value("1")
+    for product in products:
+        item(page, product).get_by_role("button", name="Try again").click()
+        expect(quantity(line(page, product))).to_have_value("1")
 
     expect(page.locator("#to-checkout")).to_be_enabled()
 
 
-def test_a_reload_without_a_majority_keeps_the_name(visits: Visits, shop: Shop) -> None:
-    """Who loads the page while nobody can say who they are is not logged out: the name
-    stays, what cannot be had is called that, and all comes back by itself."""
-    user = shop.account()
-    page = visits.page()
-    visits.tolerate("status of 503")
+def test_reload_without_a_majority_keeps_the_user(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """A reload during an outage keeps the user logged in, and the page recovers."""
+    user = shop.create_account()
+    page = browsers.page()
+    browsers.allow_error("status of 503")
     log_in(page, user)
     page.goto("/#/orders")
     expect(page.get_by_text("No orders yet")).to_be_visible()
     error = {"code": "unavailable", "message": "no majority", "details": {}}
-    away = re.compile("/api/v1/(session|cart|orders)")
-    page.route(away, lambda route: route.fulfill(status=503, json={"error": error}))
+    unavailable = re.compile("/api/v1/(session|cart|orders)")
+    page.route(
+        unavailable, lambda route: route.fulfill(status=503, json={"error": error})
+    )
 
     page.reload()
     expect(page.get_by_role("link", name=f"Account of {user}")).to_be_visible()
-    expect(page.locator("#view")).to_contain_text("cannot be reached right now")
+    expect(page.locator("#view")).to_contain_text("Temporarily unavailable")
     expect(page.locator("#connection")).to_have_text("Slower than usual")
     assert violations(page) == []
     page.evaluate(
         """() => {
           const pill = document.querySelector("#connection");
-          window.said = [];
-          const watch = new MutationObserver(() => said.push(pill.textContent));
+          window.states = [];
+          const watch = new MutationObserver(() => states.push(pill.textContent));
           watch.observe(pill, { childList: true, characterData: true, subtree: true });
         }"""
     )
     for _ in range(3):
-        with page.expect_response(away):
+        with page.expect_response(unavailable):
             pass
-    assert page.evaluate("said") == []
-    page.unroute(away)
+    assert page.evaluate("states") == []
+    page.unroute(unavailable)
 
     expect(page.get_by_text("No orders yet")).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
 
 
-def test_who_logs_out_is_not_asked_to_log_in_again(visits: Visits, shop: Shop) -> None:
-    """The server ends what the session watched before the page has its answer."""
-    user = shop.account()
-    page = visits.page()
+def test_logout_does_not_prompt_for_login(browsers: Browsers, shop: ShopHelper) -> None:
+    """The server may end the watches before the logout response reaches the page."""
+    user = shop.create_account()
+    page = browsers.page()
     page.add_init_script(
         """window.WebSocket = class extends WebSocket {
           constructor(...args) {
@@ -343,50 +349,49 @@ def test_who_logs_out_is_not_asked_to_log_in_again(visits: Visits, shop: Shop) -
     page.goto("/")
     expect(page.get_by_text("Your cart is empty")).to_be_visible()
     page.get_by_role("link", name=f"Account of {user}").click()
-    answers: list[tuple[Route, APIResponse]] = []
+    responses: list[tuple[Route, APIResponse]] = []
     page.route(
         "**/api/v1/session",
-        lambda route: answers.append((route, route.fetch())),
+        lambda route: responses.append((route, route.fetch())),
     )
 
     page.locator("#view").get_by_role("button", name="Log out", exact=True).click()
     expect(page.locator("html")).to_have_attribute("data-refused", "yes")
-    ((route, answer),) = answers
-    route.fulfill(response=answer)
+    ((route, response),) = responses
+    route.fulfill(response=response)
 
     expect(page.get_by_role("heading", level=1)).to_have_text("Shop")
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
-def test_the_operator_is_offered_no_cart(visits: Visits, shop: Shop) -> None:
-    """Whoever runs the shop is told so wherever somebody else would buy; a tab whose
-    browser becomes somebody else says that."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("RUN"), "Not for the operator")
-    page = visits.page()
+def test_operator_has_no_cart(browsers: Browsers, shop: ShopHelper) -> None:
+    """The operator gets a notice instead of a cart, and a banner names them."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("RUN"), "Not for the operator")
+    page = browsers.page()
     log_in(page, user)
     page.goto("/")
     expect(page.get_by_text("Your cart is empty")).to_be_visible()
-    expect(item(page, thing).get_by_role("button", name="Add")).to_be_enabled()
+    expect(item(page, product).get_by_role("button", name="Add")).to_be_enabled()
 
     log_in(page, "operator", shop.cluster.operator_password())
     page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
     expect(page.locator("#banner")).to_contain_text("logged in as")
-    expect(item(page, thing).get_by_role("button", name="Add")).to_be_disabled()
-    for place in ("cart", "checkout", "orders"):
-        page.evaluate(f"location.hash = '#/{place}'")
-        expect(page.locator("#main")).to_contain_text("No cart for the operator")
+    expect(item(page, product).get_by_role("button", name="Add")).to_be_disabled()
+    for view in ("cart", "checkout", "orders"):
+        page.evaluate(f"location.hash = '#/{view}'")
+        expect(page.locator("#main")).to_contain_text("The operator has no cart")
 
 
-def test_the_operators_cart_is_not_asked_for(visits: Visits, shop: Shop) -> None:
-    """A page knows that there is none: the browser's console stays clean."""
-    page = visits.page()
+def test_operator_cart_is_not_requested(browsers: Browsers, shop: ShopHelper) -> None:
+    """The page does not request the operator's cart, which would log an error."""
+    page = browsers.page()
     sent: list[str] = []
 
-    def keep(frame: str | bytes) -> None:
+    def record(frame: str | bytes) -> None:
         sent.append(str(frame))
 
-    page.on("websocket", lambda socket: socket.on("framesent", keep))
+    page.on("websocket", lambda socket: socket.on("framesent", record))
     log_in(page, "operator", shop.cluster.operator_password())
 
     page.goto("/")
@@ -397,13 +402,12 @@ def test_the_operators_cart_is_not_asked_for(visits: Visits, shop: Shop) -> None
     assert not any("watch_cart" in frame for frame in sent)
 
 
-def test_one_tab_too_many_says_so_and_works(visits: Visits, shop: Shop) -> None:
-    """The sixth tab of a session has no live updates: it says why, shows the items and
-    the cart, takes what is done in it, and is live when another tab is closed."""
-    user = shop.account()
-    thing = shop.put(shop.fresh("TAB"), "In many tabs")
-    page = visits.page()
-    visits.tolerate("WebSocket connection to")
+def test_tab_beyond_the_connection_limit(browsers: Browsers, shop: ShopHelper) -> None:
+    """A session's sixth tab works without live updates until another tab closes."""
+    user = shop.create_account()
+    product = shop.put_item(shop.unique_name("TAB"), "In many tabs")
+    page = browsers.page()
+    browsers.allow_error("WebSocket connection to")
     log_in(page, user)
     others = [page.context.new_page() for _ in range(5)]
     for other in others:
@@ -412,8 +416,8 @@ def test_one_tab_too_many_says_so_and_works(visits: Visits, shop: Shop) -> None:
 
     page.goto("/")
     expect(page.locator("#banner")).to_contain_text("open in many tabs")
-    item(page, thing).get_by_role("button", name="Add").click()
-    expect(quantity(line(page, thing))).to_have_value("1")
+    item(page, product).get_by_role("button", name="Add").click()
+    expect(quantity(line(page, product))).to_have_value("1")
     expect(page.locator("#connection")).to_have_text("Not live")
     assert violations(page) == []
     others[0].close()
@@ -422,10 +426,9 @@ def test_one_tab_too_many_says_so_and_works(visits: Visits, shop: Shop) -> None:
     expect(page.locator("#banner")).to_be_empty()
 
 
-def test_four_thousand_items_stay_fast(visits: Visits, shop: Shop) -> None:
-    """A full catalogue shows a part at once, the rest on the way down, and is searched
-    as one types."""
-    page = visits.page()
+def test_four_thousand_items_stay_fast(browsers: Browsers, shop: ShopHelper) -> None:
+    """A large catalogue is rendered in pages and searched while the user types."""
+    page = browsers.page()
     everything = [
         {"id": f"N-{n}", "name": f"Number {n}", "price": n, "stock": n % 7}
         for n in range(4_000)
@@ -437,41 +440,40 @@ def test_four_thousand_items_stay_fast(visits: Visits, shop: Shop) -> None:
     )
 
     page.goto("/")
-    expect(page.locator("#summary")).to_have_text("4,000 items")
+    expect(page.locator("#summary")).to_have_text("4,000 products")
     assert page.locator(".item").count() < 200
     page.get_by_role("searchbox").fill("number 3999")
 
     expect(page.locator(".item")).to_have_count(1)
-    expect(page.locator("#summary")).to_have_text("1 of 4,000 items")
+    expect(page.locator("#summary")).to_have_text("1 of 4,000 products")
 
 
-def test_new_terms_reach_open_pages(visits: Visits, shop: Shop) -> None:
-    """When the connection is back, a page has what the shop says of itself by then, and
-    is loaded anew for another currency."""
-    page = visits.page()
+def test_new_settings_reach_open_pages(browsers: Browsers, shop: ShopHelper) -> None:
+    """A reconnect applies new settings, and a new currency reloads the page."""
+    page = browsers.page()
     sockets: list[WebSocketRoute] = []
-    told: dict[str, object] = {"name": "Lamps"}
+    overrides: dict[str, object] = {"name": "Lamps"}
 
     def serve(socket: WebSocketRoute) -> None:
         socket.connect_to_server()
         sockets.append(socket)
 
-    def answer(route: Route) -> None:
-        route.fulfill(json={**route.fetch().json(), **told})
+    def respond(route: Route) -> None:
+        route.fulfill(json={**route.fetch().json(), **overrides})
 
     page.route_web_socket("**/ws", serve)
-    page.route("**/api/v1/shop", answer)
+    page.route("**/api/v1/shop", respond)
     page.goto("/")
     expect(page.locator("#brand")).to_have_text("Lamps")
     expect(page.locator("#connection")).to_have_text("Live")
     page.evaluate("document.body.dataset.old = true")
 
-    told["name"] = "Lamps & Co"
+    overrides["name"] = "Lamps & Co"
     sockets[-1].close()
     expect(page.locator("#brand")).to_have_text("Lamps & Co")
     expect(page.locator("[data-old]")).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
-    told["currency"] = "CHF"
+    overrides["currency"] = "CHF"
     sockets[-1].close()
 
     expect(page.locator("[data-old]")).to_have_count(0)

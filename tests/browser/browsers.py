@@ -1,4 +1,4 @@
-"""Browsers at the console, what they complain of, and what the shop has for them."""
+"""Helpers for browser contexts, their logged errors, and test data in the shop."""
 
 from __future__ import annotations
 
@@ -16,28 +16,28 @@ from tests.system.customers import RetryingClient
 
 PASSWORD = "correct horse battery"
 WAIT_MS = 30_000
-"""A busy machine is slow: what takes longer does not happen."""
+"""The timeout for every wait. It is long because a busy machine is slow."""
 
 UNREPLICATED = {"lb": 1, "s1": 1, "s2": 1, "it": 1}
-"""The groups of a cluster whose tests do nothing to replicas."""
+"""One replica per group, for tests that do not stop any replicas."""
 
 Theme = Literal["light", "dark"]
 
 expect.set_options(timeout=WAIT_MS)
 
 
-class Visits:
-    """Browsers, each with cookies of its own and one page.
+class Browsers:
+    """A set of browser contexts, each with its own cookies and one page.
 
-    What a page logs as an error fails the test, but for what :meth:`tolerate` names.
+    Any error that a page logs fails the test, unless :meth:`allow_error` permits it.
     """
 
     def __init__(self, browser: Browser, url: str) -> None:
         self.url = url
         self._browser = browser
         self._contexts: list[BrowserContext] = []
-        self._complaints: list[str] = []
-        self._tolerated: list[str] = []
+        self._errors: list[str] = []
+        self._allowed_errors: list[str] = []
 
     def page(
         self,
@@ -46,7 +46,7 @@ class Visits:
         height: int = 860,
         scripts: bool = True,
     ) -> Page:
-        """A new browser's page, with nothing in it."""
+        """Return a blank page in a new browser context."""
         context = self._browser.new_context(
             base_url=self.url,
             color_scheme=theme,
@@ -57,63 +57,72 @@ class Visits:
         context.set_default_timeout(WAIT_MS)
         self._contexts.append(context)
         page = context.new_page()
-        page.on("pageerror", lambda error: self._complaints.append(str(error)))
+        page.on("pageerror", lambda error: self._errors.append(str(error)))
         page.on(
             "console",
             lambda message: (
-                self._complaints.append(f"{message.text} {message.location}")
+                self._errors.append(f"{message.text} {message.location}")
                 if message.type == "error"
                 else None
             ),
         )
         return page
 
-    def tolerate(self, pattern: str) -> None:
-        """Chromium logs every answer but success as an error: this one is wanted."""
-        self._tolerated.append(pattern)
+    def allow_error(self, pattern: str) -> None:
+        """Permit logged errors that match ``pattern``.
+
+        Chromium logs every HTTP error response, including those that a test expects.
+        """
+        self._allowed_errors.append(pattern)
 
     def close(self) -> None:
         for context in self._contexts:
             context.close()
 
     def check(self) -> None:
-        """Fail on what any page has complained of."""
-        left = [
+        """Fail if any page has logged an error that was not permitted."""
+        unexpected = [
             each
-            for each in self._complaints
-            if not any(re.search(pattern, each) for pattern in self._tolerated)
+            for each in self._errors
+            if not any(re.search(pattern, each) for pattern in self._allowed_errors)
         ]
-        assert not left, left
+        assert not unexpected, unexpected
 
 
 @contextmanager
-def visiting(browser: Browser, cluster: ProcessCluster) -> Iterator[Visits]:
-    """Browsers at a cluster's console, which are closed, and then asked."""
-    visits = Visits(browser, f"http://127.0.0.1:{cluster.console_port}")
+def open_browsers(browser: Browser, cluster: ProcessCluster) -> Iterator[Browsers]:
+    """Provide browsers for a console, then close them and check for errors."""
+    browsers = Browsers(browser, f"http://127.0.0.1:{cluster.console_port}")
     try:
-        yield visits
+        yield browsers
     finally:
-        visits.close()
-    visits.check()
+        browsers.close()
+    browsers.check()
 
 
-class Shop:
-    """What the shop has for a test: items by the operator, accounts by name."""
+class ShopHelper:
+    """Creates and inspects test data in a shop, as the operator."""
 
     def __init__(self, cluster: ProcessCluster, operator: RetryingClient) -> None:
         self.cluster = cluster
         self.operator = operator
         self._numbers = itertools.count(1)
 
-    def fresh(self, stem: str) -> str:
-        """A name that no test has had, for an account or an item."""
-        return f"{stem}{next(self._numbers)}"
+    def unique_name(self, prefix: str) -> str:
+        """Return a name for an account or item that no other test has used."""
+        return f"{prefix}{next(self._numbers)}"
 
-    def put(
-        self, item: str, name: str, price: int = 250, stock: int = 20, **more: str
+    def put_item(
+        self, item: str, name: str, price: int = 250, stock: int = 20, **details: str
     ) -> str:
-        wanted = {"item": item, "name": name, "price": price, "stock": stock, **more}
-        self.operator.call("put_item", wanted)
+        arguments = {
+            "item": item,
+            "name": name,
+            "price": price,
+            "stock": stock,
+            **details,
+        }
+        self.operator.call("put_item", arguments)
         return item
 
     def stock(self, item: str) -> int:
@@ -126,28 +135,28 @@ class Shop:
         items = self.operator.call("get_inventory")["items"]
         return next(each for each in items if each["id"] == item)
 
-    def account(self, stem: str = "ann") -> str:
-        """A new account; its password is :data:`PASSWORD`."""
-        name = self.fresh(stem)
+    def create_account(self, prefix: str = "ann") -> str:
+        """Create an account with the password :data:`PASSWORD`, and return its name."""
+        name = self.unique_name(prefix)
         self.operator.call("create_account", {"username": name, "password": PASSWORD})
         return name
 
     def customer(self, user: str) -> RetryingClient:
-        """Somebody, logged in elsewhere, without a browser."""
+        """Return a client that is logged in as ``user``, without a browser."""
         customer = RetryingClient(user, self.cluster.balancers, PASSWORD)
         customer.log_in()
         return customer
 
 
 def log_in(page: Page, user: str, password: str = PASSWORD) -> None:
-    """Give the page's browser a session, without typing."""
+    """Log the page's browser context in through the API."""
     credentials = {"username": user, "password": password}
-    answer = page.context.request.post("/api/v1/session", data=credentials)
-    assert answer.ok, answer.text()
+    response = page.context.request.post("/api/v1/session", data=credentials)
+    assert response.ok, response.text()
 
 
 def violations(page: Page) -> list[Any]:
-    """What axe finds wrong with the page as it is now: rules, and where."""
+    """Return axe's accessibility violations for the page, as rule ids and targets."""
     if not page.evaluate("'axe' in window"):
         page.evaluate(AXE_SCRIPT)
     found = page.evaluate(

@@ -1,4 +1,4 @@
-"""Items on the staff's page: added, sold meanwhile, in sizes, and whole catalogues."""
+"""Managing products on the operator's page: editing, stock, variants and imports."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ import re
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.browser.operating import (
-    command,
+from tests.browser.browsers import Browsers, ShopHelper, violations
+from tests.browser.operator_page import (
     dialog,
-    leads,
+    expect_leader,
     open_item,
     open_page,
     row,
+    run_command,
     save_item,
-    stock_of,
+    stock_input,
 )
-from tests.browser.visits import Shop, Visits, violations
 
 SHOPIFY = """\
 Handle,Title,Body (HTML),Vendor,Type,Option1 Name,Option1 Value,Variant SKU,\
@@ -28,7 +28,7 @@ shirt,Linen shirt,<p>Stonewashed.</p>,Us,Clothes,Size,S,SH-S,4,{price}
 shirt,,,,,,M,SH-M,,89.00
 bowl,Enamel bowl,,Us,Kitchen,Title,Default Title,BOWL,7,17.25
 """
-"""An export whose first price is to be filled in, and without the stock of a size."""
+"""A Shopify export with a placeholder for the first price and one missing stock."""
 
 PHOTO = """() => {
     const canvas = document.createElement("canvas");
@@ -39,28 +39,27 @@ PHOTO = """() => {
 
 
 def choose_file(page: Page, name: str, content: bytes) -> None:
-    """Give the page a file of this machine's."""
+    """Select a file in the page's file input."""
     file = {"name": name, "mimeType": "application/octet-stream", "buffer": content}
     page.locator("#view input[type=file]").first.set_input_files(file)
 
 
 @pytest.mark.engines("replicas", "postgresql")
-def test_an_item_added_edited_and_removed(visits: Visits, shop: Shop) -> None:
-    """What one browser changes stands in another's list, and in the shop; a name with
-    HTML in it is shown as it was written."""
+def test_add_edit_and_remove_a_product(browsers: Browsers, shop: ShopHelper) -> None:
+    """Changes appear live in other browsers, and HTML in a name is shown as text."""
     name = "<img src=x onerror=alert(1)><b>Teapot</b>"
-    page = open_page(visits, shop, "items")
-    other, shopper = open_page(visits, shop, "items"), visits.page()
+    page = open_page(browsers, shop, "items")
+    other, shopper = open_page(browsers, shop, "items"), browsers.page()
     shopper.goto("/")
-    item = shop.fresh("TEAPOT")
-    page.get_by_role("link", name="Add an item").click()
-    add = page.get_by_role("button", name="Add it to the shop")
+    item = shop.unique_name("TEAPOT")
+    page.get_by_role("link", name="Add product").click()
+    add = page.get_by_role("button", name="Add product")
     add.click()
     expect(page.get_by_label("Name", exact=True)).to_be_focused()
-    expect(page.locator("#view")).to_contain_text("It must be 1 to 100 characters.")
+    expect(page.locator("#view")).to_contain_text("Enter 1 to 100 characters.")
     page.get_by_label("Name", exact=True).fill("Teapot, glazed")
-    expect(page.get_by_label("Article number")).to_have_value("teapot-glazed")
-    page.get_by_label("Article number").fill(item)
+    expect(page.get_by_label("SKU")).to_have_value("teapot-glazed")
+    page.get_by_label("SKU").fill(item)
     page.get_by_label("Price").fill("12,5")
     page.get_by_label("In stock").fill("40")
     page.get_by_label("In stock").press("Enter")
@@ -73,24 +72,25 @@ def test_an_item_added_edited_and_removed(visits: Visits, shop: Shop) -> None:
     save_item(page)
     expect(row(other, item)).to_contain_text(name)
     expect(row(other, item)).to_contain_text("9.99")
-    expect(stock_of(other, item)).to_have_value("40")
-    page.get_by_role("button", name="Remove it …").click()
-    asked = dialog(page, f"Remove {item}?")
-    expect(asked).to_contain_text(name)
+    expect(stock_input(other, item)).to_have_value("40")
+    page.get_by_role("button", name="Remove product …").click()
+    modal = dialog(page, f"Remove {item}?")
+    expect(modal).to_contain_text(name)
     expect(page.locator("main img:visible, main b, dialog b")).to_have_count(0)
-    asked.get_by_role("button", name="Remove").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Items")
+    modal.get_by_role("button", name="Remove").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Products")
     expect(row(page, item)).to_have_count(0)
     expect(row(other, item)).to_have_count(0)
 
 
-def test_stock_is_typed_where_it_stands(visits: Visits, shop: Shop) -> None:
-    """What is counted counts from what was seen, and what comes in is added: what is
-    sold meanwhile stays sold. The last change can be taken back, and a refused one says
-    why in its row."""
-    item = shop.put(shop.fresh("BOWL"), "Bowl", stock=30)
-    page = open_page(visits, shop, "items")
-    stock = stock_of(page, item)
+def test_edit_stock_in_the_list(browsers: Browsers, shop: ShopHelper) -> None:
+    """A stock edit is applied as a difference, so that concurrent sales still count.
+
+    The last edit can be undone, and a rejected edit shows its error in the row.
+    """
+    item = shop.put_item(shop.unique_name("BOWL"), "Bowl", stock=30)
+    page = open_page(browsers, shop, "items")
+    stock = stock_input(page, item)
     stock.press("4")
     shop.operator.call("update_inventory", {"item": item, "quantity_change": -7})
     expect(stock).not_to_have_value("23")
@@ -105,20 +105,25 @@ def test_stock_is_typed_where_it_stands(visits: Visits, shop: Shop) -> None:
     expect(stock).to_be_focused()
     assert shop.stock(item) == 33
 
-    for typed, why in (("-34", "cannot fall below zero"), ("two", "A whole number")):
+    for typed, error_text in (
+        ("-34", "cannot fall below zero"),
+        ("two", "Enter a whole number"),
+    ):
         stock.fill(typed)
         stock.press("Enter")
-        expect(row(page, item).locator(".item-note")).to_contain_text(why)
+        expect(row(page, item).locator(".item-note")).to_contain_text(error_text)
     assert shop.stock(item) == 33
 
 
-def test_what_others_do_meanwhile(visits: Visits, shop: Shop) -> None:
-    """Only what somebody has typed is saved: what is sold or renamed meanwhile stays.
-    What is typed outlives an upgrade that the page waits for, all that others do, the
-    item's removal too, and a look at another place."""
-    visits.tolerate("status of 400")
-    item = shop.put(shop.fresh("CUP"), "Cup", stock=30)
-    page = open_page(visits, shop, "items")
+def test_concurrent_changes_are_kept(browsers: Browsers, shop: ShopHelper) -> None:
+    """Saving sends only the edited fields, so that concurrent changes are kept.
+
+    Unsaved input survives a failed save, other users' edits, the item's removal and a
+    visit to another view.
+    """
+    browsers.allow_error("status of 400")
+    item = shop.put_item(shop.unique_name("CUP"), "Cup", stock=30)
+    page = open_page(browsers, shop, "items")
     open_item(page, item)
     page.get_by_label("Price").fill("7.77")
     error = {"code": "bad_request", "message": "there is no call", "details": {}}
@@ -134,7 +139,7 @@ def test_what_others_do_meanwhile(visits: Visits, shop: Shop) -> None:
     page.route(f"**/inventory/{item}", lambda route: held.append(route), times=1)
     with page.expect_request(f"**/inventory/{item}"):
         page.get_by_role("button", name="Save", exact=True).click()
-    shop.put(item, "Renamed meanwhile", stock=23)
+    shop.put_item(item, "Renamed meanwhile", stock=23)
     held[0].continue_()
     name = page.get_by_label("Name", exact=True)
     expect(name).to_have_value("Renamed meanwhile")
@@ -144,43 +149,42 @@ def test_what_others_do_meanwhile(visits: Visits, shop: Shop) -> None:
 
     name.fill("ก" * 101)
     page.get_by_role("button", name="Save", exact=True).click()
-    expect(page.locator("#view")).to_contain_text("It must be 1 to 100 characters.")
+    expect(page.locator("#view")).to_contain_text("Enter 1 to 100 characters.")
     name.fill("ก" * 100)
     stock = page.get_by_label("In stock", exact=True)
     stock.fill("500")
-    shop.put(item, "Somebody else's cup", stock=11)
-    expect(page.get_by_text("Now 11.")).to_be_visible()
+    shop.put_item(item, "Somebody else's cup", stock=11)
+    expect(page.get_by_text("Current stock: 11.")).to_be_visible()
     page.evaluate("location.hash = '#orders'")
     expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
     shop.operator.call("remove_item", {"item": item})
-    page.get_by_role("button", name="Go on with it").click()
-    expect(page.get_by_text("Removed meanwhile")).to_be_visible()
+    page.get_by_role("button", name="Continue editing").click()
+    expect(page.get_by_text("This product has been removed")).to_be_visible()
     expect(stock).to_have_value("500")
     stock.press("Enter")
     expect(page.get_by_role("heading", level=1)).to_have_text("ก" * 100)
     assert shop.stock(item) == 500
 
 
-def test_sizes_a_photo_and_what_is_hidden(visits: Visits, shop: Shop) -> None:
-    """A second size stands on one page with the first, with the photo that was made
-    small enough; what is hidden is not in the shop."""
-    item = shop.put(shop.fresh("SHIRT"), "Linen shirt")
-    page = open_page(visits, shop, f"items/{item}")
+def test_variants_photo_and_visibility(browsers: Browsers, shop: ShopHelper) -> None:
+    """Variants share a page and a resized photo, and a hidden variant is not sold."""
+    item = shop.put_item(shop.unique_name("SHIRT"), "Linen shirt")
+    page = open_page(browsers, shop, f"items/{item}")
     choose_file(page, "photo.jpg", base64.b64decode(page.evaluate(PHOTO)))
     expect(page.get_by_role("button", name="Choose another")).to_be_visible()
     save_item(page)
-    page.get_by_role("link", name="Add another size or colour").click()
-    page.get_by_label("This one is").fill("M")
-    page.get_by_label(f"Linen shirt ({item}) is").fill("S")
-    page.get_by_role("button", name="Add it to the shop").click()
+    page.get_by_role("link", name="Add variant").click()
+    page.get_by_label("Variant", exact=True).fill("M")
+    page.get_by_label(f"Existing variant: Linen shirt ({item})").fill("S")
+    page.get_by_role("button", name="Add product").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("Linen shirt, M")
-    shopper = visits.page()
+    shopper = browsers.page()
     shopper.goto(f"/items/{item}")
     expect(shopper.get_by_role("heading", level=1)).to_have_text("Linen shirt")
     for size in "SM":
         expect(shopper.get_by_text(size, exact=True).first).to_be_visible()
-    shown = "[...document.images].some((image) => image.naturalWidth === 1600)"
-    shopper.wait_for_function(shown)
+    photo_loaded = "[...document.images].some((image) => image.naturalWidth === 1600)"
+    shopper.wait_for_function(photo_loaded)
 
     page.get_by_label("For sale").uncheck()
     save_item(page)
@@ -190,91 +194,96 @@ def test_sizes_a_photo_and_what_is_hidden(visits: Visits, shop: Shop) -> None:
 
 
 @pytest.mark.standard
-def test_a_catalogue_comes_in_and_back(visits: Visits, shop: Shop) -> None:
-    """What another shop has exported is looked at first. It comes in once nothing in it
-    is wrong, in the place of what was there to try the shop, and can be had back. Two
-    clicks do not empty the shop: a word has to be typed."""
-    page = open_page(visits, shop, "items")
+def test_import_export_and_reset(browsers: Browsers, shop: ShopHelper) -> None:
+    """An import is previewed, replaces the sample items, and can be exported again.
+
+    A file with errors cannot be imported, and a reset needs a typed confirmation.
+    """
+    page = open_page(browsers, shop, "items")
     choose_file(page, "export.csv", SHOPIFY.format(price="cheap").encode())
     expect(page.get_by_role("alert").last).to_contain_text("Row 2, Variant Price")
     expect(page.get_by_role("button", name=re.compile("^Import"))).to_have_count(0)
     assert violations(page) == []
     choose_file(page, "export.csv", SHOPIFY.format(price="89.00").encode())
-    expect(page.get_by_text("which were there to try the shop")).to_be_visible()
-    page.get_by_label("Stock of new items").fill("3")
-    page.get_by_label("Stock of new items").press("Tab")
-    expect(page.get_by_text("Where the file names none.")).to_be_visible()
+    expect(page.get_by_text("The sample products A, B and C will be")).to_be_visible()
+    page.get_by_label("Stock for new products").fill("3")
+    page.get_by_label("Stock for new products").press("Tab")
+    expect(page.get_by_text("Used if the file gives no stock.")).to_be_visible()
     assert violations(page) == []
     assert shop.price("A")
-    page.get_by_role("button", name="Import 3 items").click()
-    page.get_by_role("link", name="See them").click()
-    expect(page.get_by_text("2 sizes or colours, 7 in stock")).to_be_visible()
-    expect(page.get_by_text("3 items", exact=True)).to_be_visible()
+    page.get_by_role("button", name="Import 3 products").click()
+    page.get_by_role("link", name="View products").click()
+    expect(page.get_by_text("2 variants, 7 in stock")).to_be_visible()
+    expect(page.get_by_text("3 products", exact=True)).to_be_visible()
 
-    with page.expect_download() as downloading:
+    with page.expect_download() as download:
         page.get_by_role("button", name="Export").click()
-    with downloading.value.path().open(encoding="utf-8-sig", newline="") as file:
+    with download.value.path().open(encoding="utf-8-sig", newline="") as file:
         rows = {each["id"]: each for each in csv.DictReader(file)}
     stocks = {item: each["stock"] for item, each in rows.items()}
     assert stocks == {"SH-S": "4", "SH-M": "3", "BOWL": "7"}
     assert rows["SH-S"]["description"] == "Stonewashed."
 
-    page.get_by_role("button", name="Reset to A, B and C …").click()
-    asked = dialog(page, "Reset the inventory?")
-    asked.get_by_role("button", name="Reset").click(force=True)
+    page.get_by_role("button", name="Reset to sample products …").click()
+    modal = dialog(page, "Reset the inventory?")
+    modal.get_by_role("button", name="Reset").click(force=True)
     assert shop.price("BOWL")
-    asked.get_by_label("Type reset to confirm").fill("reset")
-    asked.get_by_role("button", name="Reset").click()
+    modal.get_by_label("Type reset to confirm").fill("reset")
+    modal.get_by_role("button", name="Reset").click()
     expect(row(page, "BOWL")).to_have_count(0)
     page.goto("/operator#overview")
     light = page.locator('[data-light="stock"]')
-    expect(light).to_contain_text("Stock is conserved")
-    expect(light).not_to_contain_text(re.compile(r"\d"))  # Nothing that was removed.
+    expect(light).to_contain_text("Stock adds up")
+    # Removed items are not counted.
+    expect(light).not_to_contain_text(re.compile(r"\d"))
 
 
-def test_a_catalogue_comes_in_again(visits: Visits, shop: Shop) -> None:
-    """What was sold since a file was written is not for sale again unseen: the page
-    shows the stock before and after, and can leave it alone. It says where pictures
-    stay, and which columns make a size."""
+def test_repeated_import(browsers: Browsers, shop: ShopHelper) -> None:
+    """A repeated import previews its stock changes and can keep the current stock.
+
+    The preview also names the host of the images and the columns that form a variant.
+    """
     title, *rows = SHOPIFY.format(price="89.00").splitlines()
     picture = "https://cdn.old.example/shirt.jpg?v=1"
     lines = [f"{title},Option2 Value,Image Src", f"{rows[0]},Blue,{picture}"]
     sheet = "\n".join([*lines, f"{rows[2]},,"]).encode()
-    page = open_page(visits, shop, "import")
+    page = open_page(browsers, shop, "import")
     choose_file(page, "export.csv", sheet)
     expect(page.get_by_text("Pictures will be loaded from")).to_contain_text(
         "cdn.old.example"
     )
-    page.get_by_role("button", name="Import 2 items").click()
-    expect(page.get_by_role("link", name="See them")).to_be_visible()
+    page.get_by_role("button", name="Import 2 products").click()
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
     shop.operator.call("update_inventory", {"item": "BOWL", "quantity_change": -2})
 
-    page = open_page(visits, shop, "import")
+    page = open_page(browsers, shop, "import")
     choose_file(page, "export.csv", sheet)
-    table = page.get_by_role("table", name="Items in the file")
+    table = page.get_by_role("table", name="Products in the file")
     expect(table).to_contain_text("5 → 7")
-    page.get_by_text("Which column is what").click()
+    page.get_by_text("Column mapping").click()
     used = page.get_by_label("Size or colour").locator("option:checked")
     expect(used).to_have_text("Option1 Value + Option2 Value")
     assert violations(page) == []
-    page.get_by_label("Leave the stock as it is").check()
-    expect(page.get_by_text("The shop has all of this already.")).to_be_visible()
-    page.get_by_label("Leave the stock as it is").uncheck()
-    page.get_by_role("button", name="Import 1 item").click()
-    expect(page.get_by_role("link", name="See them")).to_be_visible()
+    page.get_by_label("Keep current stock").check()
+    expect(page.get_by_text("Your products already match this file.")).to_be_visible()
+    page.get_by_label("Keep current stock").uncheck()
+    page.get_by_role("button", name="Import 1 product").click()
+    expect(page.get_by_role("link", name="View products")).to_be_visible()
     assert shop.stock("BOWL") == 7
 
 
-def test_without_a_leader_the_page_still_serves(visits: Visits, shop: Shop) -> None:
-    """With no inventory leader the operator is still known, told so, and can act."""
-    visits.tolerate("50[34]")
-    item = shop.put(shop.fresh("LATER"), "Changed later", stock=5)
-    page = open_page(visits, shop, "items")
-    stock = stock_of(page, item)
+def test_page_works_without_an_inventory_leader(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    """Without an inventory leader, the page warns and can still restart replicas."""
+    browsers.allow_error("50[34]")
+    item = shop.put_item(shop.unique_name("LATER"), "Changed later", stock=5)
+    page = open_page(browsers, shop, "items")
+    stock = stock_input(page, item)
     expect(stock).to_have_value("5")
     for name in ("it0", "it1"):
-        answer = page.context.request.post(f"/api/v1/cluster/replicas/{name}/kill")
-        assert answer.json() == {"done": f"killed {name}"}
+        response = page.context.request.post(f"/api/v1/cluster/replicas/{name}/kill")
+        assert response.json() == {"done": f"killed {name}"}
     expect(page.get_by_text("The inventory has no leader.")).to_be_visible()
     expect(page.get_by_text(re.compile(r"^Stock as of \d\d:\d\d$"))).to_be_visible()
     expect(page.locator("#connection")).to_have_text("Live")
@@ -286,8 +295,8 @@ def test_without_a_leader_the_page_still_serves(visits: Visits, shop: Shop) -> N
     other.goto("/operator#overview")
     expect(other.locator(".health")).to_contain_text("The inventory has no majority.")
     for name in ("it0", "it1"):
-        command(other, "Start", name)
-    leads(other, "it0")
+        run_command(other, "Start", name)
+    expect_leader(other, "it0")
     expect(page.get_by_text("The inventory has no leader.")).to_be_hidden()
     expect(page.get_by_text(re.compile("^Stock as of"))).to_be_hidden()
     note.get_by_role("button").click()

@@ -10,8 +10,8 @@ import pytest
 from playwright.sync_api import Browser, expect
 
 from cartnet.tools.certificates import make
-from tests.browser.operating import open_page
-from tests.browser.visits import Shop, violations, visiting
+from tests.browser.browsers import ShopHelper, open_browsers, violations
+from tests.browser.operator_page import open_page
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
 from tests.system.probes import metrics
@@ -28,9 +28,13 @@ def start_replicas(cluster: ProcessCluster) -> None:
 
 
 @pytest.mark.standard
-def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
-    """A console without replicas shows a failing backup, then a good one, and then
-    that the data folder was lost, which costs no backup."""
+def test_separate_console_reports_backups_and_certificates(
+    chromium: Browser, tmp_path: Path
+) -> None:
+    """A console without replicas reports a failing backup, and then a good one.
+
+    When the data folder is lost, it warns, and the last good backup is kept.
+    """
     groups, extra = {"lb": 1, "s1": 1, "it": 1}, "[backup]\nfolder = daily\nkeep = 1\n"
     with temporary_cluster(tmp_path / "shop", groups, extra=extra) as cluster:
         cluster.tls = REQUIRED
@@ -55,13 +59,16 @@ def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
         assert [key for key in expiring if expiring[key]] == [("replica", "s1r0")]
         assert sorted(kind for kind, _ in expiring) == ["authority", *["replica"] * 4]
 
-        with cluster.operator() as operator, visiting(chromium, cluster) as visits:
-            page = open_page(visits, Shop(cluster, operator))
+        with (
+            cluster.operator() as operator,
+            open_browsers(chromium, cluster) as browsers,
+        ):
+            page = open_page(browsers, ShopHelper(cluster, operator))
             notice = page.get_by_role("region", name="Needs attention")
-            light = page.locator('[data-light="backups"]')
+            indicator = page.locator('[data-light="backups"]')
             expect(notice).to_contain_text("daily: Not a directory (host of lb0)")
             expect(notice).to_contain_text("Certificate of s1r0 expires in 9 days")
-            expect(light).to_have_attribute("data-tone", "bad")
+            expect(indicator).to_have_attribute("data-tone", "bad")
             page.get_by_text("All certificates").click()
             expect(page.get_by_text("Authority CN=cartnet test")).to_be_visible()
             assert violations(page) == []
@@ -69,8 +76,8 @@ def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
             cluster.stop("all")
             daily.unlink()
             start_replicas(cluster)
-            expect(light).to_have_attribute("data-tone", "ok")
-            expect(light).to_contain_text("Last good backup")
+            expect(indicator).to_have_attribute("data-tone", "ok")
+            expect(indicator).to_contain_text("Last good backup")
             expect(notice).not_to_contain_text("fail")
 
         [good] = daily.iterdir()
@@ -79,8 +86,8 @@ def test_console_in_another_process(chromium: Browser, tmp_path: Path) -> None:
         start_replicas(cluster)
 
         def warned_and_backed_up() -> bool:
-            now = metrics(cluster)
-            return now.get(("cartnet_backup_warnings",)) == 1 and now[AGE] < DAY
+            samples = metrics(cluster)
+            return samples.get(("cartnet_backup_warnings",)) == 1 and samples[AGE] < DAY
 
         eventually(warned_and_backed_up, "the empty shop is backed up")
         cluster.stop()

@@ -1,0 +1,76 @@
+"""Accessibility, themes and page weight of the shop."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.browsers import Browsers, ShopHelper, Theme, violations
+from tests.browser.keyboard import keyboard_problems
+from tests.browser.scenes import ITEM, MAIN, STATES
+
+LAYOUTS: tuple[tuple[Theme, int], ...] = (("light", 320), ("dark", 1280))
+
+
+@pytest.mark.parametrize("name", [*MAIN, *STATES])
+def test_scene_is_accessible(
+    browsers: Browsers, sample_shop: ShopHelper, name: str
+) -> None:
+    """Each scene fits the screen, has no axe violations and works by keyboard.
+
+    To save time, axe and the keyboard check run in both layouts only for the main
+    views, and in one layout for each of the others.
+    """
+    browsers.allow_error("status of [45]")
+    browsers.allow_error("WebSocket connection to")
+    page = browsers.page()
+    (MAIN | STATES)[name](page, sample_shop)
+
+    for n, (theme, width) in enumerate(LAYOUTS):
+        page.set_viewport_size({"width": width, "height": 800})
+        page.emulate_media(color_scheme=theme)
+        fits = "document.documentElement.scrollWidth <= innerWidth"
+        assert page.evaluate(fits), f"{name} does not fit {width}"
+        if name in MAIN or list(STATES).index(name) % len(LAYOUTS) == n:
+            assert violations(page) == [], (name, theme, width)
+            assert keyboard_problems(page) == [], (name, width)
+
+
+def test_chosen_theme_survives_a_reload(browsers: Browsers) -> None:
+    """A chosen theme overrides the system's, and applies before any module loads."""
+    page = browsers.page("dark")
+    background = "getComputedStyle(document.documentElement).backgroundColor"
+    page.goto("/")
+    dark = page.evaluate(background)
+
+    page.get_by_role("button", name="Light theme").click()
+    light = page.evaluate(background)
+    assert light != dark
+    page.route("**/js/shop/*", lambda route: route.abort())
+    browsers.allow_error("net::ERR_FAILED")
+    page.reload()
+
+    assert page.evaluate(background) == light, "no module has run yet"
+
+
+def test_page_without_javascript_shows_a_notice(browsers: Browsers) -> None:
+    page = browsers.page(scripts=False)
+    page.goto("/")
+
+    expect(page.get_by_role("heading")).to_have_text("This shop needs JavaScript")
+    assert page.get_by_role("heading").count() == 1
+
+
+def test_first_load_is_small(browsers: Browsers, sample_shop: ShopHelper) -> None:
+    """The first page load transfers at most 150 kB."""
+    page = browsers.page()
+    page.goto("/")
+    page.locator(ITEM).first.wait_for()
+
+    size = page.evaluate(
+        "[...performance.getEntriesByType('resource'),"
+        " ...performance.getEntriesByType('navigation')]"
+        ".reduce((sum, entry) => sum + entry.transferSize, 0)"
+    )
+
+    assert 10_000 < size <= 150_000
