@@ -45,7 +45,8 @@ class ChangeNotifier:
         on_change: Callable[[str], None],
         logger: Logger,
     ) -> None:
-        """:param on_change: called with the name of each group that another process has
+        """
+        :param on_change: called with the name of each group that another process has
         changed.
         """
         self._pool = pool

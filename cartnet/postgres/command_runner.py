@@ -77,7 +77,8 @@ class CommandRunner:
     def __init__(
         self, group: topology.Group, inventory: topology.Group, terms: Terms
     ) -> None:
-        """:param inventory: the group that allocates stock for a shard's checkouts.
+        """
+        :param inventory: the group that allocates stock for a shard's checkouts.
         :param terms: the terms of sale that are recorded in each order.
         """
         self._group = group
@@ -91,7 +92,7 @@ class CommandRunner:
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
         """Apply a command, including the inventory's part of a checkout or restock.
 
-        :raises Refused: if the transaction must be rolled back.
+        :raises ApiError: if the transaction must be rolled back.
         :raises cartnet.postgres.restores.UncheckedServer: if the database may have been
             restored. Nothing has been changed.
         """
@@ -109,20 +110,19 @@ class CommandRunner:
         index = fetch_index()
         objects.cache(ShardCountersRow(events=NEXT_EVENT_NUMBER - 1))
         participant = _Participant(self._machine, objects, index, now)
-        answer = participant.apply(command)
-        if isinstance(answer, CheckoutBegun | RestockBegun):
-            answer = self._complete_saga(answer, participant, transaction)
+        result = participant.apply(command)
+        if isinstance(result, CheckoutBegun | RestockBegun):
+            result = self._complete_saga(result, participant, transaction)
         objects.flush()
         last = objects.get(ShardCountersRow, 1)
-        if (
-            last is not None and last.events == NEXT_EVENT_NUMBER
-        ):  # A command has at most one event.
+        # A command creates at most one event, which gets the next feed offset.
+        if last is not None and last.events == NEXT_EVENT_NUMBER:
             feed = GroupCursor(transaction, self._inventory.name)
             feed.execute(_NEXT_FEED_OFFSET)
             feed.execute(
                 _INSERT_FEED_OFFSET.format(self._group.name), (group_id(objects),)
             )
-        return answer
+        return result
 
     def _complete_saga(
         self,
@@ -134,16 +134,15 @@ class CommandRunner:
         stock = self._objects(transaction, self._inventory, shard.now)
         inventory = _Participant(self._inventory_machine, stock, shard.index, shard.now)
         if isinstance(begun, CheckoutBegun):
-            answer = self._check_out(begun, shard, inventory)
+            result = self._check_out(begun, shard, inventory)
         else:
-            answer = _restock(begun, shard, inventory)
+            result = _restock(begun, shard, inventory)
         # Write the inventory's rows last, since they lock the shared revision counter.
         shard.objects.flush()
-        if not isinstance(
-            answer, CommandRejected
-        ):  # No retry can follow, so skip the record.
+        # The inventory need not record a rejection: no coordinator will retry the step.
+        if not isinstance(result, CommandRejected):
             stock.flush()
-        return answer
+        return result
 
     def _check_out(
         self, begun: CheckoutBegun, shard: _Participant, inventory: _Participant
@@ -194,7 +193,7 @@ def _restock(
     order = shard.objects.get(OrderRow, begun.index)
     assert order is not None, "the order was cancelled in this transaction"
     lock_items(inventory.objects, [line.item for line in order.lines])
-    answer = inventory.apply(messages.restock_command(begun))
-    if isinstance(answer, CommandRejected):
-        answer.raise_()
+    result = inventory.apply(messages.restock_command(begun))
+    if isinstance(result, CommandRejected):
+        result.raise_()
     return shard.apply(FinishRestock(begun.order))

@@ -24,9 +24,7 @@ if TYPE_CHECKING:
     import psycopg
 
 DATABASE_STATEMENTS_PREPARED_MAX: Final = 200
-"""The most prepared statements per PostgreSQL connection. Each batch size of a write is
-a separate statement.
-"""
+"""The most statements that are prepared on one connection."""
 
 
 Statement = tuple[bytes, tuple[Any, ...]]
@@ -184,7 +182,7 @@ class DatabaseConnection:
     def fileno(self) -> int:
         return self._descriptor
 
-    def logPrefix(self) -> str:  # noqa: N802 # Twisted's name, as those below
+    def logPrefix(self) -> str:  # noqa: N802 # Named by Twisted, like those below.
         return "database"
 
     def connectionLost(self, reason: Failure) -> None:  # noqa: N802

@@ -23,9 +23,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.pool import ConnectionPool
 
 DATABASE_LEADER_SECONDS: Final = 1.0
-"""The interval at which a process tries to acquire, or confirms, its leadership in
-PostgreSQL.
-"""
+"""The interval at which a process tries to take, or confirms, the leader's lock."""
 
 
 _LOCK_ID: Final = int.from_bytes(b"cartnet")
@@ -68,7 +66,8 @@ class LeaderElection:
         on_step_down: Callable[[], None],
         logger: Logger,
     ) -> None:
-        """:param on_step_down: called once after each ``on_elected``, even when this is
+        """
+        :param on_step_down: called once after each ``on_elected``, even when this is
         stopped.
         """
         self._pool = pool

@@ -22,9 +22,7 @@ from cartnet.postgres.connection import (
 from cartnet.postgres.transaction import set_timeouts
 
 DATABASE_WRITERS_MAX: Final = 16
-"""The most concurrent PostgreSQL write transactions per process, each on its own
-connection.
-"""
+"""The most concurrent write transactions per process, each on its own connection."""
 
 DATABASE_READERS_MAX: Final = 8
 """The most concurrent PostgreSQL read transactions per process."""

@@ -96,7 +96,8 @@ class DatabaseStore:
         logger: Logger,
         terms: Terms,
     ) -> None:
-        """:param request_timeout: seconds for which to keep reconnecting before a
+        """
+        :param request_timeout: seconds for which to keep reconnecting before a
             request fails.
         :param on_change: called with each group that a command has changed.
         :param terms: the terms of sale that are recorded in each order.
@@ -134,11 +135,11 @@ class DatabaseStore:
         )
         return pending.addCallback(self._on_committed, command)
 
-    def _on_committed(self, answer: CommandResult, command: Command) -> CommandResult:
+    def _on_committed(self, result: CommandResult, command: Command) -> CommandResult:
         self._on_change(self.group)
         if isinstance(command, BeginCheckout | OrderCommand | ExpireOrder):
             self._on_change(self._topology.inventory)  # The stock or the feed changed.
-        return answer
+        return result
 
     def read(self, query: Callable[[Tables], T], *, stale: bool = False) -> Deferred[T]:
         """Run a query on a consistent snapshot. Reads are never stale here."""

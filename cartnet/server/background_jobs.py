@@ -112,7 +112,7 @@ def _make_notification_job(
         environment=environment,
         request_timeout=timeout,
         logger=logger,
-        broken=on_fatal_error,
+        on_fatal_error=on_fatal_error,
         on_suspended=make_suspension_alert(configuration, reactor, environment, logger),
     )
     return NotificationJob(subscribers, feed, mail_feed, make_delivery)

@@ -63,7 +63,8 @@ class ReplicaFactory:
         book: MembershipView | None = None,
         health: ProcessHealth | None = None,
     ) -> None:
-        """:param reactor: used to connect to webhooks and mail servers, if there are
+        """
+        :param reactor: used to connect to webhooks and mail servers, if there are
             any.
         :param hasher: the password hasher, Argon2id by default.
         :param groups: the groups that the gateways serve, if the shop is on PostgreSQL.

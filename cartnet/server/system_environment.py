@@ -47,9 +47,7 @@ BACKLOG_CONNECTIONS_MAX: Final = 512
 """The listen backlog: connections that the kernel queues until they are accepted."""
 
 DESCRIPTORS_RESERVED: Final = 256
-"""The number of file descriptors reserved for cluster connections, files and the admin
-port.
-"""
+"""The file descriptors reserved for peers, files and the admin port."""
 
 DESCRIPTORS_RESERVED_SHARE_MAX: Final = 0.25
 """The largest share of the process's file descriptors that may be reserved."""
@@ -61,8 +59,9 @@ KEEP_ALIVE_INTERVAL_SECONDS: Final = 5
 """The interval between TCP keep-alive probes."""
 
 KEEP_ALIVE_PROBES_MAX: Final = 3
-"""A connection is closed after this many unanswered TCP keep-alive probes. A dead host
-is then noticed in half a minute instead of two hours.
+"""A connection is closed after this many unanswered TCP keep-alive probes.
+
+A dead host is then noticed in half a minute instead of two hours.
 """
 
 
@@ -79,7 +78,8 @@ class SocketNetwork:
         names: HostResolver | None = None,
         bound: Mapping[str, tuple[str, int]] | None = None,
     ) -> None:
-        """:param interfaces: maps host names to the local IP addresses to listen on. A
+        """
+        :param interfaces: maps host names to the local IP addresses to listen on. A
             host that is not in it must be an IP address itself.
         :param names: resolves the names of other hosts.
         :param bound: maps this process's public addresses to the interface and port

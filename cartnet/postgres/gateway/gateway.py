@@ -55,7 +55,8 @@ class Gateway:
         supervise: Callable[[Supervise], Deferred[object]],
         logger: Logger,
     ) -> None:
-        """:param store: the store of the balancers' group.
+        """
+        :param store: the store of the balancers' group.
         :param calls: the balancers' call handlers, which survive a restart of the
             gateway.
         :param open_groups: returns a Deferred that fires once the handlers are usable.

@@ -126,7 +126,7 @@ class LocalClient:
         watch = _LocalWatch(
             self, self._clock, call, resume, session, on_event, on_state, on_end
         )
-        self._watches = {one: None for one in self._watches if not one.stopped}
+        self._watches = {each: None for each in self._watches if not each.stopped}
         self._watches[watch] = None
         watch.subscribe()
         return watch
@@ -169,7 +169,7 @@ class _LocalWatch:
         self._session = session
         self._on_event = on_event
         self._on_state = on_state or (lambda connected: None)
-        self._on_end = on_end or (lambda refused: None)
+        self._on_end = on_end or (lambda error: None)
         self._connected = False
         self._request: Deferred[Any] | None = None
         self._subscription: Subscription | None = None
@@ -193,11 +193,11 @@ class _LocalWatch:
         self._request = None
         if self.stopped or reason.check(CancelledError):
             return
-        refused = reason.value
-        if not isinstance(refused, ApiError):
+        error = reason.value
+        if not isinstance(error, ApiError):
             reason.raiseException()
-        elif refused.code == "unauthenticated":
-            self.end(refused)
+        elif error.code == "unauthenticated":
+            self.end(error)
         else:
             self._retry = self._clock.callLater(RETRY_SECONDS_MAX, self.subscribe)
 

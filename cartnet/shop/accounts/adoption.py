@@ -18,8 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 ORDERS_MAX: Final = 256
-"""Bounds the work of one log entry. Older orders stay reachable by their private links.
-"""
+"""The most orders that are moved. Older ones stay reachable by their private links."""
 
 
 def adopt(tables: Tables, now: int, guest_session: str, username: str) -> None:

@@ -30,8 +30,7 @@ ORDERS_ANONYMISED_AT_ONCE_MAX: Final = 256
 """The most orders that one log entry anonymises after an account is deleted."""
 
 OPEN_ORDER_SECONDS_MAX: Final = 90 * 24 * 3600
-"""An open order blocks the deletion of its account for this long after it was placed.
-"""
+"""An unshipped order blocks the deletion of its account for at most this long."""
 
 
 GUEST_PREFIX: Final = "~"

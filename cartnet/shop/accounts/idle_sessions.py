@@ -30,8 +30,9 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
 
 SESSION_IDLE_SLACK_SHARE: Final = 0.1
-"""The share of the idle timeout by which a session may outlive it. This lets a
-session's use be written to the log only once in that period.
+"""The margin, as a share of the idle timeout, by which a session may outlive it.
+
+A session's use is written to the log at most once in that period.
 """
 
 

@@ -102,7 +102,7 @@ class Logins:
         """Return whether a password is correct, throttling repeated failures.
 
         :param password_hash: the account's hash, or None if there is no such account.
-        :raises Refused: ``rate_limited`` after too many failures, or ``overloaded`` if
+        :raises ApiError: ``rate_limited`` after too many failures, or ``overloaded`` if
             the request's deadline passes first.
         """
         attempt = _login_attempt(context, password_hash)
@@ -116,7 +116,7 @@ class Logins:
     ) -> str:
         """Return the first of ``passwords`` that is correct for a logged-in user.
 
-        :raises Refused: as :meth:`verify_password` does, or ``forbidden`` if none is
+        :raises ApiError: as :meth:`verify_password` does, or ``forbidden`` if none is
             correct. It is not ``unauthenticated``, because the session is valid.
         """
         device = self._dispatcher.session_hash(context)

@@ -70,7 +70,7 @@ class OperatorAccount:
         passwords: Passwords,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         *,
         password: str | None,
         password_store: InitialPasswordStore,
@@ -80,7 +80,7 @@ class OperatorAccount:
         self._passwords = passwords
         self._request_timeout = request_timeout
         self._logger = logger
-        self._on_fatal_error = broken
+        self._on_fatal_error = on_fatal_error
         self._password = password
         self._password_store = password_store
         self._generated: str | None = None
@@ -91,7 +91,7 @@ class OperatorAccount:
     async def ensure_exists(self) -> None:
         """Create the account if it does not exist. Call this on the leader.
 
-        :raises Refused: if the caller should try again.
+        :raises ApiError: if the caller should try again.
         """
         account = await self._with_timeout(self._store.read(_find_operator))
         if account is None:
@@ -109,7 +109,7 @@ class OperatorAccount:
 
         :returns: the generated password, which also replaces the one in the password
             file, or None if the configured password was restored.
-        :raises Refused: if the caller should try again.
+        :raises ApiError: if the caller should try again.
         """
         password = self._password or self._generate_password()
         command = SetOperatorPassword(

@@ -18,7 +18,8 @@ class PasswordFile:
     """
 
     def __init__(self, path: Path, replica: str) -> None:
-        """:param path: the file in which the operator finds the password.
+        """
+        :param path: the file in which the operator finds the password.
         :param replica: this replica's name, which is the suffix of its pending file.
         """
         self._path = path

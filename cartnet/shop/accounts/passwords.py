@@ -26,7 +26,7 @@ HASH_BYTES: Final = 32
 MEMORY_KIB: Final = 19_456
 PASSES: Final = 2
 LANES: Final = 1
-"""argon2id with m = 19 MiB, t = 2, p = 1 (OWASP's second choice; RFC 9106)."""
+"""Argon2id with m = 19 MiB, t = 2, p = 1 (OWASP's second choice; RFC 9106)."""
 
 
 def is_weak(password_hash: str) -> bool:

@@ -59,7 +59,7 @@ class RightsChecker:
     async def find(self, session: str | None, deadline: float) -> CallerRights:
         """Return the user and the rights of a session.
 
-        :raises Refused: ``unauthenticated`` if the session is invalid, or
+        :raises ApiError: ``unauthenticated`` if the session is invalid, or
             ``unavailable`` or ``timeout`` if a group does not respond.
         """
         if session is None:
@@ -105,7 +105,7 @@ class RightsChecker:
     ) -> CallerRights:
         """Check that the caller has a right, and return the caller.
 
-        :raises Refused: as :meth:`find` does, or ``forbidden`` if the caller lacks the
+        :raises ApiError: as :meth:`find` does, or ``forbidden`` if the caller lacks the
             right.
         """
         staff = await self.find(session, deadline)

@@ -14,9 +14,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 LOCATED_USERS_MAX: Final = 100_000
-"""The most usernames in a balancer's shard cache. The least recently used are evicted
-first.
-"""
+"""The size of a balancer's LRU cache of shard assignments."""
 
 
 LocalLookup = Callable[[str], Coroutine[Any, Any, str | None]]

@@ -15,10 +15,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 STAFF_MAX: Final = 100
-"""The most staff accounts. Adding another is ``too_large``."""
+"""The most staff accounts. Adding another fails with ``too_large``."""
 
 TOKENS_MAX: Final = 100
-"""The most API tokens. Creating another is ``too_large``."""
+"""The most API tokens. Creating another fails with ``too_large``."""
 
 
 Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]
@@ -100,8 +100,8 @@ def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
 
 def list_staff(tables: Tables) -> Staff:
     """Return all staff members, ordered by username."""
-    found = tables.select(StaffMemberRow, "TRUE ORDER BY username")
-    members = [StaffMember(each.username, tuple(each.rights.split())) for each in found]
+    rows = tables.select(StaffMemberRow, "TRUE ORDER BY username")
+    members = [StaffMember(each.username, tuple(each.rights.split())) for each in rows]
     return Staff(tuple(members))
 
 
@@ -111,10 +111,10 @@ def rights_of(tables: Tables, username: str, created_at: int) -> tuple[str, ...]
     :param created_at: when the account was created. This stops a new account from
         inheriting the rights of a deleted one with the same name.
     """
-    found = tables.get(StaffMemberRow, username)
-    if found is None or found.created_at != created_at:
+    row = tables.get(StaffMemberRow, username)
+    if row is None or row.created_at != created_at:
         return ()
-    return tuple(found.rights.split())
+    return tuple(row.rights.split())
 
 
 def create_token(
@@ -139,23 +139,23 @@ def remove_token(
     tables: Tables, now: int, command: RemoveToken
 ) -> Tokens | CommandRejected:
     """Revoke an API token."""
-    found = tables.select(ApiTokenRow, "name = ?", command.name)
-    if not found:
+    rows = tables.select(ApiTokenRow, "name = ?", command.name)
+    if not rows:
         return UNKNOWN_TOKEN
-    tables.remove(found[0])
+    tables.remove(rows[0])
     return list_tokens(tables, now)
 
 
 def list_tokens(tables: Tables, now: int) -> Tokens:
     """Return all API tokens that are valid at log time ``now``."""
-    found = tables.select(ApiTokenRow, "ends_at > ? ORDER BY name", now)
+    rows = tables.select(ApiTokenRow, "ends_at > ? ORDER BY name", now)
     return Tokens(
         tuple(
             [
                 Token(
                     each.name, tuple(each.rights.split()), each.created_at, each.ends_at
                 )
-                for each in found
+                for each in rows
             ]
         )
     )

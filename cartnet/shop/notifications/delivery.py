@@ -41,13 +41,10 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.feed import FeedEvent, OrderFeed
 
 DELIVERY_SECONDS_MAX: Final = 15.0
-"""The timeout for delivering an event to a subscriber. The delivery is retried later.
-"""
+"""The timeout for one attempt to deliver an event."""
 
 DELIVERY_SUSPEND_SECONDS: Final = 3 * 24 * 3600
-"""A subscriber that has accepted nothing for this long is suspended until it is
-resumed.
-"""
+"""A subscriber that has accepted nothing for this long is suspended."""
 
 
 T = TypeVar("T")
@@ -73,7 +70,9 @@ class FeedSubscriber(Protocol):
 class SuspensionAlert(Protocol):
     """Reports that deliveries to a subscriber have been suspended."""
 
-    def __call__(self, receiver: str, why: str) -> Coroutine[Deferred[Any], Any, None]:
+    def __call__(
+        self, subscriber: str, reason: str
+    ) -> Coroutine[Deferred[Any], Any, None]:
         """Send the report on a best-effort basis."""
 
 
@@ -81,7 +80,7 @@ class SubscriberDelivery:
     """Delivers events to one subscriber, from its recorded position, until stopped.
 
     :param store: the inventory's store, which records the subscriber's progress.
-    :param broken: called with an unexpected failure, which should stop the replica.
+    :param on_fatal_error: called with an unexpected failure, which should stop the replica.
     :param on_suspended: called with the subscriber's name and the reason when retries
         end.
     """
@@ -94,7 +93,7 @@ class SubscriberDelivery:
         environment: Environment,
         request_timeout: float,
         logger: Logger,
-        broken: Callable[[Failure], None],
+        on_fatal_error: Callable[[Failure], None],
         on_suspended: SuspensionAlert,
     ) -> None:
         self._subscriber = subscriber
@@ -104,7 +103,7 @@ class SubscriberDelivery:
         self._random = environment.random
         self._request_timeout = request_timeout
         self._logger = logger
-        self._on_fatal_error = broken
+        self._on_fatal_error = on_fatal_error
         self._on_suspended = on_suspended
         self._stopped = False
         self._mails: MailQueue | None = None

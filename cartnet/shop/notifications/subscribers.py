@@ -65,11 +65,11 @@ def make_suspension_alert(
     """
     mail, shop = configuration.mail, configuration.shop
 
-    async def warn(receiver: str, why: str) -> None:
+    async def warn(subscriber: str, reason: str) -> None:
         if mail is None or mail.owner is None:
             return
         at = int(environment.wall())
-        message = suspension_mail(shop, mail.owner, receiver, why, at)
+        message = suspension_mail(shop, mail.owner, subscriber, reason, at)
         sending = Mailer(mail, reactor, environment.clock).send(
             message, f"given-up.{at}"
         )
@@ -80,7 +80,7 @@ def make_suspension_alert(
         except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
                 "could not mail the owner that {receiver} is suspended: {why}",
-                receiver=receiver,
+                receiver=subscriber,
                 why=describe_error(error),
             )
 
@@ -97,7 +97,8 @@ class NotificationJob:
         mail_feed: OrderFeed,
         start_delivery: Callable[..., SubscriberDelivery],
     ) -> None:
-        """:param mail_feed: like ``feed``, but with the orders' private links.
+        """
+        :param mail_feed: like ``feed``, but with the orders' private links.
         :param start_delivery: starts a delivery, given a subscriber and a feed as
             ``orders``.
         """

@@ -90,8 +90,8 @@ class DeliveryTests(SynchronousTestCase):
         self.addCleanup(delivery.stop)
         return delivery
 
-    async def on_suspended(self, receiver: str, why: str) -> None:
-        self.suspensions.append((receiver, why))
+    async def on_suspended(self, subscriber: str, reason: str) -> None:
+        self.suspensions.append((subscriber, reason))
 
     def order(self, count: int = 1) -> None:
         for _ in range(count):

@@ -100,7 +100,7 @@ class MessageTests(SynchronousTestCase):
             'pay 18.90 with the reference "order 12": IBAN CH93', message.text
         )
 
-    def test_cancelled(self) -> None:
+    def test_cancellation_mail(self) -> None:
         """A cancellation mail gives the reason and the refund."""
         paid = Paid("r1", 1_890, "due")
         late = msgspec.structs.replace(changed("paid", "cancelled"), payment=paid)

@@ -87,8 +87,8 @@ class MailQueueTests(SynchronousTestCase):
         self.addCleanup(delivery.stop)
         return delivery
 
-    async def on_suspended(self, receiver: str, why: str) -> None:
-        self.market.broken.append(why)
+    async def on_suspended(self, subscriber: str, reason: str) -> None:
+        self.market.broken.append(reason)
 
     def write(self, order: Order) -> MailMessage | None:
         message = customer_mail(ShopConfig(), order)
@@ -118,7 +118,7 @@ class MailQueueTests(SynchronousTestCase):
         [receiver] = self.call("list_receivers")["receivers"]
         return tuple(receiver[name] for name in names)
 
-    def test_deferred(self) -> None:
+    def test_deferred_mail_blocks_no_other(self) -> None:
         """A deferred mail is shown, delays no other, and is sent once later."""
         self.mailer.outcomes[ANN] = GREYLISTED
         deferred, other = self.order(ANN), self.order(BOB)
@@ -140,7 +140,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual(self.sent(), [BOB, ANN])
         self.assertEqual(self.state("deferred", "failing_since"), (0, None))
 
-    def test_new_leader(self) -> None:
+    def test_new_leader_retries_recorded_mails(self) -> None:
         """The next leader sends both a deferred mail and an interrupted one."""
         self.mailer.outcomes = {ANN: GREYLISTED, BOB: Deferred()}
         self.order(ANN)
@@ -170,7 +170,7 @@ class MailQueueTests(SynchronousTestCase):
         self.assertEqual(self.mailer.tried, [ANN, ANN])
         self.assertEqual(self.state("deferred"), (1,))
 
-    def test_failed(self) -> None:
+    def test_failed_mail_is_not_retried(self) -> None:
         """A mail that has failed is not retried, and is forgotten after 30 days."""
         self.mailer.outcomes[ANN] = UNKNOWN
         self.order(ANN)
@@ -216,7 +216,7 @@ class MailQueueTests(SynchronousTestCase):
         [mail] = self.undelivered()
         self.assertEqual(mail["why"], "the mail cannot be made (AttributeError)")
 
-    def test_slow(self) -> None:
+    def test_slow_attempt_continues_in_the_background(self) -> None:
         """A slow attempt continues in the background, and is not repeated."""
         self.mailer.outcomes[ANN] = attempt = Deferred[None]()
         self.order(ANN)

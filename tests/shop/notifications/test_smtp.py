@@ -120,7 +120,7 @@ class SmtpTestCase(TestCase):
 class MessageTests(SmtpTestCase):
     """The encoding of messages and addresses."""
 
-    async def test_sent(self) -> None:
+    async def test_message_arrives_intact(self) -> None:
         """A message arrives as it was written; its subject cannot add a header."""
         await self.send()
         await self.send()
@@ -133,7 +133,7 @@ class MessageTests(SmtpTestCase):
         self.assertEqual(first["Message-ID"], again["Message-ID"])
         self.assertTrue(self.server.received[0].content.isascii())
 
-    async def test_domains(self) -> None:
+    async def test_domains_are_idna_encoded(self) -> None:
         """Domains are encoded by IDNA 2008, and unusual stored ones still work."""
         for address in ("a@straße.example", "a@localhost", "a@my_host", "a@☃.example"):
             await self.send(address)
@@ -195,7 +195,7 @@ class MessageTests(SmtpTestCase):
 class ReplyTests(SmtpTestCase):
     """Failures are classified as affecting one mail or all, and as permanent or not."""
 
-    async def test_replies(self) -> None:
+    async def test_negative_replies_reject_one_mail(self) -> None:
         """Replies to RCPT and to the message reject one mail, and name no address."""
         for step in ("RCPT", "DATA"):
             for reply in (*PERMANENT, *TEMPORARY):
@@ -246,7 +246,7 @@ class ReplyTests(SmtpTestCase):
             failure = self.failureResultOf(sending, error)
             self.assertIn(f"within {seconds} s", str(failure.value))
 
-    async def test_cancelled(self) -> None:
+    async def test_cancelling_leaves_no_timer(self) -> None:
         """Cancelling an attempt leaves no timer behind."""
         sending = await self.stalled("RCPT")
         sending.cancel()
@@ -371,7 +371,7 @@ class OddServerTests(SmtpTestCase):
         }.items():
             self.assertIn(why, await self.outage(port=self.play(greeting)))
 
-    async def test_helo(self) -> None:
+    async def test_falls_back_to_helo(self) -> None:
         """A server without EHLO gets HELO, and a reply may be a bare code."""
         replies = b"220\r\n502\r\n250\r\n250\r\n251\r\n354\r\n451\r\n"
         with self.assertRaises(MailRejected) as caught:

@@ -67,6 +67,6 @@ def test_long_reply_takes_no_time():
         (552, "Message size exceeds fixed limit", "too large", True),
     ],
 )
-def test_causes(code, text, cause, permanent):
+def test_rejection_cause_is_recognised(code, text, cause, permanent):
     error = rejection(SmtpReply(code, (text,)), "RCPT")
     assert (cause in str(error), error.permanent) == (True, permanent)

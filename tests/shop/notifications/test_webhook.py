@@ -75,7 +75,7 @@ class WebhookTests(TestCase):
             return str(undelivered)
         raise AssertionError("it was taken")
 
-    async def test_signed(self) -> None:
+    async def test_event_is_signed(self) -> None:
         """The body is the feed's event, signed according to Standard Webhooks."""
         await self.subscriber.send(EVENT)
 
@@ -99,7 +99,7 @@ class WebhookTests(TestCase):
             self.assertEqual(reason, f"it answers with status {status}")
         self.assertEqual(len(self.server.requests), 3)
 
-    async def test_gone(self) -> None:
+    async def test_410_means_gone(self) -> None:
         """410 is reported as a subscriber that wants no more events."""
         self.server.status = 410
         with self.assertRaises(SubscriberGone):
@@ -124,7 +124,7 @@ class WebhookTests(TestCase):
                 await self.subscriber.send(EVENT)
             self.assertEqual(caught.exception.retry_after, seconds, header)
 
-    async def test_credentials(self) -> None:
+    async def test_url_credentials_become_basic_auth(self) -> None:
         """``user:password@`` is percent-decoded and sent as Basic authentication."""
         host = f"127.0.0.1:{self.port}"
         await self.subscriber_for(f"http://ann:p%2Fw:@%C3%A4@{host}/a@b").send(EVENT)
@@ -151,7 +151,7 @@ class WebhookTests(TestCase):
         self.assertIn("refused", reason)
         self.assertNotIn("\n", reason)
 
-    async def test_cancelled(self) -> None:
+    async def test_cancelling_aborts_the_request(self) -> None:
         """Cancelling raises CancelledError, however Twisted wraps it."""
         self.server.status = None
         sending = Deferred.fromCoroutine(self.subscriber.send(EVENT))

@@ -94,7 +94,7 @@ class DeliveryTests(FulfilmentCase):
         self.assertEqual(self.mark(self.placed, "packed"), self.current(self.placed))
         self.assertEqual(len(self.current(self.placed).changes or ()), 1)
 
-    def test_repeated(self) -> None:
+    def test_retried_mark_is_idempotent(self) -> None:
         """Retrying a mark with its idempotency key does not undo later marks."""
         self.mark(self.placed, "packed", key="k")
         self.mark(self.placed, "shipped")
@@ -174,7 +174,7 @@ class CancellationTests(FulfilmentCase):
 class PaymentTests(FulfilmentCase):
     """Of a payment, an expiry and a cancellation, the first in the log wins."""
 
-    def test_paid(self) -> None:
+    def test_payment_places_the_order(self) -> None:
         """A payment places the order, and a retry gets the same response."""
         first = self.pay(self.unpaid)
         self.mark(self.unpaid, "shipped")
@@ -189,7 +189,7 @@ class PaymentTests(FulfilmentCase):
         self.assertEqual(self.current(self.unpaid).status, "placed")
         self.assertEqual(self.pending_restocks(), ())
 
-    def test_expired(self) -> None:
+    def test_unpaid_order_expires(self) -> None:
         """An unpaid order expires at its deadline and not before, and is restocked."""
         order = self.unpaid.order
         self.assertEqual(self.current(self.unpaid).pay_by, self.group.time + 60)
@@ -229,7 +229,7 @@ class PaymentTests(FulfilmentCase):
 
         self.assertEqual(self.refunds_due(), [self.unpaid.order])
 
-    def test_other_payments(self) -> None:
+    def test_different_payment_is_a_conflict(self) -> None:
         """Another amount or a second reference is a conflict, and changes nothing."""
         self.assertEqual(self.code(self.pay(self.unpaid, amount=599)), "conflict")
         self.pay(self.unpaid)
@@ -238,7 +238,7 @@ class PaymentTests(FulfilmentCase):
         refund = ConfirmRefund(None, None, self.placed.order, by="operator")
         self.assertEqual(self.code(self.group.do(refund)), "conflict")
 
-    def test_refund_refused(self) -> None:
+    def test_rejected_refund_stays_rejected(self) -> None:
         """A rejected refund stays rejected when it is retried with the same key."""
         refund = ConfirmRefund(None, "k", self.placed.order, by="operator")
         self.assertEqual(self.code(self.group.do(refund)), "conflict")

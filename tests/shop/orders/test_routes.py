@@ -33,7 +33,7 @@ class MarketCase(SynchronousTestCase):
 class StaffTests(MarketCase):
     """Staff see and manage the orders of all shards."""
 
-    def test_find(self) -> None:
+    def test_search_merges_all_shards(self) -> None:
         """Paging lists every shard's orders exactly once, newest first."""
         ids = []
         for number in range(12):
@@ -62,7 +62,7 @@ class StaffTests(MarketCase):
 
         self.assertEqual(self.refused("find_orders", self.operator), "unavailable")
 
-    def test_cancel(self) -> None:
+    def test_cancellation_restocks_once(self) -> None:
         """The stock is back, exactly once, by the time that a cancellation returns."""
         order = self.market.order(self.ann)["id"]
         self.assertEqual(self.market.stock(), 99)
@@ -100,7 +100,7 @@ class StaffTests(MarketCase):
             self.refused("cancel_order", self.bob, order=order), "not_found"
         )
 
-    def test_tokens(self) -> None:
+    def test_api_token_is_limited_to_its_rights(self) -> None:
         """An API token can do only what its rights allow, and its name is recorded."""
         order = self.market.order(self.ann)["id"]
         created = self.market.ask(
@@ -151,7 +151,7 @@ class FeedTests(MarketCase):
             [(first, "placed"), (second, "placed"), (first, "cancelled")],
         )
 
-    def test_resume(self) -> None:
+    def test_resume_after_any_cursor(self) -> None:
         """Resuming after any cursor neither misses nor repeats an event."""
         for _ in range(4):
             self.market.order(self.ann)
@@ -219,7 +219,7 @@ class PaymentTests(MarketCase):
         payment_url="https://pay.example/", terms=Terms(payment_seconds=60, shipping=5)
     )
 
-    def test_paid(self) -> None:
+    def test_payment_places_the_order(self) -> None:
         """An order holds its stock until it is paid, and is then placed."""
         order = self.market.order(self.ann)
         self.assertEqual((order["status"], order["total"]), ("unpaid", 105))
@@ -235,7 +235,7 @@ class PaymentTests(MarketCase):
             self.market.ask("confirm_payment", self.operator, **paid), answer
         )
 
-    def test_not_paid(self) -> None:
+    def test_unpaid_order_is_restocked(self) -> None:
         """An unpaid order is restocked within two seconds of its deadline."""
         order = self.market.order(self.ann)
         self.market.run(59)

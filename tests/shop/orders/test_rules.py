@@ -76,7 +76,7 @@ class OrderCase(SynchronousTestCase):
 class OrderTests(OrderCase):
     """A shard's side of a checkout."""
 
-    def test_begin(self) -> None:
+    def test_checkout_creates_a_pending_order(self) -> None:
         """A checkout creates a pending order with the cart's lines, in sequence."""
         begun = self.begin()
 
@@ -109,7 +109,7 @@ class OrderTests(OrderCase):
         )
         self.assertEqual(self.pending(), ())
 
-    def test_placed(self) -> None:
+    def test_allocated_order_is_placed(self) -> None:
         """An allocated order is placed, and its cart is emptied."""
         begun = self.begin()
 
@@ -131,7 +131,7 @@ class OrderTests(OrderCase):
         cart = self.group.read(lambda c: carts.read(c, "ada"))
         self.assertEqual(cart, Cart(3, (), None))
 
-    def test_refused(self) -> None:
+    def test_rejected_checkout_keeps_the_cart(self) -> None:
         """A rejected checkout leaves no order, and leaves the cart as it was (S8)."""
         before = None
         for decision, code in (

@@ -41,7 +41,7 @@ class SearchTests(OrderCase):
             if before is None:
                 return found
 
-    def test_each_once(self) -> None:
+    def test_paging_lists_each_order_once(self) -> None:
         """Orders from the same second are each listed once, newest first."""
         ids = [self.order().order for _ in range(25)]
 
@@ -54,7 +54,7 @@ class SearchTests(OrderCase):
 
         self.assertEqual(self.find_all(text="rr12CH"), [order])
 
-    def test_by_text(self) -> None:
+    def test_search_by_text(self) -> None:
         """Any part of the contact details matches, ignoring case and accents."""
         order = self.order(
             Contact("Zoë Müller", "zoe@example.org", "Weg 5%\n8000 Zürich")
@@ -72,7 +72,7 @@ class SearchTests(OrderCase):
         self.assertEqual(self.find_all(text="%b%"), [])
         self.assertEqual(self.find_all(text="'; DROP TABLE orders"), [])
 
-    def test_by_state(self) -> None:
+    def test_filter_by_state(self) -> None:
         """Each filter returns only the orders that match it."""
         packed, cancelled, fresh = (self.order().order for _ in "abc")
         self.group.do(MarkOrder(None, None, packed, "packed", by="operator"))
@@ -87,7 +87,7 @@ class SearchTests(OrderCase):
         self.assertEqual(self.find_all(status="pending"), [pending])
         self.assertEqual(self.find_all(user="bob"), [])
 
-    def test_by_time(self) -> None:
+    def test_filter_by_time(self) -> None:
         """``since`` is inclusive and ``until`` is exclusive."""
         old = self.order().order
         self.group.time += 100

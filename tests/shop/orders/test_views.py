@@ -30,13 +30,13 @@ def visible(order):
     return {part for part in PARTS if f'"{part}"' in text}
 
 
-def test_customer():
+def test_customer_sees_no_internal_note():
     assert visible(for_customer(ORDER)) == PARTS - {"internal"}
 
 
-def test_staff():
+def test_staff_see_no_access_key():
     assert visible(for_staff(ORDER)) == PARTS - {"secret"}
 
 
-def test_payment_provider():
+def test_payment_provider_sees_only_the_reference():
     assert visible(for_payments(for_staff(ORDER))) == {"reference"}

@@ -177,8 +177,8 @@ def _read_items(
             continue
         try:
             fields = values.parse(product)
-        except InvalidCell as wrong:
-            parsed.add_error(row, wrong.field, str(wrong))
+        except InvalidCell as invalid:
+            parsed.add_error(row, invalid.field, str(invalid))
             continue
         parsed.items[row] = StagedItem(
             price=prices.get(row), hidden=visibility.hidden.get(row), **fields
