@@ -80,7 +80,7 @@ class SubscriberDelivery:
     """Delivers events to one subscriber, from its recorded position, until stopped.
 
     :param store: the inventory's store, which records the subscriber's progress.
-    :param on_fatal_error: called with an unexpected failure, which should stop the replica.
+    :param on_fatal_error: called with an unexpected failure, to stop the replica.
     :param on_suspended: called with the subscriber's name and the reason when retries
         end.
     """
