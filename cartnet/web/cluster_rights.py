@@ -60,7 +60,7 @@ class ClusterAuthorizer:
     async def confirm(self, session: str | None, deadline: float) -> str:
         """Check the session's ``cluster`` permission and return its username.
 
-        :raises Refused: ``unauthenticated``; ``forbidden`` if the user lacks the
+        :raises ApiError: ``unauthenticated``; ``forbidden`` if the user lacks the
             permission; ``unavailable`` or ``timeout`` if the inventory does not respond
             and the session is not cached.
         """

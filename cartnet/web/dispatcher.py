@@ -62,7 +62,7 @@ class CartWatcher(Protocol):
     def watch(self, context: RequestContext) -> Awaitable[WatchResult]:
         """Watch the cart of the request's session.
 
-        :raises Refused: ``unauthenticated``, ``forbidden`` or ``unavailable``.
+        :raises ApiError: ``unauthenticated``, ``forbidden`` or ``unavailable``.
         """
 
 

@@ -84,7 +84,9 @@ def _own_ports() -> tuple[socket.socket, range]:
             atexit.register(guard.close)
             return guard, range(first + 1, first + PORTS_PER_PROCESS)
     processes = len(PORTS) // PORTS_PER_PROCESS
-    raise AssertionError(f"{processes} processes run tests already: end one of them")
+    raise AssertionError(
+        f"{processes} processes are already running tests: stop one of them"
+    )
 
 
 def free_ports(count: int) -> list[int]:
@@ -403,7 +405,7 @@ class ProcessCluster:
 
     def wait_for_output(self, name: str, text: str) -> None:
         """Wait until a process has printed ``text``."""
-        eventually(lambda: text in self.out(name), f"{name} says {text!r}")
+        eventually(lambda: text in self.out(name), f"{name} prints {text!r}")
 
     def wait_until_listed(self, name: str, state: str) -> None:
         """Wait until the admin line lists a replica in a state."""

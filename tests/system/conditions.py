@@ -24,6 +24,6 @@ def eventually(
         if found:
             return found
         assert time.monotonic() < deadline, (
-            f"not in {CONDITION_SECONDS_MAX} s: {description}"
+            f"timed out after {CONDITION_SECONDS_MAX} s waiting for: {description}"
         )
         time.sleep(pause)

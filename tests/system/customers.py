@@ -89,7 +89,7 @@ class RetryingClient:
     ) -> dict[str, Any]:
         """Make a call, retrying transient errors and lost connections.
 
-        :raises Refused: the error is permanent.
+        :raises ErrorResponse: the error is permanent.
         """
         fields.setdefault("key", f"{call}-{self._number}-{next(self._numbers)}")
         if self.session:
@@ -108,15 +108,15 @@ class RetryingClient:
                 if time.monotonic() > deadline:
                     raise
             time.sleep(RETRY_SECONDS)
-        raise AssertionError("there is no end of balancers")
+        raise AssertionError("the list of balancers is empty")
 
     def _attempt(
         self, balancer: str, call: str, args: dict[str, Any], fields: dict[str, Any]
     ) -> dict[str, Any]:
         """Send a call once, connecting to ``balancer`` if no connection is open.
 
-        :raises Refused: the response is an error.
-        :raises Lost: no response arrived.
+        :raises ErrorResponse: the response is an error.
+        :raises NoResponse: no response arrived.
         """
         if self._line is None:
             self._line = self._connect(balancer, self._timeout)

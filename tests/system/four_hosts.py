@@ -39,19 +39,19 @@ from tests.system.test_tls import REQUIRED
 NAMES = ("first", "second", "third", "fourth")
 ITEM = "Marmalade of quinces"
 WORDS = (ITEM, PASSWORD, SECRET, "operator", '"call"', "argon2id")
-ASK = """
+MEMBER_CALL = """
 import sys
 from twisted.internet.task import react
-from tests.system.four_hosts import ask
-react(ask, sys.argv[1:])
+from tests.system.four_hosts import call_as_member
+react(call_as_member, sys.argv[1:])
 """
 
 
-async def ask(reactor: Any, file: str, shows: str) -> None:
+async def call_as_member(reactor: Any, file: str, credentials: str) -> None:
     """Make a call that only cluster members may make, identifying as s1r2."""
     configuration = load(Path(file))
     environment: Any = with_tls(configuration, system_environment(reactor), "s1r2")
-    if shows == "nothing":
+    if credentials == "nothing":
         environment.server_tls._own.clear()
     try:
         await group_clients(configuration, environment, "s1r2")["it"].call(
@@ -138,7 +138,7 @@ class Hosts:
                 dump.terminate()
                 dump.communicate()
         content = path.read_bytes()
-        assert len(content) > 50_000, "the hosts' traffic is in it"
+        assert len(content) > 50_000, "the capture contains the hosts' traffic"
         readable += [word for word in WORDS if word.encode() in content]
         print(
             f"{case}: an order is placed; readable in {len(content)} bytes: {readable}"
@@ -148,9 +148,11 @@ class Hosts:
         """Connect as s1r2 with the right secret, but with one other setting wrong each
         time.
         """
-        assert self.on_fourth("-c", ASK, "cartnet.ini", "all") == "answered\n"
-        print("with all that s1r2 has: answered")
-        assert self.on_fourth("-c", ASK, "cartnet.ini", "nothing") == "refused\n"
+        assert self.on_fourth("-c", MEMBER_CALL, "cartnet.ini", "all") == "answered\n"
+        print("with s1r2's certificate and secret: answered")
+        assert (
+            self.on_fourth("-c", MEMBER_CALL, "cartnet.ini", "nothing") == "refused\n"
+        )
         assert "it has none" in self.cluster.logs()
         print("by TLS without a certificate: refused")
         shutil.copytree(self.folder / "certs", self.folder / "old")
@@ -160,11 +162,18 @@ class Hosts:
         for case, old, new, reason in (
             ("without TLS", "tls = required", "tls = off", "takes TLS alone"),
             ("expired", "certs/", "old/", "certificate expired"),
-            ("with another's name", "{replica}", "s1r1", "certificate is for s1r1"),
+            (
+                "with another replica's certificate",
+                "{replica}",
+                "s1r1",
+                "certificate is for s1r1",
+            ),
             ("of another cluster", "name = test", "name = other", 'cluster "'),
         ):
             (self.folder / "wrong.ini").write_text(right.replace(old, new))
-            assert self.on_fourth("-c", ASK, "wrong.ini", "all") == "refused\n", case
+            assert (
+                self.on_fourth("-c", MEMBER_CALL, "wrong.ini", "all") == "refused\n"
+            ), case
             print(
                 f"{case}: refused; as a member: {self.join(self.folder / case, reason)}"
             )
@@ -188,7 +197,7 @@ class Hosts:
             reason,
         )
         self.cluster.kill("fourth")
-        assert not re.search("term=[1-9]", log.read_text()), "it has heard of no leader"
+        assert not re.search("term=[1-9]", log.read_text()), "it never reached a leader"
         return found[1]
 
 
@@ -196,7 +205,7 @@ def main() -> int:
     if not is_isolated():
         command = isolated_command([sys.executable, "-m", "tests.system.four_hosts"])
         if command is None:
-            sys.exit("this machine lets no network namespaces be made")
+            sys.exit("this machine does not allow creating network namespaces")
         return subprocess.call(command)
     with tempfile.TemporaryDirectory() as folder:
         hosts = Hosts(Path(folder))
@@ -206,7 +215,9 @@ def main() -> int:
             with hosts.captured("without TLS") as readable:
                 hosts.start("")
                 hosts.shop("ada")
-            assert {ITEM, PASSWORD} <= set(readable), "a capture shows what is there"
+            assert {ITEM, PASSWORD} <= set(readable), (
+                "plaintext is visible in a capture"
+            )
             hosts.cluster.stop()
             with hosts.captured("with TLS") as readable:
                 hosts.start(REQUIRED)

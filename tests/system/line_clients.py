@@ -80,7 +80,7 @@ class LineClient:
     def receive(self) -> dict[str, Any]:
         """Wait for the next line.
 
-        :raises Lost: the connection ended.
+        :raises NoResponse: the connection ended.
         """
         try:
             line = self._file.readline()
@@ -105,8 +105,8 @@ class LineClient:
     ) -> dict[str, Any]:
         """Send a request and return its result.
 
-        :raises Refused: the response is an error.
-        :raises Lost: no response arrived.
+        :raises ErrorResponse: the response is an error.
+        :raises NoResponse: no response arrived.
         """
         request_id = self.request(call, args or {}, **fields)
         response = self.receive()

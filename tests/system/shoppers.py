@@ -181,7 +181,7 @@ class ShopperGroup:
                 for now, then in zip(counts_now, counts_before, strict=True)
             )
 
-        eventually(all_progressed, "everybody gets on")
+        eventually(all_progressed, "every client makes progress")
 
     def _progress(self) -> list[tuple[int, ...]]:
         for client in self.clients:

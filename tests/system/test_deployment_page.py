@@ -103,8 +103,8 @@ def test_one_server(tmp_path: Path) -> None:
         log_in(server, "https://shop.example", reach)
         assert '"10.0.0.1"' in server.path("/var/log/cartnet/audit.log").read_text()
         assert "cartnet_" in server.run("curl -fsS http://127.0.0.1:8080/metrics")
-        _, refusal = server.attempt(f"curl -fsS {reach} https://shop.example/metrics")
-        assert "401" in refusal
+        _, output = server.attempt(f"curl -fsS {reach} https://shop.example/metrics")
+        assert "401" in output
 
         backups = server.path("/var/lib/cartnet/backups")
         eventually(lambda: list(backups.glob("*.backup")), "a backup")

@@ -93,25 +93,25 @@ class TlsLine(LineClient):
 class HostsTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.folder = Path(self.mktemp()).absolute()
-        self.made = self.folder / "made"
-        certificates.make(self.made, "shop", ["s1r2"], -1 / 48)
+        self.issued = self.folder / "issued"
+        certificates.make(self.issued, "shop", ["s1r2"], -1 / 48)
         for end in (".pem", "-key.pem"):
-            (self.made / f"s1r2{end}").rename(self.made / f"expired{end}")
+            (self.issued / f"s1r2{end}").rename(self.issued / f"expired{end}")
         names = [f"{group}{n}" for group in ("lb", "s1r", "it") for n in range(3)]
-        certificates.make(self.made, "shop", [*names, "console"], 1)
+        certificates.make(self.issued, "shop", [*names, "console"], 1)
 
     def host(self, cable: SharedNetwork, number: int, name: str) -> Host:
         """Create a host with the certificates that the docs prescribe for it."""
         host = Host(cable, cable.machines[number], self.folder / name)
         for replica in (f"lb{number}", f"s1r{number}", f"it{number}", "console"):
             self.install_certificate(host, replica, replica)
-        shutil.copy(self.made / "authority.pem", host.certificates)
+        shutil.copy(self.issued / "authority.pem", host.certificates)
         return host
 
     def install_certificate(self, host: Host, replica: str, owner: str) -> None:
         for end in (".pem", "-key.pem"):
             shutil.copy(
-                self.made / f"{owner}{end}", host.certificates / f"{replica}{end}"
+                self.issued / f"{owner}{end}", host.certificates / f"{replica}{end}"
             )
 
     def impostors(self, cable: SharedNetwork) -> Iterator[tuple[Host, tuple[str, ...]]]:
@@ -173,7 +173,7 @@ class HostsTests(SynchronousTestCase):
                 self.assertNotIn(word.encode(), captured)
 
     def shop(self, host: str) -> None:
-        connect = partial(TlsLine, self.made / "authority.pem")
+        connect = partial(TlsLine, self.issued / "authority.pem")
         with RetryingClient(USER, [f"{host}:8005"], connect=connect) as customer:
             customer.sign_up()
             customer.call("add_to_cart", {"item": "A", "quantity": 2})

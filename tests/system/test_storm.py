@@ -182,7 +182,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.judge(4, 9, LOST), "")
         self.assertEqual(self.judge(5.5, 9), "")
         self.assertEqual(self.judge(7, 7.1, LOST, connected=1), "")
-        self.assertEqual(self.judge(7, 7.1, LOST, connected=6.5), "lb0 was well")
+        self.assertEqual(self.judge(7, 7.1, LOST, connected=6.5), "lb0 had no fault")
         self.assertIn("without an outage", self.judge(6.5, 9))
 
     def test_balancer_without_catalogue(self) -> None:
@@ -272,8 +272,8 @@ class OutagesTests(SynchronousTestCase):
             )
         self.assertEqual(
             call_summary(AvailabilityChecker(self.outages), record),
-            "4 calls: 1 answered in 0.2 s; of the others 1 judged without an excuse,"
-            " 1 with an outage, 1 not, of a balancer in trouble",
+            "4 calls: 1 answered in 0.2 s; of the others, 1 outside outages,"
+            " 1 during an outage, 1 to a faulty balancer (not checked)",
         )
 
     def test_cut_off_logout(self) -> None:
@@ -291,7 +291,7 @@ class OutagesTests(SynchronousTestCase):
         """No outage excuses the other transient errors."""
         self.at(1).begin("kill", "s1r0")
         for code in ("internal", "overloaded", "not_leader", "rate_limited"):
-            self.assertEqual(self.judge(1, 1.1, code), "nothing excuses that")
+            self.assertEqual(self.judge(1, 1.1, code), "no outage excuses this error")
 
 
 class TokensTests(SynchronousTestCase):

@@ -26,12 +26,12 @@ class YearsTests(SynchronousTestCase):
             hosts.tool("certs", "certs")
             hosts.open()
             password = cluster.operator_password()
-            with closing(TimedShoppers(hosts.balancers, password)) as people:
-                people.open(1)
-                story = MaintenanceScenario(hosts, people)
-                story.replace_every_host()
+            with closing(TimedShoppers(hosts.balancers, password)) as shoppers:
+                shoppers.open(1)
+                scenario = MaintenanceScenario(hosts, shoppers)
+                scenario.replace_every_host()
                 self.assertRegex(
                     cluster.admin_command("list"), r"(?m)^s1r0 +\S+ +\w+ +removed$"
                 )
-                story.recover()
-                self.assertIn("9 files of 9", story.end())
+                scenario.recover()
+                self.assertIn("9 files of 9", scenario.end())

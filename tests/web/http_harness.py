@@ -52,7 +52,7 @@ class FakeGroupClient:
 
     def __init__(self, console: ConsoleHarness, memory: MemoryGroup) -> None:
         self.group = memory.group
-        self._shopping = console
+        self._console = console
         self._memory = memory
 
     def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:
@@ -78,7 +78,7 @@ class FakeGroupClient:
         if isinstance(args, msgspec.Raw):
             args = msgspec.json.decode(args)
         fields = {"session": session, "key": key, "stale": stale}
-        response = await self._shopping.shop.send(leader, call, args, **fields)
+        response = await self._console.shop.send(leader, call, args, **fields)
         return msgspec.Raw(msgspec.json.encode(response))
 
 

@@ -111,11 +111,11 @@ class ConsoleTestCase(SynchronousTestCase):
     """A dispatcher with scripted groups and a process of fake replicas."""
 
     def setUp(self) -> None:
-        self.balancing = BalancerFixture()
-        self.addCleanup(self.balancing.stop)
-        self.inventory = self.balancing.inventory
+        self.fixture = BalancerFixture()
+        self.addCleanup(self.fixture.stop)
+        self.inventory = self.fixture.inventory
         self.inventory.answer = self.inventory_reply
-        self.balancing.shard.answer = lambda request: ok(
+        self.fixture.shard.answer = lambda request: ok(
             user="ann", shard="s1", created_at=1
         )
         self.small = World()
@@ -124,18 +124,18 @@ class ConsoleTestCase(SynchronousTestCase):
         self.observed = FakeObserver()
         self.events: list[LogEvent] = []
         self.operators = ClusterAuthorizer(
-            self.balancing.topology,
-            self.balancing.clients,
-            self.balancing.environment.clock,
+            self.fixture.topology,
+            self.fixture.clients,
+            self.fixture.environment.clock,
         )
         self.calls = ConsoleDispatcher(
-            self.balancing.router,
+            self.fixture.router,
             self.operators,
             cluster_of(self.small.clock, process, Ports(process)),
             self.observed,
             lambda seconds: succeed(HistoryReport([], [])),
             FakeCarts(),
-            self.balancing.environment,
+            self.fixture.environment,
             REQUEST_TIMEOUT,
             logger(self.events),
         )
@@ -161,7 +161,7 @@ class ConsoleTestCase(SynchronousTestCase):
         async def wait() -> Any:
             return await pending
 
-        return self.balancing.lb.run(wait())
+        return self.fixture.lb.run(wait())
 
     def error_code(self, call: str, *args: Any, **fields: Any) -> str:
         with self.assertRaises(ApiError) as caught:
@@ -174,7 +174,7 @@ class ConsoleTestCase(SynchronousTestCase):
         self.inventory.answer = lambda request: error("not_leader", leader=None)
 
     def pass_time(self, seconds: float) -> None:
-        self.balancing.world.clock.run_for(seconds)
+        self.fixture.world.clock.run_for(seconds)
 
     def audited(self) -> list[str]:
         acts = [event["audit"] for event in self.events if "audit" in event]
@@ -218,12 +218,12 @@ class ShopTests(ConsoleTestCase):
         """Logout listeners are called only after a successful logout."""
         notified: list[str] = []
         self.calls.add_logout_listener(notified.append)
-        self.balancing.shard.answer = lambda request: error("unauthenticated")
+        self.fixture.shard.answer = lambda request: error("unauthenticated")
         self.assertEqual(self.error_code("logout", session=SHOPPER), "unauthenticated")
         self.assertEqual(self.error_code("logout"), "unauthenticated")
         self.assertEqual(notified, [])
 
-        self.balancing.shard.answer = lambda request: ok(user="ann")
+        self.fixture.shard.answer = lambda request: ok(user="ann")
         self.call("logout", session=SHOPPER)
 
         self.assertEqual(notified, [SHOPPER])
@@ -270,11 +270,11 @@ class OperatorTests(ConsoleTestCase):
             self.call("get_cluster", session=OPERATOR), {"cluster": "demo"}
         )
         self.no_leader()
-        began = self.balancing.environment.clock.seconds()
+        began = self.fixture.environment.clock.seconds()
 
         self.call("control_replica", session=OPERATOR)
 
-        seconds = self.balancing.environment.clock.seconds() - began
+        seconds = self.fixture.environment.clock.seconds() - began
         self.assertLess(seconds, REQUEST_TIMEOUT)
         self.assertIn("s1r1 crashed", self.small.events)
         self.assertEqual(self.error_code("get_cluster", session="it.x"), "unavailable")
@@ -418,8 +418,8 @@ class ClusterTests(ConsoleTestCase):
             ({"replica": "s9r9", "command": "kill"}, "not_found"),
             ({"replica": "s1r1", "command": "start"}, "conflict"),
         ):
-            refused = self.error_code("control_replica", args, session=OPERATOR)
-            self.assertEqual(refused, code)
+            actual = self.error_code("control_replica", args, session=OPERATOR)
+            self.assertEqual(actual, code)
         self.error_code("control_replica", session=SHOPPER)
 
         self.assertEqual(self.observed.notes, [])

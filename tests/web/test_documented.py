@@ -32,8 +32,8 @@ class DocumentedTests(SynchronousTestCase):
     page = PAGE
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.shopping.stop)
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
         self.session = ""
 
     def test_requests(self) -> None:
@@ -66,7 +66,7 @@ class DocumentedTests(SynchronousTestCase):
                 case word:
                     url = word
         path = url.removeprefix("http://127.0.0.1:8080")
-        response = self.shopping.request(method, path, data, **headers)
+        response = self.console.request(method, path, data, **headers)
         if path.endswith("/session") and method == "POST":
             self.session = response.json["session"]
         return response
@@ -77,8 +77,8 @@ class DocumentedTests(SynchronousTestCase):
 
     def test_frames(self) -> None:
         """Each WebSocket example gets the messages that the page shows."""
-        self.shopping.token("ann")
-        wire: Any = self.shopping
+        self.console.token("ann")
+        wire: Any = self.console
         client = WebSocketTestClient(wire, "127.0.0.1", {})
         self.assertEqual(client.status(), 101)
         received: list[Any] = []
@@ -86,7 +86,7 @@ class DocumentedTests(SynchronousTestCase):
         for line in (line for lines in blocks(self.page) for line in lines):
             if line.startswith("> "):
                 client.send_frame(line[2:].encode())
-                self.shopping.clock.advance(0.1)
+                self.console.clock.advance(0.1)
                 received += client.received()
             elif line.startswith("< "):
                 self.compare(received.pop(0), line[2:], line)

@@ -163,7 +163,7 @@ async def require_catalogue_permission(
 
     Listing all items requires the same permission, so this requests an empty page.
 
-    :raises Refused: ``unauthenticated``, ``forbidden``, or the error of an inventory
+    :raises ApiError: ``unauthenticated``, ``forbidden``, or the error of an inventory
         that does not respond.
     """
     await call_with_retry(

@@ -63,7 +63,7 @@ class OrderExport:
     async def send(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Write the file to the request and return an empty final chunk.
 
-        :raises Refused: only before anything was sent. A later error aborts the
+        :raises ApiError: only before anything was sent. A later error aborts the
             connection, so that the client cannot mistake a partial file for a complete
             one.
         """

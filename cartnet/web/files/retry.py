@@ -44,7 +44,7 @@ async def call_with_retry(
 
     :param first: false if this HTTP request has already made a call as staff. The call
         then does not count against the rate limit again.
-    :raises Refused: the error is permanent, or persists after
+    :raises ApiError: the error is permanent, or persists after
         ``EXPORT_TIMEOUT_SECONDS``.
     """
     caller = HttpCaller(request) if first else FollowUpCaller(HttpCaller(request))

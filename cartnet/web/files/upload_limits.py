@@ -50,7 +50,7 @@ class UploadLimiter:
     def body_limit(self, request: Request, method: bytes, path: bytes) -> int:
         """Return a request's body limit in bytes, before its body is read.
 
-        :raises Refused: ``unauthenticated`` for an upload without a session token.
+        :raises ApiError: ``unauthenticated`` for an upload without a session token.
         """
         allowed = _BYTES_MAX.get((method, path))
         if allowed is None:
@@ -64,7 +64,7 @@ class UploadLimiter:
     async def acquire_upload_slot(self, request: Request) -> None:
         """Check the user's permission and hold an upload slot until the request ends.
 
-        :raises Refused: the errors of :func:`require_catalogue_permission`, or
+        :raises ApiError: the errors of :func:`require_catalogue_permission`, or
             ``overloaded`` if no slot is free.
         """
         # Register first, because the connection may close while the session is checked.

@@ -101,7 +101,7 @@ def read_call(
     """Build the call for an HTTP request. Its arguments are validated later.
 
     :param path_params: the path's variable segments, percent-encoded.
-    :raises Refused: ``forbidden`` for a cross-origin request, or ``bad_request``.
+    :raises ApiError: ``forbidden`` for a cross-origin request, or ``bad_request``.
     """
     reject_cross_origin(request)
     args = {
@@ -134,7 +134,7 @@ def _decode_segment(name: str, segment: str) -> str:
 def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
     """Parse the query string, allowing only the parameters in ``known``.
 
-    :raises Refused: ``bad_request`` if a parameter is unknown or repeated.
+    :raises ApiError: ``bad_request`` if a parameter is unknown or repeated.
     """
     # Twisted's own parser drops parameters that have no "=".
     _, _, query = request.uri.decode("latin-1").partition("?")

@@ -115,7 +115,7 @@ class ClusterObserver:
     async def report(self) -> ClusterReport:
         """Return a current report with the most recent timeline events.
 
-        :raises Refused: ``unavailable`` if the console is stopping.
+        :raises ApiError: ``unavailable`` if the console is stopping.
         """
         await self._stock_check.refresh_and_wait()
         if self._clock.seconds() - self._polled_at >= OBSERVE_SECONDS:

@@ -60,8 +60,8 @@ class LiveCarts:
     async def watch(self, context: RequestContext) -> WatchResult:
         """Start watching the session's cart and wait for its first event.
 
-        :raises Refused: ``unauthenticated``; ``forbidden`` for the operator, who has no
-            cart; ``unavailable`` if the shard does not respond in time.
+        :raises ApiError: ``unauthenticated``; ``forbidden`` for the operator, who has
+            no cart; ``unavailable`` if the shard does not respond in time.
         """
         session = context.request.session
         shard = self._router.shard_of(context.request)

@@ -19,15 +19,15 @@ def parser() -> argparse.ArgumentParser:
     """Build the argument parser."""
     found = argparse.ArgumentParser(
         prog="python -m tests.system.storm",
-        description="Let a storm blow: shoppers, a live check and faults of every"
-        " kind, all at once, against a cluster of real processes in a temporary"
-        " folder. Exit status 0: all is well; 1: something is wrong, the lines say"
-        " what, and the folder is left.",
+        description="Run a chaos test: shoppers and a live check use a cluster of real "
+        "processes in a temporary folder while faults are injected. The exit "
+        "status is 0 if all checks pass. Otherwise it is 1, and the folder is "
+        "kept.",
     )
     for name, kind, default, help_text in (
-        ("--seconds", float, 60, "how long it blows"),
-        ("--shoppers", int, 6, "how many shop, besides the live check's customers"),
-        ("--shards", int, 2, "how many there are, of three replicas each"),
+        ("--seconds", float, 60, "the duration of the run"),
+        ("--shoppers", int, 6, "the number of shoppers, besides the live check"),
+        ("--shards", int, 2, "the number of shards, with three replicas each"),
     ):
         found.add_argument(
             name,
@@ -41,19 +41,19 @@ def parser() -> argparse.ArgumentParser:
         type=int,
         default=int(time.time()),
         metavar="N",
-        help="draws faults and wishes; real processes do not repeat themselves, so it"
-        " is no replay [default: the time]",
+        help="the seed for faults and client actions; real timing varies, so it "
+        "does not replay a run [default: the time]",
     )
     found.add_argument(
         "--each",
         action="store_true",
-        help="a process a replica [default: all in one process]",
+        help="run each replica in its own process [default: all in one process]",
     )
     found.add_argument(
         "--namespaces",
         action="store_true",
-        help="a process and a network namespace a replica, where this machine can"
-        " [default: a proxy between the replicas]",
+        help="give each replica its own process and network namespace, if this "
+        "machine allows it [default: a proxy between the replicas]",
     )
     return found
 
@@ -67,9 +67,9 @@ def main() -> int:
         )
         if command is not None:
             os.execvp(command[0], command)
-        print("no namespaces can be made here: a proxy is between the replicas")
+        print("network namespaces are unavailable; using a proxy instead")
         options = replace(options, namespaces=False)
-    layout = "a process a replica" if options.each else "all in one process"
+    layout = "one process per replica" if options.each else "all in one process"
     if options.namespaces:
         layout += ", each in a network namespace"
     print(f"seed {options.seed}, {layout}, {options.seconds:g} s", flush=True)
@@ -77,7 +77,7 @@ def main() -> int:
     lines, findings = run_storm(folder / "cluster", options)
     print("\n".join(lines))
     if findings.broken:
-        print(f"the cluster's folder is left: {folder / 'cluster'}")
+        print(f"the cluster's folder was kept: {folder / 'cluster'}")
         return 1
     shutil.rmtree(folder)
     return 0

@@ -55,12 +55,12 @@ class SignUpClient(ClientThread):
     def __init__(self, workload: StormWorkload) -> None:
         super().__init__(workload.customer("guest0"))
         self.guests: list[NewAccount] = []
-        self._market = workload
+        self._workload = workload
 
     @override
     def step(self, number: int) -> None:
         stays = number % 2 == 0
-        with self._market.customer(f"guest{number}") as guest:
+        with self._workload.customer(f"guest{number}") as guest:
             guest.sign_up()
             session = guest.session
             unit = {"item": OFFER, "quantity": 1}
@@ -83,7 +83,7 @@ class SignUpClient(ClientThread):
         """
         self.check()
         for guest in self.guests:
-            with self._market.customer(guest.user) as customer:
+            with self._workload.customer(guest.user) as customer:
                 if guest.stays:
                     customer.session = guest.session
                 else:

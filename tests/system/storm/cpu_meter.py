@@ -59,8 +59,8 @@ class MachineCapacity(NamedTuple):
 
     def __str__(self) -> str:
         return (
-            f"the machine gave {self.given:.0f} s of {self.passed:.0f},"
-            f" its disk took {self.sync_seconds:.2f} s at most"
+            f"CPU time available: {self.given:.0f} s of {self.passed:.0f}; "
+            f"slowest fsync: {self.sync_seconds:.2f} s"
         )
 
 

@@ -55,7 +55,7 @@ class FaultScheduler(threading.Thread):
         random: Random,
         storm_seconds: float,
     ) -> None:
-        super().__init__(name=f"trouble for {group}")
+        super().__init__(name=f"faults of {group}")
         self.group = group
         self.counts: Counter[str] = Counter()
         self.failure: BaseException | None = None
@@ -187,7 +187,7 @@ class FaultScheduler(threading.Thread):
             committed.append(max(each["commit"] for each in statuses))
             return all(each["applied"] >= committed[0] for each in statuses)
 
-        eventually(is_healthy, f"{self.group} is whole", STATUS_PAUSE_SECONDS)
+        eventually(is_healthy, f"{self.group} is healthy", STATUS_PAUSE_SECONDS)
 
     def wait_until_equal(self) -> None:
         """Wait until all members report the same digest, covering all earlier commits.

@@ -71,7 +71,7 @@ class FaultInjector(abc.ABC):
         """
         return []
 
-    def clear(self) -> None:  # noqa: B027 # not all hands have something to do
+    def clear(self) -> None:  # noqa: B027 # optional hook
         """Remove any faults that remain after the individual ones were healed."""
 
     def report(self) -> dict[str, int]:

@@ -153,7 +153,7 @@ class NamespaceNetwork:
     def _rule(self, verb: str, direction: Direction) -> None:
         sender, receiver = map(self._hosts.__getitem__, direction)
         _ip(f"rule {verb} blackhole from {sender} to {receiver} priority 10")
-        self.counts[f"rules of the router: {verb}"] += 1
+        self.counts[f"router rules: {verb}"] += 1
 
 
 def _ip(arguments: str) -> None:

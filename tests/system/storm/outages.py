@@ -122,7 +122,7 @@ class OutageLog:
         """
         own_group = self._group_of[name]
         with self._lock:
-            what = f"{name} is kept from {group}"
+            what = f"{name} is partitioned from {group}"
             self._change(name, what, by=0, electing=False)
             window = Window(self._clock(), float("inf"))
             self._partitions.append((frozenset({own_group, group}), window))
@@ -133,7 +133,7 @@ class OutageLog:
                 frozenset({own_group, group}),
                 Window(window.begin, self._clock()),
             )
-            what = f"{name} finds {group} again"
+            what = f"{name} reaches {group} again"
             self._change(name, what, by=0, electing=False)
 
     def others(self, group: str) -> list[str]:

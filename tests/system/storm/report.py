@@ -21,7 +21,7 @@ from tests.system.storm.cpu_meter import MachineCapacity
 from tests.system.storm.outages import OutageLog, Window
 from tests.system.storm.verdict import OUTAGE_CODES, AvailabilityChecker
 
-AVAILABILITY: Final = "availability is lost only without a majority, or electing"
+AVAILABILITY: Final = "calls fail only without a majority or during an election"
 """The only guarantee that can fail merely because the machine is overloaded."""
 
 SHOWN_MAX: Final = 20
@@ -63,13 +63,13 @@ def faults_table(
     """Tabulate each group's faults and its time without a majority."""
     groups = list(counts)
     kinds = sorted({kind for each in counts.values() for kind in each})
-    yield _row("done to", groups)
+    yield _row("fault", groups)
     for kind in kinds:
         yield _row(kind, [str(counts[group][kind]) for group in groups])
     now = time.monotonic()
     for title, windows in (
         ("no majority, s", outages.without_majority),
-        ("that, or electing, s", outages.unavailable),
+        ("unavailable, s", outages.unavailable),
     ):
         seconds = [_seconds(windows, group, since, now) for group in groups]
         yield _row(title, [f"{each:.0f}" for each in seconds])
@@ -85,7 +85,7 @@ def _seconds(
 
 def calls_table(record: AttemptLog) -> Iterator[str]:
     """Tabulate the outcomes that clients saw, by call."""
-    yield _row("asked for", [ANSWERED, *sorted(OUTAGE_CODES), LOST, "other", "slowest"])
+    yield _row("call", [ANSWERED, *sorted(OUTAGE_CODES), LOST, "other", "slowest"])
     for call, outcomes in sorted(record.outcomes.items()):
         named = [outcomes[each] for each in (ANSWERED, *sorted(OUTAGE_CODES), LOST)]
         other = sum(outcomes.values()) - sum(named)
@@ -99,10 +99,10 @@ def call_summary(verdict: AvailabilityChecker, record: AttemptLog) -> str:
     checked = [each for each in record.noted if not verdict.is_inconclusive(each)]
     excused = sum(verdict.excused_seconds(each) > 0 for each in checked)
     return (
-        f"{total} calls: {total - len(record.noted)} answered in {SLOW_SECONDS:g} s;"
-        f" of the others {len(checked) - excused} judged without an excuse,"
-        f" {excused} with an outage,"
-        f" {len(record.noted) - len(checked)} not, of a balancer in trouble"
+        f"{total} calls: {total - len(record.noted)} answered in "
+        f"{SLOW_SECONDS:g} s; of the others, {len(checked) - excused} outside "
+        f"outages, {excused} during an outage, "
+        f"{len(record.noted) - len(checked)} to a faulty balancer (not checked)"
     )
 
 

@@ -81,7 +81,7 @@ class Storm:
         self._options = options
         self._record = AttemptLog()
         self._outages = OutageLog({g: cluster.members(g) for g in cluster.groups})
-        self._cpu_meter = CpuMeter(cluster.folder / "yardstick")
+        self._cpu_meter = CpuMeter(cluster.folder / "cpu-meter")
         random = Random(f"{options.seed} hands")
         self._injector: FaultInjector = (
             MultiProcessInjector(
@@ -142,9 +142,7 @@ class Storm:
                 assert not undetected, "\n".join(["", *undetected])
         with checking("every process stops cleanly"):
             self._injector.stop()
-        with checking(
-            "cartnet check: digests of the files are equal, and all else is sound"
-        ):
+        with checking("cartnet check passes on the files"):
             checked = self._cluster.tool("check")
             assert checked.returncode == 0, checked.stdout + checked.stderr
 
@@ -155,7 +153,7 @@ class Storm:
         """
         checking = self._findings.checking
         with self._live_check, self._run_clients(workload):
-            with checking("every group gets well after every trouble"):
+            with checking("every group recovers from every fault"):
                 self._inject_faults()
             with checking("all replicas catch up, and show equal digests"):
                 for scheduler in self._schedulers:
@@ -163,9 +161,9 @@ class Storm:
                 for scheduler in self._schedulers:
                     scheduler.wait_until_equal()
             equal_at = time.monotonic()
-            with checking("everybody gets on afterwards"):
+            with checking("every client makes progress afterwards"):
                 workload.wait_for_progress()
-            with checking("cartnet check --live: customers were told what can be"):
+            with checking("cartnet check --live finds no violation"):
                 self._live_check.check()
         with checking("every acknowledged write is there once, no order is pending"):
             workload.verify()
@@ -213,9 +211,9 @@ class Storm:
         yield ""
         yield call_summary(verdict, self._record)
         longest = verdict.longest(self._record.noted)
-        yield f"longest wait beside all outages: {longest:.2f} s"
+        yield f"longest wait outside outages: {longest:.2f} s"
         returns = max(self._outages.recovery_seconds(cpu_clock), default=0.0)
-        yield f"longest return of a replica with its file: {returns:.2f} s"
+        yield f"slowest recovery of a replica with an intact file: {returns:.2f} s"
         yield from self._live_check.verdict().splitlines()
         yield ""
         yield (

@@ -72,9 +72,9 @@ class AvailabilityChecker:
         if self.is_inconclusive(attempt):
             return ""
         if attempt.outcome == LOST:
-            return f"{attempt.balancer} was well"
+            return f"{attempt.balancer} had no fault"
         if attempt.outcome in TRANSIENT - OUTAGE_CODES:
-            return "nothing excuses that"
+            return "no outage excuses this error"
         if attempt.outcome == "timeout" and self._was_cut_off(attempt):
             return ""
         excused = self.excused_seconds(attempt)

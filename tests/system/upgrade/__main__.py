@@ -16,25 +16,25 @@ from tests.system.upgrade.rolling_upgrade import WAITED_SECONDS_MAX, upgrade
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="python -m tests.system.upgrade",
-        description="Replace the processes of a release by today's version, one by"
-        " one, while people shop and a live check judges, and go on past the next"
-        " recounts of all tables. Exit status 0: all is well; 1: something is wrong,"
-        " the lines say what, and the folder is left.",
+        description="Upgrade the processes of a release to the current code one by"
+        " one, while shoppers and a live check use the cluster, and continue until all"
+        " tables have been scrubbed. The exit status is 0 if all checks pass. Otherwise"
+        " it is 1, and the folder is kept unless only the time limit was missed.",
     )
     parser.add_argument(
         "--minutes",
         type=float,
         default=2,
         metavar="M",
-        help="how long it lasts at least [default: 2]",
+        help="the minimum duration [default: 2]",
     )
     parser.add_argument(
         "--seed",
         type=int,
         default=int(time.time()),
         metavar="N",
-        help="draws the order, and who is killed and who is away; real processes do"
-        " not repeat themselves, so it is no replay [default: the time]",
+        help="the seed for the upgrade order and the faults; real timing varies, "
+        "so it does not replay a run [default: the time]",
     )
     parser.add_argument(
         "--release",
@@ -49,12 +49,12 @@ def main() -> int:
             folder / "cluster", options.seed, 60 * options.minutes, options.release
         )
     except AssertionError as error:
-        print(f"BROKEN  {error}\nthe cluster's folder is left: {folder / 'cluster'}")
+        print(f"BROKEN  {error}\nthe cluster's folder was kept: {folder / 'cluster'}")
         return 1
     print("\n".join(outcome.lines))
     shutil.rmtree(folder)
     if outcome.longest > WAITED_SECONDS_MAX:
-        print(f"BROKEN  nobody waits for more than {WAITED_SECONDS_MAX:g} s")
+        print(f"BROKEN  a call took more than {WAITED_SECONDS_MAX:g} s")
         return 1
     return 0
 

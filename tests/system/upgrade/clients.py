@@ -61,7 +61,7 @@ class Waits(list[Wait]):
         seconds = defaultdict(list)
         for wait in self:
             seconds[wait.call].append(wait.seconds(cpu_clock))
-        yield f"{'asked for':22}{'calls':>8}{'slowest':>10}"
+        yield f"{'call':22}{'count':>8}{'slowest':>10}"
         for call, took in sorted(seconds.items()):
             yield f"{call:22}{len(took):8}{max(took):8.2f} s"
 
@@ -237,9 +237,9 @@ class UpgradeWorkload(StormWorkload):
         yield from self.waits.table(cpu_clock)
         wait = self.waits.longest(cpu_clock)
         yield (
-            f"longest wait: {wait.seconds(cpu_clock):.2f} s, {wait.user}'s for "
-            f"{wait.call},"
-            f" {wait.ended - wait.began:.2f} s by the clock, {wait.attempts} attempts"
+            f"longest wait: {wait.seconds(cpu_clock):.2f} s for {wait.call} by "
+            f"{wait.user} ({wait.ended - wait.began:.2f} s of real time, "
+            f"{wait.attempts} attempts)"
         )
         for attempt in self._record.noted:
             if attempt.user == wait.user and wait.began <= attempt.sent < wait.ended:

@@ -41,7 +41,7 @@ class GroupMonitor:
             committed.append(max(each["commit"] for each in statuses))
             return all(each["applied"] >= committed[0] for each in statuses)
 
-        eventually(is_healthy, f"{group} is whole", STATUS_PAUSE_SECONDS)
+        eventually(is_healthy, f"{group} is healthy", STATUS_PAUSE_SECONDS)
 
     def wait_until_upgraded(self) -> None:
         """Wait until every replica reports the newest format version."""
@@ -94,4 +94,4 @@ class GroupMonitor:
                 )
             )
 
-        eventually(listed, f"only {absent} is waited for", STATUS_PAUSE_SECONDS)
+        eventually(listed, f"only {absent} blocks the upgrade", STATUS_PAUSE_SECONDS)

@@ -61,8 +61,8 @@ class Plan:
 
     def __str__(self) -> str:
         return (
-            f"{' '.join(self.order)}; {self.killed} is killed again and again,"
-            f" {self.absent} is away until the end"
+            f"{' '.join(self.order)}; {self.killed} is killed repeatedly, "
+            f"{self.absent} is down until the end"
         )
 
 
@@ -106,10 +106,10 @@ class Upgrade:
         cluster = self._cluster
         self._start_old()
         workload = UpgradeWorkload(cluster, random)
-        measured = cluster.folder / "yardstick"
+        measured = cluster.folder / "cpu-meter"
         cpu_meter = CpuMeter(measured)
         with cpu_meter, self._with_live_check(random):
-            eventually(lambda: measured.stat().st_size, "the yardstick measures")
+            eventually(lambda: measured.stat().st_size, "the CPU meter has started")
             began = time.monotonic()
             workload.open(SHOPPERS)
             try:
@@ -156,7 +156,7 @@ class Upgrade:
             return
         released = ["env", f"PYTHONPATH={source(self._release)}"]
         wrapper: list[str] = random.choice([released, []])
-        print(f"live check: {'of the release' if wrapper else 'of today'}", flush=True)
+        print(f"live check: {'old release' if wrapper else 'current code'}", flush=True)
         seed = random.randrange(1_000_000)
         with LiveCheckProcess(
             self._cluster.folder, wrapper, self._seconds, seed
@@ -202,7 +202,7 @@ class Upgrade:
             self._start(name)
             eventually(
                 partial(_has_new_occurrence, read_output, text, before),
-                f"{name} says {text!r}",
+                f"{name} prints {text!r}",
             )
             self._cluster.kill(name)
             times += 1

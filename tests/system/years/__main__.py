@@ -44,7 +44,7 @@ def run_steps(cluster: ProcessCluster, cpu_meter: CpuMeter, shoppers: int) -> li
         shopper_group.open(shoppers)
         shopper_group.wait_for_progress()
         scenario = MaintenanceScenario(hosts, shopper_group)
-        print(f"{'step':24}   took  leaders killed   calls  longest wait  as given")
+        print(f"{'step':24}   took  leaders killed   calls  longest wait    scaled")
         for title, step in STEPS.items():
             began, kills, first = (
                 time.monotonic(),
@@ -70,7 +70,7 @@ def run_steps(cluster: ProcessCluster, cpu_meter: CpuMeter, shoppers: int) -> li
         checked = scenario.end()
     units = sum(each.units for each in shopper_group.shoppers)
     orders = sum(len(each.orders) for each in shopper_group.shoppers)
-    print(f"nothing is lost: {units} units and {orders} orders are there, each once")
+    print(f"nothing was lost: {units} units and {orders} orders were each found once")
     print(f"cartnet check: {checked}", end="")
     return late
 
@@ -78,9 +78,10 @@ def run_steps(cluster: ProcessCluster, cpu_meter: CpuMeter, shoppers: int) -> li
 def main() -> int:
     parser = argparse.ArgumentParser(
         prog="python -m tests.system.years",
-        description=f"While people shop and leaders are killed: {'; '.join(STEPS)}."
-        " Waits are told by the clock, and in seconds that the machine gave. Exit"
-        " status 0: all is well; 1: something is wrong, and the folder is left.",
+        description="Run these maintenance steps while customers shop and leaders are "
+        f"killed: {'; '.join(STEPS)}. Waits are shown in real time and scaled "
+        "by the available CPU time. The exit status is 0 if all checks pass. "
+        "Otherwise it is 1, and the folder is kept.",
     )
     parser.add_argument(
         "--shoppers", type=int, default=4, metavar="N", help="[default: 4]"
@@ -90,7 +91,7 @@ def main() -> int:
     print(f"in {folder}", flush=True)
     began = time.monotonic()
     with (
-        CpuMeter(folder / "yardstick") as cpu_meter,
+        CpuMeter(folder / "cpu-meter") as cpu_meter,
         temporary_cluster(folder / "cluster", GROUPS) as cluster,
     ):
         late = run_steps(cluster, cpu_meter, options.shoppers)

@@ -114,7 +114,7 @@ class MaintenanceScenario:
             lines = self._hosts.tool("ctl", "--url", url, "list").splitlines()
             return {line.split()[0] for line in lines} == {*self._cluster.addresses}
 
-        eventually(shows_the_new, "the console shows the new hosts alone")
+        eventually(shows_the_new, "the console shows only the new hosts")
 
     def renew_certificates(self) -> None:
         for path in (self._cluster.folder / "certs").iterdir():
@@ -164,7 +164,7 @@ class MaintenanceScenario:
                 return int(line.call("status")["applied"])
 
         index = applied(other)
-        eventually(lambda: applied(name) >= index, f"{name} has what {other} had")
+        eventually(lambda: applied(name) >= index, f"{name} has caught up with {other}")
 
     def end(self) -> str:
         """Verify all acknowledged writes, stop, and return the output of ``check``."""

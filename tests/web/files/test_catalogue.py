@@ -24,27 +24,25 @@ class CatalogueFileTests(SynchronousTestCase):
     """Uploading and downloading the catalogue as a spreadsheet."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.shopping.stop)
-        self.bearer = f"Bearer {self.shopping.operator()}"
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
+        self.bearer = f"Bearer {self.console.operator()}"
 
     def send(self, data: bytes | str, query: str = "", **headers: str) -> HttpResponse:
         content = data.encode() if isinstance(data, str) else data
         headers = {"Authorization": self.bearer, "Content-Type": "text/csv"} | headers
-        return self.shopping.request("POST", f"{PATH}?{query}", content, **headers)
+        return self.console.request("POST", f"{PATH}?{query}", content, **headers)
 
     def items(self) -> dict[str, Any]:
-        found = self.shopping.api("GET", "/inventory").json["items"]
+        found = self.console.api("GET", "/inventory").json["items"]
         return {item["id"]: item for item in found}
 
     def test_tight_limit(self) -> None:
         """An import counts as two calls against the ``all`` rate limit."""
         tight = ShopConfig(address_limit=(("all", 4),))
-        self.shopping = ConsoleHarness(
-            asset_folder(Path(self.mktemp())), settings=tight
-        )
-        self.addCleanup(self.shopping.stop)
-        self.bearer = f"Bearer {self.shopping.operator()}"
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())), settings=tight)
+        self.addCleanup(self.console.stop)
+        self.bearer = f"Bearer {self.console.operator()}"
 
         sent = [self.send(PRICES, address="192.0.2.1").status for _ in range(3)]
 
@@ -91,9 +89,9 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_currency(self) -> None:
         """The shop's currency selects the price column, in a workbook too."""
         folder = asset_folder(Path(self.mktemp()))
-        self.shopping = ConsoleHarness(folder, settings=ShopConfig(currency="EUR"))
-        self.addCleanup(self.shopping.stop)
-        self.bearer = f"Bearer {self.shopping.operator()}"
+        self.console = ConsoleHarness(folder, settings=ShopConfig(currency="EUR"))
+        self.addCleanup(self.console.stop)
+        self.bearer = f"Bearer {self.console.operator()}"
         rows = [["id", "name", "Price EUR", "Price USD"], ["mug", "Mug", "8", "9"]]
 
         self.assertEqual(self.send(excel(rows)).status, 200)
@@ -120,12 +118,12 @@ class CatalogueFileTests(SynchronousTestCase):
 
     def test_for_staff(self) -> None:
         """Only staff may import or export the catalogue."""
-        shopper = f"Bearer {self.shopping.token()}"
+        shopper = f"Bearer {self.console.token()}"
         self.assertEqual(self.send(PRICES, Authorization=shopper).status, 403)
         self.assertEqual(self.send(PRICES, Authorization="").status, 401)
         foreign = self.send(PRICES, Origin="https://elsewhere.example")
         self.assertEqual(foreign.status, 403)
-        response = self.shopping.api("GET", "/catalogue.csv", Authorization=shopper)
+        response = self.console.api("GET", "/catalogue.csv", Authorization=shopper)
         self.assertEqual(response.status, 403)
 
     def test_export_can_be_imported(self) -> None:
@@ -133,7 +131,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.send(PRICES)
         for query in ("", "?separator=;&decimal=,"):
             path = f"/catalogue.csv{query}"
-            sheet = self.shopping.api("GET", path, Authorization=self.bearer)
+            sheet = self.console.api("GET", path, Authorization=self.bearer)
             self.assertEqual(sheet.headers["content-type"], "text/csv; charset=utf-8")
             again = self.send(sheet.body, "replace=true").json
             counts = [again[name] for name in ("added", "changed", "removed")]
@@ -155,7 +153,7 @@ class CatalogueFileTests(SynchronousTestCase):
         rows = "".join(f"i{n};Becher {n};8,59;{'x' * 80}\n" for n in range(900))
         self.assertGreater(len(rows), HTTP_BODY_BYTES_MAX)
         with patch.object(upload_limits, "HTTP_UPLOADS_MAX", 1):
-            slow = self.shopping.connect()
+            slow = self.console.connect()
             head = {"Content_Length": "100000", "Authorization": self.bearer}
             slow.send("POST", PATH, b"", **head)
             crowded = self.send(PRICES + rows)
@@ -166,26 +164,26 @@ class CatalogueFileTests(SynchronousTestCase):
     def test_upload_slots_are_for_staff(self) -> None:
         """Uploads with a forged or a customer's session do not occupy upload slots."""
         forged = self.bearer[:-8] + "A" * 8
-        for bearer in (forged, f"Bearer {self.shopping.token()}"):
+        for bearer in (forged, f"Bearer {self.console.token()}"):
             for _ in range(HTTP_UPLOADS_MAX):
-                slow = self.shopping.connect()
+                slow = self.console.connect()
                 slow.send("POST", PATH, b"", Content_Length="99", Authorization=bearer)
             self.assertEqual(self.send(PRICES).status, 200)
             self.assertRegex(slow.transport.value(), rb"^HTTP/1.1 40[13]")
 
     def test_body_is_not_read_before_authorisation(self) -> None:
         """An upload is not read, and holds no slot, until its session is confirmed."""
-        self.shopping.calls.holds = "list_items"
-        *gone, last = [self.shopping.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
+        self.console.calls.holds = "list_items"
+        *gone, last = [self.console.connect() for _ in range(HTTP_UPLOADS_MAX + 1)]
         for each in (*gone, last):
             each.send("POST", PATH, PRICES.encode(), Authorization=self.bearer)
             self.assertEqual(each.transport.producerState, "paused")
-        self.shopping.calls.holds = None
+        self.console.calls.holds = None
         self.assertEqual(self.send(PRICES).status, 200)
         for each in gone:
             each.transport.loseConnection()
 
-        self.shopping.calls.release()
+        self.console.calls.release()
 
         self.assertRegex(last.transport.value(), rb"^HTTP/1.1 200")
         self.assertEqual(last.transport.producerState, "producing")
@@ -196,15 +194,15 @@ class PictureTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         self.folder = Path(self.mktemp())
-        self.shopping = ConsoleHarness(
+        self.console = ConsoleHarness(
             asset_folder(Path(self.mktemp())), pictures=self.folder
         )
-        self.addCleanup(self.shopping.stop)
-        self.bearer = f"Bearer {self.shopping.operator()}"
+        self.addCleanup(self.console.stop)
+        self.bearer = f"Bearer {self.console.operator()}"
 
     def send(self, data: bytes, **headers: str) -> HttpResponse:
         headers = {"Authorization": self.bearer, "Content-Type": "image/png"} | headers
-        return self.shopping.request("POST", "/api/v1/pictures", data, **headers)
+        return self.console.request("POST", "/api/v1/pictures", data, **headers)
 
     def test_kept_and_served(self) -> None:
         """A picture is stored once under its content hash and served as immutable."""
@@ -212,7 +210,7 @@ class PictureTests(SynchronousTestCase):
 
         self.assertEqual(self.send(PNG).json["picture"], name)
         self.assertEqual([each.name for each in self.folder.iterdir()], [name])
-        shown = self.shopping.request("GET", f"/pictures/{name}")
+        shown = self.console.request("GET", f"/pictures/{name}")
         self.assertEqual((shown.status, shown.body), (200, PNG))
         self.assertEqual(shown.headers["content-type"], "image/png")
         self.assertIn("immutable", shown.headers["cache-control"])
@@ -228,5 +226,5 @@ class PictureTests(SynchronousTestCase):
         (self.folder / "secret.html").write_text("secret")
         for name in ("secret.html", "..%2Fsecret.png", f"{'0' * 32}.png"):
             self.assertEqual(
-                self.shopping.request("GET", f"/pictures/{name}").status, 404
+                self.console.request("GET", f"/pictures/{name}").status, 404
             )

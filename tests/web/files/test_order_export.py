@@ -75,23 +75,23 @@ class OrderExportTests(SynchronousTestCase):
     """The download of orders.csv."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.shopping.stop)
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
 
     def order(self, count: int) -> None:
-        bearer = f"Bearer {self.shopping.token()}"
+        bearer = f"Bearer {self.console.token()}"
         for _ in range(count):
             for path, body in (
                 ("/cart/items", {"item": "A", "quantity": 1}),
                 ("/checkout", {"contact": CONTACT}),
             ):
-                response = self.shopping.api("POST", path, body, Authorization=bearer)
+                response = self.console.api("POST", path, body, Authorization=bearer)
                 self.assertLess(response.status, 300, response.body)
 
     def send(self, query: str = "") -> tuple[str, bytes]:
         """Request the file as the operator; return the headers and the body."""
-        bearer = f"Bearer {self.shopping.operator()}"
-        self.wire = self.shopping.connect()
+        bearer = f"Bearer {self.console.operator()}"
+        self.wire = self.console.connect()
         self.wire.send("GET", f"/api/v1/orders.csv{query}", Authorization=bearer)
         return self.received()
 
@@ -138,21 +138,21 @@ class OrderExportTests(SynchronousTestCase):
     def test_errors(self) -> None:
         """A missing permission or an invalid query gets an error instead of a file."""
         path = "/orders.csv"
-        shopper = f"Bearer {self.shopping.token()}"
-        operator = f"Bearer {self.shopping.operator()}"
+        shopper = f"Bearer {self.console.token()}"
+        operator = f"Bearer {self.console.operator()}"
 
-        self.assertEqual(self.shopping.api("GET", path).status_and_code[0], 401)
-        response = self.shopping.api("GET", path, Authorization=shopper)
+        self.assertEqual(self.console.api("GET", path).status_and_code[0], 401)
+        response = self.console.api("GET", path, Authorization=shopper)
         self.assertEqual(response.status_and_code, (403, "forbidden"))
         for query in (
             *("since=today", "until=2026-02-30", "until=9999-12-31", "since=2026-W1-1"),
             *("separator=x", "decimal=%3B", "status=lost", "refund=maybe", "limit=1"),
         ):
-            response = self.shopping.api(
+            response = self.console.api(
                 "GET", f"{path}?{query}", Authorization=operator
             )
             self.assertEqual(response.status_and_code, (400, "bad_request"), query)
-        response = self.shopping.api(
+        response = self.console.api(
             "GET", path, Authorization=operator, Origin="http://elsewhere.example"
         )
         self.assertEqual(response.status_and_code, (403, "forbidden"))
@@ -160,7 +160,7 @@ class OrderExportTests(SynchronousTestCase):
     def test_a_slow_reader(self) -> None:
         """The next page is not fetched while the client is not reading."""
         self.order(5)
-        calls = self.shopping.calls
+        calls = self.console.calls
         calls.holds = "find_orders"
 
         with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
@@ -179,19 +179,19 @@ class OrderExportTests(SynchronousTestCase):
     def test_an_election(self) -> None:
         """An election only delays the download."""
         self.order(5)
-        calls = self.shopping.calls
+        calls = self.console.calls
         calls.holds = "find_orders"
 
         with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             self.send()
             calls.release()
-            shard = self.shopping.shop.shard
+            shard = self.console.shop.shard
             leader, shard.leader = shard.leader, None
             calls.holds = None
             calls.release()
             self.assertFalse(self.received()[1].endswith(b"1\r\n"))
             shard.leader = leader
-            self.shopping.clock.advance(EXPORT_RETRY_SECONDS)
+            self.console.clock.advance(EXPORT_RETRY_SECONDS)
 
         self.assertEqual(len(self.rows(self.received()[1])), 5)
         self.assertTrue(self.whole)
@@ -201,13 +201,13 @@ class OrderExportTests(SynchronousTestCase):
         incomplete.
         """
         self.order(5)
-        self.shopping.calls.holds = "find_orders"
+        self.console.calls.holds = "find_orders"
 
         with patch.object(order_export, "ORDERS_PER_EXPORT_PAGE", 2):
             self.send()
-            self.shopping.calls.release()
-            self.shopping.calls.broken = True
-            self.shopping.calls.release()
+            self.console.calls.release()
+            self.console.calls.broken = True
+            self.console.calls.release()
 
         self.assertFalse(self.whole)
         self.assertFalse(self.wire.is_open)

@@ -25,9 +25,9 @@ class ApiTestCase(SynchronousTestCase):
     """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
-        self.addCleanup(self.shopping.stop)
-        self.api = self.shopping.api
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
+        self.addCleanup(self.console.stop)
+        self.api = self.console.api
 
     def as_user(
         self, token: str, method: str, path: str, body: Any = None
@@ -66,7 +66,7 @@ class AccountTests(ApiTestCase):
         """Over TLS the cookie has the ``__Host-`` prefix and the Secure flag."""
         self.api("POST", "/accounts", ANN)
 
-        response = self.shopping.request("POST", "/api/v1/session", ANN, secure=True)
+        response = self.console.request("POST", "/api/v1/session", ANN, secure=True)
 
         cookie = response.headers["set-cookie"]
         self.assertTrue(cookie.startswith("__Host-cartnet_session=s1."), cookie)
@@ -97,7 +97,7 @@ class AccountTests(ApiTestCase):
     def test_device_that_has_logged_in_before(self) -> None:
         """A device cookie lets its user log in despite a password guesser."""
         self.api("POST", "/accounts", ANN)
-        wire = self.shopping.connect()
+        wire = self.console.connect()
         wire.send("POST", "/api/v1/session", ANN)
         raw_response = wire.transport.value().decode()
         token = wire.read_response().json["session"]
@@ -124,7 +124,7 @@ class AccountTests(ApiTestCase):
         def statuses(address: str, **headers: str) -> set[int]:
             names = [f"user{number}" for number in range(30)]
             return {
-                self.shopping.request(
+                self.console.request(
                     "POST",
                     "/api/v1/session",
                     {"username": name, "password": guess},
@@ -143,7 +143,7 @@ class AccountTests(ApiTestCase):
         """GET /session accepts a cookie or a token, and returns null without a valid
         one.
         """
-        token = self.shopping.token()
+        token = self.console.token()
 
         by_cookie = self.api("GET", "/session", Cookie=f"cartnet_session={token}")
         by_token = self.as_user(token, "GET", "/session")
@@ -164,7 +164,7 @@ class AccountTests(ApiTestCase):
 
     def test_logout(self) -> None:
         """A logout ends the session and clears the cookie."""
-        token = self.shopping.token()
+        token = self.console.token()
 
         cookie = f"cartnet_session={token}"
 
@@ -181,7 +181,7 @@ class AccountTests(ApiTestCase):
 
     def test_logout_by_token(self) -> None:
         """A logout by token clears the cookie only if it holds the same session."""
-        one, other = self.shopping.token(), self.shopping.token()
+        one, other = self.console.token(), self.console.token()
 
         kept = self.api(
             "DELETE",
@@ -209,7 +209,7 @@ class AccountTests(ApiTestCase):
 
     def test_login_ends_the_session_it_came_with(self) -> None:
         """Logging in again ends the old session and issues a new token."""
-        old = self.shopping.token()
+        old = self.console.token()
 
         new = self.api("POST", "/session", ANN, Cookie=f"cartnet_session={old}")
 
@@ -219,13 +219,13 @@ class AccountTests(ApiTestCase):
 
     def test_login_does_not_wait_for_old_logout(self) -> None:
         """A login succeeds even if ending the old session hangs."""
-        old = self.shopping.token()
-        self.shopping.calls.holds = "logout"
-        wire = self.shopping.connect()
+        old = self.console.token()
+        self.console.calls.holds = "logout"
+        wire = self.console.connect()
 
         wire.send("POST", "/api/v1/session", ANN, Cookie=f"cartnet_session={old}")
         self.assertFalse(wire.has_response)
-        self.shopping.clock.advance(OLD_SESSION_SECONDS_MAX)
+        self.console.clock.advance(OLD_SESSION_SECONDS_MAX)
 
         self.assertEqual(wire.read_response().status, 200)
 
@@ -247,10 +247,10 @@ class AccountTests(ApiTestCase):
 
     def test_account_deletion(self) -> None:
         """Deleting an account requires its password and ends the session."""
-        bearer = f"Bearer {self.shopping.token()}"
+        bearer = f"Bearer {self.console.token()}"
         codes = []
         for password in ("not this one", PASSWORD, PASSWORD):
-            response = self.shopping.api(
+            response = self.console.api(
                 "DELETE", "/account", {"password": password}, Authorization=bearer
             )
             codes.append(response.status)
@@ -259,10 +259,10 @@ class AccountTests(ApiTestCase):
 
     def test_staff_by_any_spelling(self) -> None:
         """Permissions are granted and revoked under the normalised username."""
-        self.shopping.token("ann")
-        bearer = f"Bearer {self.shopping.operator()}"
+        self.console.token("ann")
+        bearer = f"Bearer {self.console.operator()}"
         for rights in (["orders"], []):
-            response = self.shopping.api(
+            response = self.console.api(
                 "PUT", "/staff/Ann", {"rights": rights}, Authorization=bearer
             )
             staff = [{"user": "ann", "rights": rights}] if rights else []
@@ -274,7 +274,7 @@ class CartTests(ApiTestCase):
 
     def setUp(self) -> None:
         super().setUp()
-        self.token = self.shopping.token()
+        self.token = self.console.token()
 
     def request(
         self, method: str, path: str, body: Any = None, **headers: str
@@ -299,9 +299,9 @@ class CartTests(ApiTestCase):
 
     def test_whole_numbers(self) -> None:
         """A whole-number float is accepted as an integer in nested objects too."""
-        bearer = f"Bearer {self.shopping.token()}"
+        bearer = f"Bearer {self.console.token()}"
         items = {"items": [{"item": "A", "quantity": 2.0}]}
-        cart = self.shopping.api("POST", "/cart/merge", items, Authorization=bearer)
+        cart = self.console.api("POST", "/cart/merge", items, Authorization=bearer)
 
         self.assertEqual(cart.json["items"][0]["quantity"], 2)
 
@@ -342,10 +342,10 @@ class CartTests(ApiTestCase):
         self.request("POST", "/cart/items", added, Idempotency_Key="added")
         self.request("PUT", "/cart/items/C", {"quantity": 2}, Idempotency_Key="set")
         self.request("POST", "/cart/items", missing, Idempotency_Key="missing")
-        operator = self.shopping.operator()
+        operator = self.console.operator()
         self.assertEqual(self.as_user(operator, "DELETE", "/inventory/C").status, 200)
-        self.shopping.refresh_catalogue()
-        self.shopping.shop.inventory.elect(None)
+        self.console.refresh_catalogue()
+        self.console.shop.inventory.elect(None)
 
         first = self.request("POST", "/cart/items", added, Idempotency_Key="added")
         then = self.request(
@@ -409,14 +409,14 @@ class CartTests(ApiTestCase):
         self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
         order = self.request("POST", "/checkout").json["id"]
 
-        bob = self.shopping.token("bob")
+        bob = self.console.token("bob")
 
         response = self.as_user(bob, "GET", f"/orders/{order}")
         self.assertEqual(response.status_and_code, (404, "not_found"))
 
     def test_stale(self) -> None:
         """A stale read needs no majority and is marked as stale."""
-        self.shopping.shop.shard.elect(None)
+        self.console.shop.shard.elect(None)
 
         fresh = self.request("GET", "/cart")
         stale = self.request("GET", "/inventory?stale=true")
@@ -447,7 +447,7 @@ class CartTests(ApiTestCase):
 
     def test_session_of_the_operator(self) -> None:
         """The operator has no cart."""
-        response = self.as_user(self.shopping.operator(), "GET", "/cart")
+        response = self.as_user(self.console.operator(), "GET", "/cart")
 
         self.assertEqual(response.status_and_code, (403, "forbidden"))
 
@@ -457,7 +457,7 @@ class OperatorTests(ApiTestCase):
 
     def setUp(self) -> None:
         super().setUp()
-        self.token = self.shopping.operator()
+        self.token = self.console.operator()
 
     def request(self, method: str, path: str, body: Any = None) -> HttpResponse:
         return self.as_user(self.token, method, path, body)
@@ -488,14 +488,14 @@ class OperatorTests(ApiTestCase):
         self.assertEqual(killed.json, {"done": "killed s1r0"})
         self.assertEqual(moved.json, {"done": "transferred s1 to s1r1"})
         self.assertEqual(
-            self.shopping.cluster.commands, [("kill", "s1r0"), ("transfer s1", "s1r1")]
+            self.console.cluster.commands, [("kill", "s1r0"), ("transfer s1", "s1r1")]
         )
         self.assertEqual(unknown.status_and_code, (404, "not_found"))
         self.assertEqual(nonsense.status_and_code, (400, "bad_request"))
 
     def test_customers_are_forbidden(self) -> None:
         """Customers and anonymous users cannot use these routes."""
-        ann = self.shopping.token()
+        ann = self.console.token()
         item = {"name": "A", "price": 1, "stock": 1}
         for method, path, body in (
             ("PUT", "/inventory/A", item),
@@ -509,12 +509,12 @@ class OperatorTests(ApiTestCase):
             stranger = self.api(method, path, body)
             self.assertEqual(shopper.status_and_code, (403, "forbidden"), path)
             self.assertEqual(stranger.status_and_code, (401, "unauthenticated"), path)
-        self.assertEqual(self.shopping.cluster.commands, [])
+        self.assertEqual(self.console.cluster.commands, [])
 
     def test_without_an_inventory_leader(self) -> None:
         """A recently confirmed session can still operate the cluster."""
         self.request("GET", "/cluster")
-        self.shopping.shop.inventory.elect(None)
+        self.console.shop.inventory.elect(None)
 
         self.assertEqual(self.request("GET", "/cluster").status, 200)
 
@@ -539,12 +539,12 @@ class BadRequestTests(ApiTestCase):
 
     def setUp(self) -> None:
         super().setUp()
-        self.token = self.shopping.token()
-        self.shopping.calls.requests.clear()
+        self.token = self.console.token()
+        self.console.calls.requests.clear()
 
     def post(self, body: Any, **headers: Any) -> HttpResponse:
         headers.setdefault("Authorization", f"Bearer {self.token}")
-        return self.shopping.connect().request(
+        return self.console.connect().request(
             "POST", "/api/v1/cart/items", body, **headers
         )
 
@@ -597,7 +597,7 @@ class BadRequestTests(ApiTestCase):
         ):
             response = self.post(good, Content_Type=wrong)
             self.assertEqual(response.status_and_code, (415, "bad_request"), wrong)
-        self.assertEqual(self.shopping.calls.requests, [])
+        self.assertEqual(self.console.calls.requests, [])
         for right in ("application/json; charset=utf-8", "Application/JSON"):
             self.assertEqual(self.post(good, Content_Type=right).status, 200)
 
@@ -614,7 +614,7 @@ class BadRequestTests(ApiTestCase):
         ):
             response = self.post(good, Origin=foreign)
             self.assertEqual(response.status_and_code, (403, "forbidden"), foreign)
-        self.assertEqual(self.shopping.calls.requests, [])
+        self.assertEqual(self.console.calls.requests, [])
         self.assertEqual(self.post(good, Origin=f"http://{HOST}").status, 200)
 
     def test_forwarded(self) -> None:
@@ -668,12 +668,12 @@ class BadRequestTests(ApiTestCase):
 
         self.assertEqual(response.status_and_code, (400, "bad_request"))
         self.assertNotIn(b"tiny", response.body)
-        self.assertNotIn("tiny", self.shopping.logged())
-        self.assertNotIn(OPERATOR_PASSWORD, self.shopping.logged())
+        self.assertNotIn("tiny", self.console.logged())
+        self.assertNotIn(OPERATOR_PASSWORD, self.console.logged())
 
     def test_internal_error(self) -> None:
         """An internal error reveals only a request id, and the log has the details."""
-        self.shopping.calls.broken = True
+        self.console.calls.broken = True
 
         response = self.post({"item": "A", "quantity": 1})
 
@@ -681,8 +681,8 @@ class BadRequestTests(ApiTestCase):
         details = response.json["error"]["details"]
         self.assertEqual(details, {"request_id": response.headers["x-request-id"]})
         self.assertNotIn(b"passwd", response.body)
-        self.assertIn(details["request_id"], self.shopping.logged())
-        self.assertIn("passwd", self.shopping.logged())
+        self.assertIn(details["request_id"], self.console.logged())
+        self.assertIn("passwd", self.console.logged())
 
     def test_large_body(self) -> None:
         """A body at the size limit is read, and one more byte gets 413."""

@@ -63,9 +63,9 @@ class DocumentTests(SynchronousTestCase):
     """The contents of the OpenAPI document."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.shopping.stop)
-        self.document: Any = self.shopping.api("GET", "/openapi.json").json
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
+        self.document: Any = self.console.api("GET", "/openapi.json").json
         self.operations = {
             (method.upper(), path): operation
             for path, item in self.document["paths"].items()
@@ -96,12 +96,12 @@ class DocumentTests(SynchronousTestCase):
         """Every operation responds with its documented status, headers and body."""
         for (method, path), operation in self.operations.items():
             call = operation["operationId"]
-            token = self.shopping.token()
+            token = self.console.token()
             definition = CONSOLE_CALLS.get(call) or CALLS.get(call)
             if definition is not None and definition.access in ("staff", "operator"):
-                token = self.shopping.operator()
+                token = self.console.operator()
             filled = re.sub(r"{\w+}", lambda found: SAMPLES[found[0]], path)
-            response = self.shopping.request(
+            response = self.console.request(
                 method, filled, BODIES.get(call), Authorization=f"Bearer {token}"
             )
             self.assertIn(str(response.status), operation["responses"], call)
@@ -141,7 +141,7 @@ class DocumentTests(SynchronousTestCase):
         for (method, path), operation in self.operations.items():
             filled = re.sub(r"{\w+}", lambda found: SAMPLES[found[0]], path)
             body = BODIES.get(operation["operationId"])
-            response = self.shopping.request(method, filled, body)
+            response = self.console.request(method, filled, body)
             if "security" in operation:
                 self.assertEqual(
                     response.status_and_code, (401, "unauthenticated"), path
@@ -152,7 +152,7 @@ class DocumentTests(SynchronousTestCase):
 
     def test_cookie(self) -> None:
         """The documented cookie name is the one in use, with and without TLS."""
-        over_tls: Any = self.shopping.request(
+        over_tls: Any = self.console.request(
             "GET", f"{PREFIX}/openapi.json", secure=True
         ).json
         for description, name in (

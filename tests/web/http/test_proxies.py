@@ -22,19 +22,19 @@ LOGIN = {"username": "ann", "password": PASSWORD}
 class ProxiesTests(SynchronousTestCase):
     def setUp(self) -> None:
         proxies = TrustedProxies(("10.0.0.0/8", "2001:db8::1"))
-        self.shopping = ConsoleHarness(
+        self.console = ConsoleHarness(
             asset_folder(Path(self.mktemp())), proxies=proxies
         )
-        self.addCleanup(self.shopping.stop)
+        self.addCleanup(self.console.stop)
         self.proxies = proxies
 
     def post(self, peer: str, path: str, body: Any = None, **headers: str) -> Any:
         path = f"/api/v1{path}"
-        return self.shopping.request("POST", path, body, address=peer, **headers)
+        return self.console.request("POST", path, body, address=peer, **headers)
 
     def test_https_outside(self) -> None:
         """A trusted proxy's X-Forwarded-Proto selects the HTTPS cookie and origin."""
-        self.shopping.token()
+        self.console.token()
         seen = {"X_Forwarded_Proto": "https", "Origin": "https://shop.example:8080"}
 
         login = self.post(PROXY, "/session", LOGIN, **seen)

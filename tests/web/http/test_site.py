@@ -52,23 +52,23 @@ class SiteTestCase(SynchronousTestCase):
     """A base class with an in-memory console and shop."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())))
-        self.addCleanup(self.shopping.stop)
-        self.clock = self.shopping.clock
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())))
+        self.addCleanup(self.console.stop)
+        self.clock = self.console.clock
 
     def wait(self, seconds: float) -> None:
         self.clock.pump([0.25] * round(seconds * 4))
 
     def send_raw(self, data: bytes) -> HttpResponse:
-        wire = self.shopping.connect()
+        wire = self.console.connect()
         wire.send_raw(data)
         return wire.read_response()
 
     def login(self) -> HttpConnection:
         """Start a login whose response is held back."""
-        self.shopping.api("POST", "/accounts", ANN)
-        self.shopping.calls.holds = "login"
-        wire = self.shopping.connect()
+        self.console.api("POST", "/accounts", ANN)
+        self.console.calls.holds = "login"
+        wire = self.console.connect()
         wire.send("POST", "/api/v1/session", ANN)
         return wire
 
@@ -78,8 +78,8 @@ class HeaderTests(SiteTestCase):
 
     def test_security_headers(self) -> None:
         """Every kind of response has the security headers and a unique request id."""
-        request = self.shopping.request
-        self.shopping.calls.broken = True
+        request = self.console.request
+        self.console.calls.broken = True
         responses = [
             request("GET", "/"),
             request("GET", "/favicon.ico"),
@@ -120,7 +120,7 @@ class HeaderTests(SiteTestCase):
             "/%FF",
             "/%00",
         ):
-            response = self.shopping.request("GET", path)
+            response = self.console.request("GET", path)
             self.assertEqual(response.status_and_code, (404, "not_found"), path)
             self.assertNotIn(b"root:", response.body)
 
@@ -135,30 +135,28 @@ class HeaderTests(SiteTestCase):
             ("GET", "/api/v1/inventory/reset", "POST"),
             ("POST", "/ws", "GET"),
         ):
-            response = self.shopping.request(method, path, Upgrade="websocket")
+            response = self.console.request(method, path, Upgrade="websocket")
             self.assertEqual(response.status_and_code, (405, "bad_request"), path)
             self.assertEqual(response.headers["allow"], allowed)
 
     def test_head(self) -> None:
         """HEAD responds like GET, without the body."""
         for path in ("/", "/healthz", "/api/v1/inventory", "/nowhere"):
-            got = self.shopping.request("GET", path)
-            head = self.shopping.request("HEAD", path)
+            got = self.console.request("GET", path)
+            head = self.console.request("HEAD", path)
             self.assertEqual(head.status, got.status)
             self.assertEqual(head.body, b"")
             length = head.headers["content-length"]
             self.assertEqual(length, got.headers["content-length"], path)
-        websocket = self.shopping.request("HEAD", "/ws")
+        websocket = self.console.request("HEAD", "/ws")
         self.assertEqual(websocket.status, 405)
         self.assertGreater(int(websocket.headers["content-length"]), 0)
 
     def test_spelling(self) -> None:
         """Percent-encoded paths and absolute URLs are routed like plain paths."""
         for target in ("/health%7a", "http://shop.example:8080/healthz"):
-            self.assertEqual(self.shopping.request("GET", target).status, 200, target)
-        self.assertEqual(
-            self.shopping.request("GET", "http://shop.example").status, 200
-        )
+            self.assertEqual(self.console.request("GET", target).status, 200, target)
+        self.assertEqual(self.console.request("GET", "http://shop.example").status, 200)
 
 
 class LimitTests(SiteTestCase):
@@ -188,7 +186,7 @@ class LimitTests(SiteTestCase):
             + (b"a: " + b"b" * 4_000 + b"\r\n") * (HTTP_HEAD_BYTES_MAX // 4_000 + 1)
             + b"\r\n",
         ):
-            wire = self.shopping.connect()
+            wire = self.console.connect()
             wire.send_raw(data)
             response = wire.read_response()
             self.assertEqual(response.status_and_code, (400, "bad_request"), data[:60])
@@ -197,7 +195,7 @@ class LimitTests(SiteTestCase):
             self.assertFalse(wire.has_response)
             self.wait(HTTP_LINGER_SECONDS_MAX)
             self.assertFalse(wire.is_open)
-        self.assertEqual(self.shopping.calls.requests, [])
+        self.assertEqual(self.console.calls.requests, [])
 
     def test_error_names_the_problem(self) -> None:
         """The error for invalid HTTP names the rule that was broken."""
@@ -223,13 +221,13 @@ class LimitTests(SiteTestCase):
     def test_phrases(self) -> None:
         """Newer status codes have their reason phrases."""
         for path, phrase in (("/ws", b"426 Upgrade Required"), ("/", b"200 OK")):
-            wire = self.shopping.connect()
+            wire = self.console.connect()
             wire.send("GET", path)
             self.assertIn(b"HTTP/1.1 " + phrase + b"\r\n", wire.transport.value())
 
     def test_announced_body(self) -> None:
         """An oversized Content-Length is rejected before the body arrives."""
-        wire = self.shopping.connect()
+        wire = self.console.connect()
         wire.send(
             "POST",
             "/api/v1/session",
@@ -248,10 +246,10 @@ class LimitTests(SiteTestCase):
         """A chunked body is read up to the size limit."""
         chunk = b"%x\r\n" % 8192 + b" " * 8192 + b"\r\n"
         head = {"Transfer_Encoding": "chunked", "Content_Type": "application/json"}
-        fits = self.shopping.connect()
+        fits = self.console.connect()
         fits.send("POST", "/api/v1/session", **head)
         fits.send_raw(chunk * 7 + b"2\r\n{}\r\n0\r\n\r\n")
-        large = self.shopping.connect()
+        large = self.console.connect()
         large.send("POST", "/api/v1/session", **head)
         large.send_raw(chunk * 9)
 
@@ -267,7 +265,7 @@ class LimitTests(SiteTestCase):
             b"",
             b"POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 9999\r\n\r\n",
         ):
-            wire = self.shopping.connect()
+            wire = self.console.connect()
             wire.send_raw(start)
             for _ in range(round(HTTP_REQUEST_SECONDS_MAX)):
                 self.assertTrue(wire.is_open)
@@ -277,7 +275,7 @@ class LimitTests(SiteTestCase):
 
     def test_idle(self) -> None:
         """An idle connection is closed, and an active one stays open."""
-        silent, busy = self.shopping.connect(), self.shopping.connect()
+        silent, busy = self.console.connect(), self.console.connect()
         for _ in range(3):
             self.assertEqual(busy.request("GET", "/healthz").status, 200)
             self.wait(HTTP_IDLE_SECONDS_MAX / 3)
@@ -287,7 +285,7 @@ class LimitTests(SiteTestCase):
 
     def test_pipelining(self) -> None:
         """Pipelined requests are handled in order."""
-        wire = self.shopping.connect()
+        wire = self.console.connect()
         wire.send_raw(b"GET /healthz HTTP/1.1\r\nHost: a\r\n\r\n" * 3)
 
         self.assertEqual([wire.read_response().status for _ in range(3)], [200] * 3)
@@ -299,7 +297,7 @@ class LimitTests(SiteTestCase):
         wire.send_raw(request * 2)
         wire.transport.producer.pauseProducing()
         wire.send_raw(request * 2)
-        self.shopping.calls.release()
+        self.console.calls.release()
         self.assertEqual(wire.read_response().json["user"], "ann")
         self.assertFalse(wire.has_response)
         self.assertEqual(wire.transport.producerState, "paused")
@@ -316,25 +314,25 @@ class LimitTests(SiteTestCase):
 
     def test_in_flight_limit(self) -> None:
         """Requests of disconnected clients still count towards the in-flight limit."""
-        self.shopping.calls.holds = "get_inventory"
+        self.console.calls.holds = "get_inventory"
         for _ in range(HTTP_REQUESTS_MAX):
-            wire = self.shopping.connect()
+            wire = self.console.connect()
             wire.send("GET", "/api/v1/inventory")
             wire.transport.loseConnection()
 
-        response = self.shopping.api("GET", "/cart")
+        response = self.console.api("GET", "/cart")
 
         self.assertEqual(response.status_and_code, (503, "overloaded"))
-        self.assertEqual(self.shopping.request("GET", "/healthz").status, 200)
-        self.shopping.calls.release()
-        self.shopping.calls.holds = None
-        self.assertEqual(self.shopping.api("GET", "/inventory").status, 200)
+        self.assertEqual(self.console.request("GET", "/healthz").status, 200)
+        self.console.calls.release()
+        self.console.calls.holds = None
+        self.assertEqual(self.console.api("GET", "/inventory").status, 200)
 
     def test_http_1_0(self) -> None:
         """An HTTP/1.0 request needs no Host, and its connection closes after the
         response.
         """
-        wire = self.shopping.connect()
+        wire = self.console.connect()
         wire.send_raw(b"GET /healthz HTTP/1.0\r\n\r\n")
 
         response = wire.read_response()
@@ -344,24 +342,24 @@ class LimitTests(SiteTestCase):
     def test_connections_of_an_address(self) -> None:
         """Connections are limited per address, except for loopback."""
         wires = [
-            self.shopping.connect("192.0.2.1")
+            self.console.connect("192.0.2.1")
             for _ in range(CONNECTIONS_PER_ADDRESS_MAX)
         ]
 
         self.assertTrue(wires[-1].is_open)
-        self.assertFalse(self.shopping.connect("192.0.2.1").is_open)
-        self.assertTrue(self.shopping.connect("192.0.2.2").is_open)
+        self.assertFalse(self.console.connect("192.0.2.1").is_open)
+        self.assertTrue(self.console.connect("192.0.2.2").is_open)
         for _ in range(CONNECTIONS_PER_ADDRESS_MAX + 1):
-            self.assertTrue(self.shopping.connect().is_open)
+            self.assertTrue(self.console.connect().is_open)
         wires[0].transport.loseConnection()
-        self.assertTrue(self.shopping.connect("192.0.2.1").is_open)
+        self.assertTrue(self.console.connect("192.0.2.1").is_open)
 
     def test_total_connection_limit(self) -> None:
         """The total number of connections is limited."""
         for _ in range(CONNECTIONS_MAX):
-            self.assertTrue(self.shopping.connect().is_open)
+            self.assertTrue(self.console.connect().is_open)
 
-        self.assertFalse(self.shopping.connect().is_open)
+        self.assertFalse(self.console.connect().is_open)
 
     def test_few_descriptors(self) -> None:
         """When descriptors run out, the oldest idle connection is dropped, never a busy
@@ -369,48 +367,48 @@ class LimitTests(SiteTestCase):
         """
         busy = self.login()  # Creating its account left one idle connection.
         idle = [
-            self.shopping.connect()
+            self.console.connect()
             for _ in range(UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX)
         ]
-        self.shopping.crowded = True
+        self.console.crowded = True
 
         for _ in range(2):
-            self.assertTrue(self.shopping.connect().is_open)
+            self.assertTrue(self.console.connect().is_open)
 
         self.assertTrue(busy.is_open)
         self.assertEqual([wire.is_open for wire in idle[:2]], [False, True])
-        self.shopping.calls.release()
+        self.console.calls.release()
 
 
 class ShutdownTests(SiteTestCase):
     """Client disconnects and shutdown."""
 
     def stop(self) -> Deferred[Any]:
-        return Deferred.fromCoroutine(self.shopping.site.stop())
+        return Deferred.fromCoroutine(self.console.site.stop())
 
     def test_client_that_leaves(self) -> None:
         """A request runs to completion even if its client disconnects."""
-        old = self.shopping.token()
-        self.shopping.calls.holds = "login"
-        wire = self.shopping.connect()
+        old = self.console.token()
+        self.console.calls.holds = "login"
+        wire = self.console.connect()
         wire.send("POST", "/api/v1/session", ANN, Authorization=f"Bearer {old}")
 
         wire.transport.loseConnection()
-        self.shopping.calls.release()
+        self.console.calls.release()
 
         # The logout of the old session, which follows the login, also ran.
-        self.assertEqual(self.shopping.calls.requests[-1].call, "logout")
+        self.assertEqual(self.console.calls.requests[-1].call, "logout")
         self.assertEqual(self.flushLoggedErrors(), [])
 
     def test_stop_finishes_requests_in_flight(self) -> None:
         """Shutdown closes idle connections at once, and busy ones when done."""
-        idle, busy = self.shopping.connect(), self.login()
+        idle, busy = self.console.connect(), self.login()
 
         stopping = self.stop()
         self.assertFalse(idle.is_open)
         self.assertTrue(busy.is_open)
         self.assertNoResult(stopping)
-        self.shopping.calls.release()
+        self.console.calls.release()
 
         response = busy.read_response()
         self.assertEqual(response.status, 200)

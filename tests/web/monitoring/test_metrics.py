@@ -15,9 +15,9 @@ class MonitorTests(SynchronousTestCase):
     """``/healthz``, ``/readyz`` and ``/metrics``."""
 
     def setUp(self) -> None:
-        self.shopping = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
-        self.addCleanup(self.shopping.stop)
-        self.request = self.shopping.request
+        self.console = ConsoleHarness(asset_folder(Path(self.mktemp())), "let-me-see")
+        self.addCleanup(self.console.stop)
+        self.request = self.console.request
 
     def values(self) -> dict[str, float]:
         """Return all samples, by name and labels."""
@@ -27,7 +27,7 @@ class MonitorTests(SynchronousTestCase):
 
     def test_health(self) -> None:
         """/healthz succeeds even if a group has no leader."""
-        self.shopping.observer.leaders = {"s1": None}
+        self.console.observer.leaders = {"s1": None}
 
         self.assertEqual(self.request("GET", "/healthz").status, 200)
 
@@ -36,7 +36,7 @@ class MonitorTests(SynchronousTestCase):
         causes.
         """
         ready = self.request("GET", "/readyz")
-        self.shopping.observer.leaders = {"lb": None, "s1": "s1r0", "it": None}
+        self.console.observer.leaders = {"lb": None, "s1": "s1r0", "it": None}
         without = self.request("GET", "/readyz")
 
         self.assertEqual((ready.status, ready.json), (200, {"status": "ready"}))
@@ -48,20 +48,20 @@ class MonitorTests(SynchronousTestCase):
 
     def test_not_ready_with_leaders(self) -> None:
         """An unreachable or stopped leader fails /readyz and sets a metric."""
-        self.shopping.observer.silences = {"s1": "out of reach", "it": "stopped"}
+        self.console.observer.silences = {"s1": "out of reach", "it": "stopped"}
 
         response = self.request("GET", "/readyz")
 
         self.assertEqual(response.status_and_code, (503, "unavailable"))
         details = response.json["error"]["details"]
-        self.assertEqual(details["causes"], self.shopping.observer.silences)
+        self.assertEqual(details["causes"], self.console.observer.silences)
         values = self.values()
         found = {name: value for name, value in values.items() if "_silent" in name}
         self.assertEqual(
             found,
             {
                 f'cartnet_group_silent{{cause="{cause}",group="{group}"}}': float(
-                    self.shopping.observer.silences[group] == cause
+                    self.console.observer.silences[group] == cause
                 )
                 for group in ("s1", "it")
                 for cause in ("no leader", "out of reach", "stopped")
@@ -78,7 +78,7 @@ class MonitorTests(SynchronousTestCase):
             ("192.0.2.1", "", 401),
             ("192.0.2.1", "Bearer let-me", 401),
             ("192.0.2.1", "Bearer l\xe9t", 401),
-            ("192.0.2.1", f"Bearer {self.shopping.operator()}", 401),
+            ("192.0.2.1", f"Bearer {self.console.operator()}", 401),
         ):
             response = self.request(
                 "GET",
@@ -128,7 +128,7 @@ class MonitorTests(SynchronousTestCase):
         self.request("GET", "/api/v1/orders/one")
         self.request("GET", "/made/up")
         self.request("BREW", "/coffee")
-        self.shopping.connect().send_raw(b"nonsense\r\n\r\n")
+        self.console.connect().send_raw(b"nonsense\r\n\r\n")
 
         values = self.values()
 
@@ -146,9 +146,9 @@ class MonitorTests(SynchronousTestCase):
 
     def test_calls(self) -> None:
         """Calls are counted by their result code."""
-        self.shopping.token()
+        self.console.token()
         bad = {"username": "ann", "password": f"not {PASSWORD}"}
-        self.shopping.api("POST", "/session", bad)
+        self.console.api("POST", "/session", bad)
 
         values = self.values()
 
@@ -159,7 +159,7 @@ class MonitorTests(SynchronousTestCase):
 
     def test_cluster(self) -> None:
         """The cluster report's values are exported as gauges."""
-        self.shopping.observer.leaders["it"] = None
+        self.console.observer.leaders["it"] = None
 
         values = self.values()
 
@@ -184,7 +184,7 @@ class MonitorTests(SynchronousTestCase):
 
     def test_elections(self) -> None:
         """Each election is counted once, however often the metrics are scraped."""
-        timeline = self.shopping.observer.timeline
+        timeline = self.console.observer.timeline
         timeline += [event(1, "leader", "s1"), event(2, "transferred", "it")]
         first = self.values()
         # A requested transfer becomes an election once its new leader is observed.

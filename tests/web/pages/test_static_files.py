@@ -45,9 +45,9 @@ class ServedTests(SynchronousTestCase):
 
     def setUp(self) -> None:
         folder = asset_folder(Path(self.mktemp()))
-        self.shopping = ConsoleHarness(folder)
-        self.addCleanup(self.shopping.stop)
-        self.request = self.shopping.request
+        self.console = ConsoleHarness(folder)
+        self.addCleanup(self.console.stop)
+        self.request = self.console.request
         self.version = StaticFiles(folder).version
 
     def test_not_found(self) -> None:

@@ -49,8 +49,8 @@ COOKIE = "cartnet_session=s1.mine"
 
 class SocketTestCase(SynchronousTestCase):
     def setUp(self) -> None:
-        self.visiting = WebSocketHarness()
-        self.calls = self.visiting.calls
+        self.harness = WebSocketHarness()
+        self.calls = self.harness.calls
         self.source = FakeFeed()
         for call in ("watch_inventory", "watch_cart", "watch_cluster"):
             self.calls.answers[call] = lambda _: WatchResult(self.source.subscribe)
@@ -61,12 +61,12 @@ class HandshakeTests(SocketTestCase):
     """The admission of new WebSockets."""
 
     def rejection(self, **headers: str | None) -> tuple[int, str]:
-        return self.visiting.start_handshake(**headers).status_and_code()
+        return self.harness.start_handshake(**headers).status_and_code()
 
     def test_origins(self) -> None:
         """Only the console's own origin, or no origin, is accepted."""
         for origin in (f"http://{HOST}", f"HTTP://{HOST.upper()}", None):
-            self.visiting.open(Origin=origin)
+            self.harness.open(Origin=origin)
 
         for origin in (
             "null",
@@ -81,14 +81,14 @@ class HandshakeTests(SocketTestCase):
 
     def test_no_websocket(self) -> None:
         """An invalid upgrade request gets an HTTP error with the usual headers."""
-        client = self.visiting.start_handshake(Upgrade=None, Connection=None)
+        client = self.harness.start_handshake(Upgrade=None, Connection=None)
         self.assertEqual(client.status_and_code(), (426, "bad_request"))
         self.assertIn(b"\r\nUpgrade: websocket", client.handshake_response)
 
         for version in ("12", "99", "x", None):
             rejection = self.rejection(Sec_WebSocket_Version=version)
             self.assertEqual(rejection, (400, "bad_request"), version)
-        client = self.visiting.start_handshake(Sec_WebSocket_Key="short")
+        client = self.harness.start_handshake(Sec_WebSocket_Key="short")
         self.assertEqual(client.status_and_code(), (400, "bad_request"))
         self.assertIn(
             b"\r\nContent-Security-Policy: default-src", client.handshake_response
@@ -96,7 +96,7 @@ class HandshakeTests(SocketTestCase):
 
     def test_cookie(self) -> None:
         """Requests without their own session use the cookie's."""
-        client = self.visiting.open(Cookie=f"theme=dark; {COOKIE}; x=y")
+        client = self.harness.open(Cookie=f"theme=dark; {COOKIE}; x=y")
 
         client.request(1, "whoami")
         client.request(2, "whoami", session="s2.other")
@@ -115,55 +115,55 @@ class HandshakeTests(SocketTestCase):
             secure_name,
             COOKIE + "x" * 300,
         ):
-            client = self.visiting.open(Cookie=cookie)
+            client = self.harness.open(Cookie=cookie)
             client.request(1, "whoami")
             self.assertEqual(client.received()[0]["ok"]["user"], None, cookie)
 
     def test_sockets_of_a_session(self) -> None:
         """WebSockets are limited per session, and closing one frees a slot."""
         own = [
-            self.visiting.open(Cookie=COOKIE) for _ in range(WEBSOCKETS_PER_SESSION_MAX)
+            self.harness.open(Cookie=COOKIE) for _ in range(WEBSOCKETS_PER_SESSION_MAX)
         ]
-        client = self.visiting.start_handshake(Cookie=COOKIE)
+        client = self.harness.start_handshake(Cookie=COOKIE)
         self.assertEqual(client.status_and_code(), (429, "rate_limited"))
         self.assertIn(b"\r\nRetry-After: ", client.handshake_response)
-        self.visiting.open(Cookie="cartnet_session=s1.other")
+        self.harness.open(Cookie="cartnet_session=s1.other")
 
         own[0].disconnect()
 
-        self.visiting.open(Cookie=COOKIE)
+        self.harness.open(Cookie=COOKIE)
 
     def test_sockets_of_an_address(self) -> None:
         """WebSockets are limited per address, except for loopback, and in total."""
         for _ in range(WEBSOCKETS_PER_ADDRESS_MAX):
-            self.visiting.open()
+            self.harness.open()
         self.assertEqual(self.rejection(), (429, "rate_limited"))
-        self.assertEqual(self.visiting.start_handshake("192.0.2.2").status(), 101)
+        self.assertEqual(self.harness.start_handshake("192.0.2.2").status(), 101)
 
         for _ in range(WEBSOCKETS_MAX - WEBSOCKETS_PER_ADDRESS_MAX):
-            client = self.visiting.start_handshake("127.0.0.1")
+            client = self.harness.start_handshake("127.0.0.1")
         self.assertEqual(client.status_and_code(), (503, "overloaded"))
         self.assertIn(b"\r\nRetry-After: ", client.handshake_response)
 
     def test_rejected_client_is_dropped(self) -> None:
         """A rejected client that stays connected is dropped and no longer counted."""
-        client = self.visiting.start_handshake(Sec_WebSocket_Key="short")
-        self.assertEqual(self.visiting.sockets.count, 1)
+        client = self.harness.start_handshake(Sec_WebSocket_Key="short")
+        self.assertEqual(self.harness.sockets.count, 1)
 
-        self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
+        self.harness.pass_time(CLOSE_SECONDS_MAX + 1)
 
         self.assertTrue(client.transport.aborted)
         client.disconnect()
-        self.assertEqual(self.visiting.sockets.count, 0)
-        self.assertEqual(self.visiting.load.websockets, 0)
+        self.assertEqual(self.harness.sockets.count, 0)
+        self.assertEqual(self.harness.load.websockets, 0)
 
 
 class MessageTests(SocketTestCase):
     """Requests and responses over a WebSocket."""
 
-    def test_answers_in_any_order(self) -> None:
+    def test_responses_in_any_order(self) -> None:
         """Requests run concurrently, and responses are sent as they finish."""
-        client = self.visiting.open()
+        client = self.harness.open()
 
         client.request(1, "get_cart")
         client.request("x", "whoami")
@@ -175,14 +175,14 @@ class MessageTests(SocketTestCase):
 
     def test_bad_messages_do_no_harm(self) -> None:
         """Each invalid message gets one error, and the socket stays open."""
-        client = self.visiting.open()
+        client = self.harness.open()
         for line in lines_like(SAMPLES, count=2_000):
             try:
                 line.decode()
             except UnicodeDecodeError:
                 continue
             client.send_frame(line)
-        self.visiting.pass_time(REQUEST_TIMEOUT + 1)
+        self.harness.pass_time(REQUEST_TIMEOUT + 1)
         client.send_frame(b"")
         client.send_frame(b"[1]")
 
@@ -194,14 +194,14 @@ class MessageTests(SocketTestCase):
         """Random bytes cause no exception and leave no socket behind."""
         random = Random(4)
         for _ in range(100):
-            client = self.visiting.open()
+            client = self.harness.open()
             for _ in range(random.randrange(1, 8)):
                 client.send_bytes(self.garbage(random))
-            self.visiting.pass_time(CLOSE_SECONDS_MAX + 0.5)
+            self.harness.pass_time(CLOSE_SECONDS_MAX + 0.5)
             client.received()
             client.disconnect()
-        self.assertEqual(self.visiting.sockets.count, 0)
-        failures = [e for e in self.visiting.events if "log_failure" in e]
+        self.assertEqual(self.harness.sockets.count, 0)
+        failures = [e for e in self.harness.events if "log_failure" in e]
         self.assertEqual(failures, [])
 
     def garbage(self, random: Random) -> bytes:
@@ -231,15 +231,15 @@ class MessageTests(SocketTestCase):
             ("a reserved opcode", frame(request, 3), 1002),
             ("a part of nothing", frame(request, 0), 1002),
         ):
-            client = self.visiting.open()
+            client = self.harness.open()
             client.send_bytes(data)
             client.request(2, "whoami")
-            self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
+            self.harness.pass_time(CLOSE_SECONDS_MAX + 1)
 
             self.assertEqual((client.close_code(), client.is_gone), (code, True), name)
             client.disconnect()
         self.assertEqual(self.calls.requests, [])
-        self.assertEqual(self.visiting.sockets.count, 0)
+        self.assertEqual(self.harness.sockets.count, 0)
 
     def test_log_of_frames(self) -> None:
         """Repeated protocol violations produce one log line, and none from Autobahn."""
@@ -247,12 +247,12 @@ class MessageTests(SocketTestCase):
         globalLogPublisher.addObserver(others.append)  # type: ignore[arg-type]
         self.addCleanup(globalLogPublisher.removeObserver, others.append)
         for _ in range(3):
-            client = self.visiting.open()
+            client = self.harness.open()
             client.send_bytes(frame(b"{}", masked=False))
-            self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
+            self.harness.pass_time(CLOSE_SECONDS_MAX + 1)
             client.disconnect()
 
-        (line,) = self.visiting.warnings()
+        (line,) = self.harness.warnings()
         self.assertIn("turned 192.0.2.1 away: ", line)
         self.assertIn("mask", line)
         self.assertEqual([e for e in others if "autobahn" in e["log_namespace"]], [])
@@ -260,7 +260,7 @@ class MessageTests(SocketTestCase):
     def test_largest_message(self) -> None:
         """A message of the maximum size is accepted, in one frame or several."""
         request = b'{"id":1,"call":"whoami"}'.ljust(WEBSOCKET_FRAME_BYTES_MAX)
-        client = self.visiting.open()
+        client = self.harness.open()
 
         client.send_frame(request)
         client.send_frame(request[:9], fin=False)
@@ -270,11 +270,11 @@ class MessageTests(SocketTestCase):
         self.assertIn((PONG, b"are you there?"), client.frames())
         self.assertEqual(len(self.calls.requests), 2)
 
-    def test_large_answers(self) -> None:
+    def test_large_responses(self) -> None:
         """A large response arrives complete, split into frames of limited size."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
-        client = self.visiting.open()
+        client = self.harness.open()
 
         client.request(1, "get_inventory")
 
@@ -288,7 +288,7 @@ class MessageTests(SocketTestCase):
 
     def test_too_much_in_flight(self) -> None:
         """A request over the in-flight limit gets ``overloaded`` and can be retried."""
-        client = self.visiting.open()
+        client = self.harness.open()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
             client.request(number, "get_cart")
         client.request("more", "get_cart")
@@ -301,7 +301,7 @@ class MessageTests(SocketTestCase):
 
     def test_too_many_watches(self) -> None:
         """A watch over the limit gets ``overloaded``."""
-        client = self.visiting.open()
+        client = self.harness.open()
         for number in range(WATCHES_PER_WEBSOCKET_MAX + 1):
             client.request(number, "watch_inventory")
 
@@ -310,9 +310,9 @@ class MessageTests(SocketTestCase):
 
     def test_timeout(self) -> None:
         """A request that takes too long gets ``timeout`` and no later response."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "checkout")
-        self.visiting.pass_time(REQUEST_TIMEOUT + 1)
+        self.harness.pass_time(REQUEST_TIMEOUT + 1)
 
         self.assertEqual(client.codes(), [(1, "timeout")])
         self.calls.waiting[0].callback({})
@@ -320,7 +320,7 @@ class MessageTests(SocketTestCase):
 
     def test_watch_and_cancel(self) -> None:
         """A watch's events come with its id until it is cancelled."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "watch_inventory")
         self.source.subscriptions[0].sink.send(b'{"revision":2}')
         client.request(2, "cancel", args={"id": 1})
@@ -341,13 +341,13 @@ class MessageTests(SocketTestCase):
         ``internal``.
         """
         self.calls.answers["whoami"] = refuse("unauthenticated")
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "whoami")
         client.request(2, "get_cart")
         self.calls.waiting[0].errback(ZeroDivisionError("a secret"))
 
         self.assertEqual(client.codes(), [(1, "unauthenticated"), (2, "internal")])
-        broken = [e for e in self.visiting.events if "log_failure" in e]
+        broken = [e for e in self.harness.events if "log_failure" in e]
         self.assertEqual(len(broken), 1)
 
 
@@ -365,7 +365,7 @@ class SessionTests(SocketTestCase):
 
     def test_login(self) -> None:
         """After a login, later requests use the new session."""
-        client = self.visiting.open(Cookie=COOKIE)
+        client = self.harness.open(Cookie=COOKIE)
         client.request(1, "login")
         client.request(2, "whoami")
 
@@ -373,9 +373,9 @@ class SessionTests(SocketTestCase):
 
     def test_logout_elsewhere(self) -> None:
         """A logout closes the sockets that have the session, and no others."""
-        own, own_second = (self.visiting.open(Cookie=COOKIE) for _ in range(2))
-        other = self.visiting.open(Cookie="cartnet_session=s1.other")
-        later = self.visiting.open()
+        own, own_second = (self.harness.open(Cookie=COOKIE) for _ in range(2))
+        other = self.harness.open(Cookie="cartnet_session=s1.other")
+        later = self.harness.open()
         later.request(1, "login")
 
         self.calls.log_out("s1.mine")
@@ -389,7 +389,7 @@ class SessionTests(SocketTestCase):
 
     def test_logout_here(self) -> None:
         """The socket that logs out stays open without its session's watches."""
-        own, other = (self.visiting.open(Cookie=COOKIE) for _ in range(2))
+        own, other = (self.harness.open(Cookie=COOKIE) for _ in range(2))
         own.request(1, "watch_cart")
         own.request(2, "watch_inventory")
         own.received()
@@ -404,7 +404,7 @@ class SessionTests(SocketTestCase):
 
     def test_watch_of_another_session(self) -> None:
         """A watch ends when the session that started it is logged out."""
-        client = self.visiting.open(Cookie=COOKIE)
+        client = self.harness.open(Cookie=COOKIE)
         client.request(1, "watch_cart", session="s1.other")
         client.received()
 
@@ -419,7 +419,7 @@ class BackpressureTests(SocketTestCase):
 
     def test_slow_reader(self) -> None:
         """Watches and requests pause until the client has read its pending output."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "watch_inventory")
         client.received()
         sink = self.source.subscriptions[0].sink
@@ -440,16 +440,16 @@ class BackpressureTests(SocketTestCase):
 
     def test_slow_again(self) -> None:
         """Queued requests stop again as soon as the client stops reading."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.stop_reading()
         for number in range(3):
             client.request(number, "whoami")
 
-        def answer_and_stop(_: Any) -> dict[str, Any]:
+        def respond_and_stop(_: Any) -> dict[str, Any]:
             client.stop_reading()
             return {}
 
-        self.calls.answers["whoami"] = answer_and_stop
+        self.calls.answers["whoami"] = respond_and_stop
         client.resume_reading()
         self.assertEqual(client.codes(), [(0, "ok")])
         self.assertFalse(client.is_read)
@@ -458,9 +458,9 @@ class BackpressureTests(SocketTestCase):
         self.assertEqual(client.codes(), [(1, "ok"), (2, "ok")])
         self.assertTrue(client.is_read)
 
-    def test_large_answers_wait(self) -> None:
+    def test_large_responses_wait(self) -> None:
         """A burst of calls with large responses is dispatched a few at a time."""
-        client = self.visiting.open()
+        client = self.harness.open()
         for number in range(REQUESTS_PER_WEBSOCKET_MAX):
             client.request(number, "get_inventory")
         self.assertLess(len(self.calls.waiting), REQUESTS_PER_WEBSOCKET_MAX)
@@ -475,9 +475,9 @@ class BackpressureTests(SocketTestCase):
         self.assertEqual(client.codes(), every)
         self.assertTrue(client.is_read)
 
-    def test_unread_answers(self) -> None:
+    def test_unread_responses(self) -> None:
         """Only the client with too much unread output is dropped."""
-        client, other = self.visiting.open(), self.visiting.open()
+        client, other = self.harness.open(), self.harness.open()
         large = {"items": "x" * 1_000_000}
         count = SEND_BUFFER_BYTES_MAX // 1_000_000
         for number in range(count + 1):
@@ -490,8 +490,8 @@ class BackpressureTests(SocketTestCase):
         self.calls.waiting[-1].callback(large)
 
         self.assertTrue(client.transport.aborted)
-        self.assertIn("is not reading its responses", self.visiting.warnings()[0])
-        self.assertEqual(self.visiting.sockets.unread_bytes, 0)
+        self.assertIn("is not reading its responses", self.harness.warnings()[0])
+        self.assertEqual(self.harness.sockets.unread_bytes, 0)
         other.request(1, "whoami")
         self.assertEqual(other.codes(), [(1, "ok")])
 
@@ -501,7 +501,7 @@ class BackpressureTests(SocketTestCase):
         """
         megabytes = WEBSOCKETS_UNREAD_BYTES_MAX // 1_000_000
         large = {"items": "x" * 1_000_000}
-        clients = [self.visiting.open() for _ in range(megabytes // 4 + 1)]
+        clients = [self.harness.open() for _ in range(megabytes // 4 + 1)]
         for client in clients:
             for number in range(4):
                 client.request(number, "get_cart")
@@ -526,7 +526,7 @@ class BackpressureTests(SocketTestCase):
 
     def test_pings_of_a_slow_reader(self) -> None:
         """A client that is not reading gets one pong for all its pings."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.stop_reading()
         for number in range(3):
             client.send_frame(b"%d" % number, PING)
@@ -538,13 +538,13 @@ class BackpressureTests(SocketTestCase):
 
     def test_unfinished_message(self) -> None:
         """A message that stays incomplete for too long drops the connection."""
-        client, finisher = self.visiting.open(), self.visiting.open()
+        client, finisher = self.harness.open(), self.harness.open()
         for each in (client, finisher):
             each.send_frame(b'{"id": 1,', fin=False)
         finisher.send_frame(b' "call": "whoami"}', opcode=0)
         for _ in range(round(UNFINISHED_LINE_SECONDS_MAX) + 1):
             client.send_frame(b"", opcode=0, fin=False)
-            self.visiting.pass_time(1)
+            self.harness.pass_time(1)
 
         self.assertTrue(client.transport.aborted)
         self.assertFalse(finisher.is_gone)
@@ -552,35 +552,35 @@ class BackpressureTests(SocketTestCase):
 
     def test_unfinished_and_unread(self) -> None:
         """The message timeout excludes time when the server was not reading."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.stop_reading()
         client.request(1, "whoami")
         client.send_frame(b'{"id": 2,', fin=False)
-        self.visiting.pass_time(UNFINISHED_LINE_SECONDS_MAX + 1)
+        self.harness.pass_time(UNFINISHED_LINE_SECONDS_MAX + 1)
         client.resume_reading()
-        self.visiting.pass_time(1)
+        self.harness.pass_time(1)
         client.send_frame(b' "call": "whoami"}', opcode=0)
 
         self.assertEqual(client.codes(), [(1, "ok"), (2, "ok")])
 
     def test_silence(self) -> None:
         """A silent client is pinged, and dropped if it does not respond."""
-        client, dead = self.visiting.open(), self.visiting.open()
-        self.visiting.pass_time(WEBSOCKET_PING_SECONDS + 1)
+        client, dead = self.harness.open(), self.harness.open()
+        self.harness.pass_time(WEBSOCKET_PING_SECONDS + 1)
         self.assertEqual(client.frames(), [(PING, b"")])
         client.send_frame(b"", PONG)
 
-        self.visiting.pass_time(WEBSOCKET_PONG_SECONDS_MAX)
+        self.harness.pass_time(WEBSOCKET_PONG_SECONDS_MAX)
 
         self.assertFalse(client.is_gone)
         self.assertTrue(dead.transport.aborted)
 
     def test_idleness(self) -> None:
         """An idle client is closed, unless it has a watch."""
-        idle, watching = self.visiting.open(), self.visiting.open()
+        idle, watching = self.harness.open(), self.harness.open()
         watching.request(1, "watch_inventory")
         for _ in range(round(IDLE_SECONDS_MAX / 10) + 1):
-            self.visiting.pass_time(10)
+            self.harness.pass_time(10)
             idle.send_frame(b"", PONG)
             watching.send_frame(b"", PONG)
 
@@ -589,12 +589,12 @@ class BackpressureTests(SocketTestCase):
 
     def test_close_handshake(self) -> None:
         """A close frame ends the connection even if the client is not reading."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.stop_reading()
         client.send_frame(b"\x03\xe8", CLOSE)
         self.assertTrue(client.transport.disconnecting)
 
-        self.visiting.pass_time(CLOSE_SECONDS_MAX + 1)
+        self.harness.pass_time(CLOSE_SECONDS_MAX + 1)
 
         self.assertTrue(client.transport.aborted)
 
@@ -603,16 +603,16 @@ class StopTests(SocketTestCase):
     """Shutdown and lost connections."""
 
     def stop(self) -> Deferred[None]:
-        return Deferred.fromCoroutine(self.visiting.sockets.stop())
+        return Deferred.fromCoroutine(self.harness.sockets.stop())
 
     def test_stop(self) -> None:
         """Shutdown finishes the requests in flight, then closes with 1001."""
-        client, other = self.visiting.open(), self.visiting.open()
+        client, other = self.harness.open(), self.harness.open()
         client.request(1, "get_cart")
         stopped = self.stop()
         self.assertNoResult(stopped)
         self.assertEqual(
-            self.visiting.start_handshake().status_and_code(), (503, "unavailable")
+            self.harness.start_handshake().status_and_code(), (503, "unavailable")
         )
         client.request(2, "get_cart")
         self.assertEqual(client.codes(), [(2, "unavailable")])
@@ -624,23 +624,23 @@ class StopTests(SocketTestCase):
         client.disconnect()
         other.send_frame(b"\x03\xe9", CLOSE)
         other.disconnect()
-        self.visiting.pass_time(CLOSE_SECONDS_MAX)
+        self.harness.pass_time(CLOSE_SECONDS_MAX)
         self.successResultOf(stopped)
 
     def test_stop_is_bounded(self) -> None:
         """Neither a hung call nor an unresponsive client can block shutdown."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "get_cart")
         stopped = self.stop()
 
-        self.visiting.pass_time(4.75)
+        self.harness.pass_time(4.75)
 
         self.successResultOf(stopped)
         self.assertTrue(client.transport.aborted)
 
     def test_lost(self) -> None:
         """A lost connection leaves nothing behind."""
-        client = self.visiting.open()
+        client = self.harness.open()
         client.request(1, "watch_inventory")
         client.request(2, "get_cart")
         client.disconnect()
@@ -648,6 +648,6 @@ class StopTests(SocketTestCase):
         self.calls.waiting[0].callback({})
 
         self.assertEqual(self.source.subscriptions, [])
-        self.assertEqual(self.visiting.sockets.count, 0)
+        self.assertEqual(self.harness.sockets.count, 0)
         self.successResultOf(self.stop())
-        self.assertEqual(self.visiting.clock.getDelayedCalls(), [])
+        self.assertEqual(self.harness.clock.getDelayedCalls(), [])

@@ -61,20 +61,20 @@ class CartsTests(SynchronousTestCase):
     """Live carts, with a scripted shard."""
 
     def setUp(self) -> None:
-        self.balancing = BalancerFixture()
-        self.clock = self.balancing.world.clock
-        self.shard = self.balancing.shard
+        self.fixture = BalancerFixture()
+        self.clock = self.fixture.world.clock
+        self.shard = self.fixture.shard
         self.shard.answer = lambda request: ok()
         self.carts = LiveCarts(
-            self.balancing.router,
-            self.balancing.catalogue,
-            self.balancing.environment.clock,
+            self.fixture.router,
+            self.fixture.catalogue,
+            self.fixture.environment.clock,
         )
-        self.balancing.fill_catalogue()
+        self.fixture.fill_catalogue()
 
     def tearDown(self) -> None:
         self.carts.stop()
-        self.balancing.stop()
+        self.fixture.stop()
         self.clock.run_for(0.1)
         self.assertEqual(self.clock.getDelayedCalls(), ())
 
@@ -150,7 +150,7 @@ class CartsTests(SynchronousTestCase):
     def test_price_changes(self) -> None:
         """A new price or name resends the cart, but a stock change does not."""
         browser = self.watch()
-        inventory = self.balancing.inventory
+        inventory = self.fixture.inventory
 
         for revision, change in enumerate(
             ({"stock": 1}, {"price": 110}, {"stock": 2}, {"name": "Red"}), 6
@@ -170,7 +170,7 @@ class CartsTests(SynchronousTestCase):
 
     def test_while_the_inventory_is_out(self) -> None:
         """While the inventory is down, carts use the last known prices (L5)."""
-        self.balancing.inventory.crash()
+        self.fixture.inventory.crash()
         self.clock.run_for(1)
 
         browser = self.watch()

@@ -176,7 +176,7 @@ class TcpTestCase(TestCase):
 class TcpTests(TcpTestCase):
     """WebSockets over plain TCP."""
 
-    async def test_answers(self) -> None:
+    async def test_responses(self) -> None:
         """Calls get responses, and large ones are split into frames of limited size."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
@@ -300,7 +300,7 @@ class TlsTests(TcpTestCase):
         contexts = ssl.ClientContextFactory()
         return SSL4ClientEndpoint(reactor, "127.0.0.1", self.number, contexts)
 
-    async def test_answers(self) -> None:
+    async def test_responses(self) -> None:
         """The HTTPS origin and the ``__Host-`` cookie apply, and large responses
         arrive.
         """
