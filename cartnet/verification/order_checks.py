@@ -16,13 +16,13 @@ if TYPE_CHECKING:
 
 _ORDER_CHECKS: Final = (
     (
-        "has a total that its lines and its shipping do not add up to",
+        "has a total that is not the sum of its lines and shipping",
         "SELECT log_index FROM orders o WHERE total <> COALESCE(shipping, 0) +"
         " (SELECT COALESCE(SUM(quantity * price), 0) FROM order_lines l"
         " WHERE l.log_index = o.log_index)",
     ),
     (
-        "is not paid, but nothing holds its stock",
+        "is unpaid, but has no stock hold",
         "SELECT log_index FROM orders WHERE status = 'unpaid' AND log_index NOT IN"
         " (SELECT log_index FROM holds WHERE ends_at > 0)",
     ),
@@ -33,37 +33,37 @@ _ORDER_CHECKS: Final = (
         " CASE WHEN h.ends_at > 0 THEN 'unpaid' ELSE 'cancelled' END",
     ),
     (
-        "was paid, but not its total, or it waits for its payment still",
+        "has a payment that differs from its total, or is still marked unpaid",
         "SELECT p.log_index FROM payments p LEFT JOIN orders o ON o.log_index ="
         " p.log_index WHERE o.total IS NULL OR o.total <> p.amount"
         " OR COALESCE(o.status, '') = 'unpaid'",
     ),
     (
-        "has a payment to be paid back, though it is not cancelled",
+        "has a refund due, though it is not cancelled",
         "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
         " WHERE p.due = 1 AND COALESCE(o.status, '') <> 'cancelled'",
     ),
     (
-        "is cancelled and was paid, but nobody has to pay it back, or has",
+        "was paid and cancelled, but is neither refunded nor due a refund",
         "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
         " WHERE p.due = 0 AND o.status = 'cancelled' AND NOT EXISTS (SELECT 1 FROM"
         " order_events e WHERE e.order_index = p.log_index AND e.what = 'refunded')",
     ),
     (
-        "has other changes than its events say",
+        "has a change count that differs from its events",
         "SELECT log_index FROM orders o WHERE changes <> (SELECT COUNT(*) FROM"
         " order_events e WHERE e.order_index = o.log_index"
         " AND e.what NOT IN ('placed', 'unpaid'))",
     ),
     (
-        "is not as its last event says",
+        "differs from its last event",
         "SELECT o.log_index FROM orders o JOIN order_events e ON e.number = (SELECT"
         " MAX(number) FROM order_events WHERE order_index = o.log_index)"
         " WHERE o.status IS NOT e.status"
         " OR o.delivery IS NOT e.delivery OR o.tracking IS NOT e.tracking",
     ),
     (
-        "has events, but is not there",
+        "has events, but does not exist",
         "SELECT DISTINCT order_index FROM order_events WHERE order_index NOT IN"
         " (SELECT log_index FROM orders WHERE placed_at IS NOT NULL)",
     ),
@@ -78,7 +78,7 @@ def check(
 ) -> None:
     """Check everything that can happen to an order after its stock is allocated."""
     for shard in shards:
-        with section.reading(f"{shard.name}: what has become of its orders"):
+        with section.reading(f"{shard.name}: its order history"):
             _check_shard(shard, section)
             if inventory is not None:
                 _check_against_inventory(shard, inventory, section)
@@ -116,8 +116,8 @@ def _check_against_inventory(
         for (index,) in returned:
             if index not in cancelled:
                 messages.append(
-                    f"order {index} of {shard.name} is not cancelled, but"
-                    f" {inventory.name} has taken its lines back"
+                    f"order {index} of {shard.name} is not cancelled, but "
+                    f"{inventory.name} has restocked it"
                 )
     (events,) = shard.rows("SELECT events FROM last_order")[0]
     # Event numbers that were assigned on PostgreSQL may have gaps.
@@ -140,8 +140,8 @@ def _check_against_inventory(
     ):
         if published > events:
             messages.append(
-                f"{shard.name}: the feed has {count(published, 'event')} of its orders,"
-                f" but there have been {events}"
+                f"{shard.name}: the feed has {count(published, 'event')} of "
+                f"its orders, but the shard has only {events}"
             )
 
 
@@ -157,7 +157,8 @@ def _check_numbers(inventory: ReplayedGroup, section: ReportSection) -> None:
         " ORDER BY group_id, order_index"
     ):
         section.problems.append(
-            f"{inventory.name}: order {group}-{index} was taken back, but never taken"
+            f"{inventory.name}: order {group}-{index} was restocked, but never "
+            "allocated"
         )
 
 
@@ -172,10 +173,10 @@ def _check_feed_offsets(inventory: ReplayedGroup, section: ReportSection) -> Non
         skipped = (offset - number - last) % ENTRIES_LOST_MAX
         if skipped or event - number < events.get(group, 0):
             section.problems.append(
-                f"{inventory.name}: the feed goes on at place {offset - number + 1} "
-                "with"
-                f" event {event - number + 1} of {group}, not at {last + 1} with event"
-                f" {events.get(group, 0) + 1}"
+                f"{inventory.name}: the feed continues at offset "
+                f"{offset - number + 1} with event {event - number + 1} of "
+                f"{group}, not at {last + 1} with event "
+                f"{events.get(group, 0) + 1}"
             )
         last, events[group] = offset, event
     counted = dict(
@@ -184,6 +185,6 @@ def _check_feed_offsets(inventory: ReplayedGroup, section: ReportSection) -> Non
     for group in sorted(counted.keys() | events.keys()):
         if counted.get(group) != events.get(group):
             section.problems.append(
-                f"{inventory.name}: {counted.get(group, 0)} events of {group} should"
-                f" have a place in the feed, but {events.get(group, 0)} have one"
+                f"{inventory.name}: {counted.get(group, 0)} events of {group} "
+                f"should be in the feed, but it has {events.get(group, 0)}"
             )

@@ -12,15 +12,15 @@ from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
 
 SAFETY: Final = {
     "S1": "durable",
-    "S2": "one leader a term",
+    "S2": "one leader per term",
     "S3": "log matching",
     "S4": "same state",
     "S5": "linearizable",
-    "S6": "once",
+    "S6": "idempotent",
     "S7": "stock is conserved",
-    "S8": "checkout is whole",
-    "S9": "one home",
-    "S10": "honest",
+    "S8": "checkout is atomic",
+    "S9": "unique usernames",
+    "S10": "truthful errors",
 }
 TITLES: Final = {
     "files": "readable",
@@ -71,7 +71,7 @@ class CheckReport:
 
     heading: str = ""
     titles: Mapping[str, str] = field(default_factory=lambda: TITLES)
-    unchecked_text: str = "nothing that these files could show"
+    unchecked_text: str = "these files cannot show it"
     sections: dict[str, ReportSection] = field(init=False)
 
     def __post_init__(self) -> None:

@@ -43,7 +43,7 @@ def check_idempotency(shards: Sequence[ReplayedGroup], section: ReportSection) -
     """Check that no idempotency key took effect twice. Return the number of keys."""
     keys = 0
     for shard in shards:
-        with section.reading(f"{shard.name}: its keys"):
+        with section.reading(f"{shard.name}: its idempotency keys"):
             keys += shard.rows("SELECT COUNT(*) FROM remembered_keys")[0][0]
             for key, user, index in shard.rows(
                 "SELECT k.key, k.username, k.order_index FROM remembered_keys k"
@@ -55,8 +55,8 @@ def check_idempotency(shards: Sequence[ReplayedGroup], section: ReportSection) -
                 " ORDER BY k.log_index"
             ):
                 section.problems.append(
-                    f"{shard.name}: the key {key!r} of {user} stands for order {index},"
-                    " which is not there or not theirs"
+                    f"{shard.name}: the key {key!r} of {user} refers to order "
+                    f"{index}, which is missing or belongs to another user"
                 )
             _check_duplicate_orders(shard, section)
     return keys
@@ -77,8 +77,8 @@ def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> Non
             soon = (order[4] or 0) - (before[4] or 0) < KEY_SECONDS_MAX
             if near and soon:
                 section.problems.append(
-                    f"{shard.name}: the key {key!r} of {user} has ordered twice:"
-                    f" {before[3]} and {order[3]}"
+                    f"{shard.name}: the key {key!r} of {user} placed two "
+                    f"orders: {before[3]} and {order[3]}"
                 )
 
 
@@ -110,7 +110,7 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, 
         "SELECT DISTINCT item FROM taking_lines"
         " WHERE item NOT IN (SELECT item FROM items) ORDER BY item"
     ):
-        problems.append(f"item {item}: it is sold, but the inventory never had it")
+        problems.append(f"item {item}: it was sold, but is missing from the inventory")
     (allocations,) = inventory.rows("SELECT COUNT(*) FROM takings")[0]
     return len(items), allocations
 
@@ -158,7 +158,7 @@ def check_checkouts(
                 if inventory is not None:
                     _check_pair(shard, order, allocation, inventory, section)
     if inventory is not None:
-        with section.reading(f"{inventory.name}: its takings"):
+        with section.reading(f"{inventory.name}: its allocations"):
             _check_allocations(inventory, groups, section, all_shards=all_shards)
     return placed, pending
 
@@ -176,10 +176,12 @@ def _check_pair(
         name = f"order {allocation.index} of {shard.name}"
         if allocation.index > shard.index and not shard.complete:
             section.notes.append(
-                f"{name} is taken; the files of {shard.name} end before it"
+                f"{name} has stock allocated; the files of {shard.name} end before it"
             )
         else:
-            problems.append(f"{name} is taken, but {shard.name} has no such order")
+            problems.append(
+                f"{name} has stock allocated, but {shard.name} has no such order"
+            )
         return
     name = f"order {order.index} of {shard.name}"
     if not order.lines:
@@ -188,23 +190,27 @@ def _check_pair(
         if order.at is None:
             return
         if inventory.complete:
-            problems.append(f"{name} is placed, but was not taken from the inventory")
+            problems.append(
+                f"{name} is placed, but the inventory has no allocation for it"
+            )
         else:
             section.notes.append(
-                f"{name} is placed; the files of {inventory.name} do not show whether"
-                " it was taken"
+                f"{name} is placed; the files of {inventory.name} do not show "
+                "whether its stock was allocated"
             )
         return
     if order.at is None:
         if [line[:2] for line in order.lines] != [
             line[:2] for line in allocation.lines
         ]:
-            problems.append(f"{name} is pending, and was taken with other lines")
+            problems.append(
+                f"{name} is pending, but its allocation has different lines"
+            )
     elif order != allocation:
-        difference = "other lines"
+        difference = "different lines"
         if order.lines == allocation.lines:
-            difference = "another total, time, number, shipping or tax"
-        problems.append(f"{name} is placed, and was taken with {difference}")
+            difference = "a different total, time, number, shipping or tax"
+        problems.append(f"{name} is placed, but its allocation has {difference}")
 
 
 def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:
@@ -229,7 +235,7 @@ def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:
         " WHERE log_index NOT IN (SELECT log_index FROM orders) ORDER BY log_index"
     ):
         section.problems.append(
-            f"{shard.name}: lines of order {index}, which is not there"
+            f"{shard.name}: lines of order {index}, which does not exist"
         )
 
 
@@ -246,18 +252,21 @@ def _check_allocations(
         " AND t.order_index = l.order_index) ORDER BY group_id, order_index"
     ):
         section.problems.append(
-            f"{inventory.name}: lines of taking {group}-{index}, which is not there"
+            f"{inventory.name}: lines of allocation {group}-{index}, which "
+            "does not exist"
         )
     for group, allocations in inventory.rows(
         "SELECT group_id, COUNT(*) FROM takings GROUP BY group_id ORDER BY group_id"
     ):
         if group in groups:
             continue
-        found = f"{count(allocations, 'taking')} of a shard with the id {group}"
+        found = f"{count(allocations, 'allocation')} of a shard with the id {group}"
         if all_shards:
-            section.problems.append(f"{inventory.name}: {found}, which is none of ours")
+            section.problems.append(
+                f"{inventory.name}: {found}, which is not in this cluster"
+            )
         else:
-            section.notes.append(f"{inventory.name}: {found}, which is not here")
+            section.notes.append(f"{inventory.name}: {found}, whose files are not here")
 
 
 def _pairs(
@@ -335,15 +344,15 @@ def check_usernames(
                 home = homes.get(known)
                 if home is not None and home != shard.name:
                     section.problems.append(
-                        f"the username {user} is on {shard.name}, but its home is"
-                        f" {home}"
+                        f"the username {user} is on {shard.name}, but the "
+                        f"directory assigns it to {home}"
                     )
                 elif user == OPERATOR:
                     section.problems.append(f"{shard.name} has an account {OPERATOR}")
                 elif directory is not None and home is None:
                     messages = section.problems if directory.complete else section.notes
                     messages.append(
-                        f"the username {user} is on {shard.name}, but has no home in"
-                        f" {directory.name}"
+                        f"the username {user} is on {shard.name}, but is "
+                        f"missing from the directory in {directory.name}"
                     )
     return len(shard_of), len(homes)

@@ -85,8 +85,9 @@ class Chaos:
         """
         if not configuration.chaos or configuration.admin_listen is None:
             raise CannotCheck(
-                f"--chaos pauses, isolates and kills replicas: {configuration.source}"
-                " has to say so, with [admin] chaos = yes and [admin] listen"
+                "--chaos pauses, isolates and kills replicas: "
+                f"{configuration.source} must allow that with [admin] chaos = "
+                "yes and [admin] listen"
             )
         self._configuration = configuration
         self._environment = environment
@@ -103,7 +104,7 @@ class Chaos:
         ]
         if not self._groups:
             raise CannotCheck(
-                f"--chaos needs a group of {MEMBERS_MIN} replicas at least"
+                f"--chaos needs a group of {MEMBERS_MIN} or more replicas"
             )
 
     async def check_admin_line(self) -> None:
@@ -173,8 +174,8 @@ class Chaos:
                 undo_result = await self._undo(kind.end, victim)
                 if undo_result == "failed":
                     self._observations.leftovers.append(
-                        f"{victim} could not be told to {kind.end}; do it yourself:"
-                        f" cartnet ctl {kind.end} {victim}"
+                        f"{victim} could not be made to {kind.end}; do it "
+                        f"yourself: cartnet ctl {kind.end} {victim}"
                     )
                 if undo_result == "done" and not is_certain:
                     self._record(fault)

@@ -51,7 +51,7 @@ def conclude(
     observations: Observations, output: AtomicOutput | None, progress: Progress
 ) -> int:
     """Print the report, write its HTML version if requested, and return the status."""
-    progress("looking for an order of what happened")
+    progress("checking the history")
     report = evaluate(observations)
     progress("")
     if output is not None:

@@ -46,7 +46,7 @@ def check_orders(observations: Observations) -> list[TimedStep]:
     for number, operation in acknowledged.items():
         user, order = listed.get(number, ("", None))
         require(
-            "S1 an acknowledged order is there in the end, as it was told",
+            "S1 an acknowledged order still exists at the end, unchanged",
             user == operation.user
             and order is not None
             and immutable_fields(order) == immutable_fields(operation.response),
@@ -65,7 +65,7 @@ def check_orders(observations: Observations) -> list[TimedStep]:
         candidates = unknown.get(user, [])
         found[user] += 1
         require(
-            "S10 an order was asked for, and not said to be refused",
+            "S10 every order comes from a checkout that was not rejected",
             found[user] <= len(candidates),
             describe_order(order),
             " of ",
@@ -99,11 +99,11 @@ def check_stock(observations: Observations) -> None:
     for item in sorted(observations.scope.counted):
         left = observations.stock.get(item)
         observations.findings.require(
-            "S7 given = in stock + sold",
+            "S7 supplied = in stock + sold",
             left is not None and supplied[item] == left + sold[item],
             item,
-            f": given {supplied[item]}, in stock {left}, sold {sold[item]}"
-            " (or somebody else has bought or changed it)",
+            f": supplied {supplied[item]}, in stock {left}, sold {sold[item]} "
+            "(unless somebody else has bought or changed it)",
         )
 
 
@@ -158,7 +158,7 @@ def check_usernames(observations: Observations) -> None:
             continue
         shards = observations.reported_shards(user)
         observations.findings.require(
-            "S9 D1 a username lives on one shard",
+            "S9 D1 a username is on one shard",
             len(shards) <= 1,
             observations.short_name(user),
             " is on ",
@@ -173,7 +173,7 @@ def check_sessions(observations: Observations) -> None:
             continue
         error = each.error if each.outcome == "refused" else None
         observations.findings.require(
-            "S1 a session that was given is known",
+            "S1 a session stays valid until logout",
             error is None or error.code != "unauthenticated",
             each,
         )
@@ -207,7 +207,7 @@ def check_feeds(observations: Observations) -> None:
         if known[1] is not source:
             feed = isinstance(source, str) or isinstance(known[1], str)
             observations.findings.require(
-                f"{'F3' if feed else 'S5'} a revision is one table",
+                f"{'F3' if feed else 'S5'} each revision has the same items everywhere",
                 known[0] == table,
                 source,
                 f" shows {table} at revision {revision}, but ",
@@ -241,7 +241,7 @@ def check_revisions(observations: Observations) -> None:
                 newest = each
         elif newest is not None:
             observations.findings.require(
-                "S5 R12 a later read is of no older revision",
+                "S5 R12 a later read never has an older revision",
                 revision >= newest.response["revision"],
                 each,
                 " came after ",

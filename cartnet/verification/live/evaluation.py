@@ -24,8 +24,8 @@ if TYPE_CHECKING:
 
 TITLES: Final = {
     **{number: title for number, title in SAFETY.items() if number != "S3"},
-    "L1": "serves",
-    "feeds": "whole, in order",
+    "L1": "available",
+    "feeds": "complete, in order",
 }
 """The guarantees that a live check covers. Log matching (S3) needs the files."""
 
@@ -40,14 +40,12 @@ SECTION_BY_INVARIANT: Final = {
 }
 """The report section for checks that are named after an invariant, by its letter."""
 
-_SEARCH_GAVE_UP: Final = "histories too entangled to order"
+_SEARCH_GAVE_UP: Final = "histories too complex for the linearizability search"
 
 
 def evaluate(observations: Observations) -> CheckReport:
     """Run all checks on the observations and return the report."""
-    report = CheckReport(
-        titles=TITLES, unchecked_text="nothing that this run could show"
-    )
+    report = CheckReport(titles=TITLES, unchecked_text="this run could not check it")
     # Check the final orders first: the linearizability search needs their steps.
     extra_steps = end_state.check_orders(observations)
     end_state.check_stock(observations)
@@ -124,8 +122,8 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
         found = count(check_count("S1 an acknowledged order"), "order")
         summarise(
             "S1",
-            f"{count(sessions, 'answer')} to known sessions",
-            f"{found} found again",
+            f"{count(sessions, 'response')} to valid sessions",
+            f"{found} confirmed at the end",
         )
     if observations.leaders:
         terms = count(len(observations.leaders), "term")
@@ -143,7 +141,7 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
         )
     keyed = [e for e in observations.operations if e.key is not None and e.attempts > 1]
     repeated = count(check_count("S6 K3"), "call")
-    summarise("S6", f"{count(len(keyed), 'key')} sent again", f"{repeated} repeated")
+    summarise("S6", f"{count(len(keyed), 'key')} retried", f"{repeated} repeated")
     if check_count("S7"):
         summarise("S7", end_state.describe_stock(observations))
     if observations.orders:
@@ -152,7 +150,7 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
         refused = [
             e for e in observations.operations if _is_refused_checkout(observations, e)
         ]
-        none = "" if report["S10"].problems else "none of them by "
+        none = "" if report["S10"].problems else "none of them from "
         summarise("S10", placed, f"{none}{count(len(refused), 'refused checkout')}")
     if users:
         summarise("S9", count(check_count("S9"), "username"))
@@ -165,8 +163,8 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
     undecided = observations.findings.reached[_SEARCH_GAVE_UP]
     if undecided:
         report["S5"].notes.append(
-            f"{count(undecided, 'history', 'histories')} too"
-            " entangled to be ordered: neither right nor wrong"
+            f"{count(undecided, 'history', 'histories')} too complex to "
+            "search: linearizability is undecided"
         )
 
 
@@ -185,18 +183,18 @@ def _describe_outages(observations: Observations) -> str:
     if outages.longest:
         longest = outages.longest.items()
         each = ", ".join(f"{group} {seconds:.1f} s" for group, (seconds, _) in longest)
-        parts.append(f"longest without an answer: {each}")
+        parts.append(f"longest outage: {each}")
     for group in observations.groups:
         if group in outages.longest:
             continue
         if group in outages.called_groups:
-            parts.append(f"{group} gave no answer")
+            parts.append(f"{group} did not respond")
         elif outages.unknown_shard_calls:
             calls = count(outages.unknown_shard_calls, "call")
-            unknown = f"{calls} waited for a shard that is not known"
-            parts.append(f"{group} gave no answer, and {unknown}")
+            unknown = f"{calls} waited for an unknown shard"
+            parts.append(f"{group} did not respond, and {unknown}")
         else:
-            parts.append(f"{group} was not asked")
+            parts.append(f"{group} received no requests")
     return "; ".join(parts)
 
 
@@ -219,9 +217,9 @@ def _report_liveness(observations: Observations, report: CheckReport) -> None:
         messages.append(message)
     for failure in observations.failures:
         lines = failure.strip().splitlines()
-        section.problems.append(f"a customer could not go on: {lines[-1]}")
+        section.problems.append(f"a customer crashed: {lines[-1]}")
     if observations.unused:
         section.notes.append(
-            f"nobody's account lives on {', '.join(observations.unused)}"
+            f"no account of this run is on {', '.join(observations.unused)}"
         )
     section.notes.extend(observations.leftovers)

@@ -31,11 +31,11 @@ INTERRUPTED_SECONDS_MAX: Final = 5.0
 CLEAN_UP_SECONDS_MAX: Final = 20.0
 POLL_SECONDS: Final = 0.05
 
-SERVING: Final = "all groups take writes"
-CUSTOMERS_FINISHED: Final = "all customers have their answers"
+SERVING: Final = "all groups accept writes"
+CUSTOMERS_FINISHED: Final = "all customers get responses"
 OUTCOMES_KNOWN: Final = "no outcome is unknown"
 PLACED: Final = "no order is pending"
-CAUGHT_UP: Final = "feeds show what is in stock"
+CAUGHT_UP: Final = "feeds show the final stock"
 
 
 class FinalPhase:
@@ -132,11 +132,15 @@ class FinalPhase:
         if accepted:
             accepted.add("lb")
         failing = [each for each in workload.prober.unproven if each not in accepted]
-        late = f"{self._observations.missing[SERVING]}, which do so now"
+        late = f"{self._observations.missing[SERVING]}, which accept writes now"
         self._observations.missing[SERVING] = ", ".join(failing) or late
 
     def _still_running(self) -> str | None:
-        return f"{self._workload.busy} still ask" if self._workload.busy else None
+        return (
+            f"{self._workload.busy} customers are still waiting"
+            if self._workload.busy
+            else None
+        )
 
     def _unknown_outcomes(self) -> str | None:
         if not self._workload.busy:
@@ -156,7 +160,7 @@ class FinalPhase:
         began = self._clock.seconds()
         devices = {device.user: device for device in self._workload.devices}
         signed_in = {u: d for u, d in devices.items() if d.session is not None}
-        self._observations.missing[PLACED] = "nobody could be asked"
+        self._observations.missing[PLACED] = "no orders could be read"
         while self._seconds_left > 0:
             for user, device in signed_in.items():
                 orders = await self._within(self._seconds_left, orders_of(device))
@@ -211,7 +215,9 @@ class FinalPhase:
                     _format_stock(shown),
                     _format_stock(self._observations.stock),
                 )
-                return f"{watcher.name} shows {shown_text}; in stock are {actual_text}"
+                return (
+                    f"{watcher.name} shows {shown_text}, but the stock is {actual_text}"
+                )
         return None
 
     # --- Clean-up --------------------------------------------------------------------

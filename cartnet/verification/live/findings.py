@@ -67,7 +67,7 @@ def describe(detail: object) -> str:
     # Omit the error's message: it may claim that nothing was done, which is only true
     # of the last attempt.
     attempts = "once" if detail.attempts == 1 else f"{detail.attempts} times"
-    last = f"sent {attempts}, in the end {detail.error.code}"
+    last = f"sent {attempts}, last error {detail.error.code}"
     return f"{replace(detail, error=None)} {last}"
 
 

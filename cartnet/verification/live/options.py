@@ -19,14 +19,15 @@ LIVE_USERS_MAX: Final = 10
 
 DESCRIPTION: Final = """\
 
---live holds a running cluster against them instead: customers shop through its
-balancers for some seconds, in a corner of their own (accounts and items whose names
-begin with check-; in the end the items are removed, the carts emptied and the
-accounts logged out, and what stays are the accounts with their orders), and what
-they were told must be what some order of their operations explains. It needs the
-operator's password, and disturbs nobody; with --chaos it also kills, pauses, isolates
-and deposes replicas, one at a time, and brings each of them back. An outage is no
-violation, but all must have their answers within a minute of the end.
+--live checks a running cluster instead. Simulated customers shop through its balancers
+for a while, and the responses they get must be linearizable. They use only their own
+accounts and items, whose names begin with "check-". At the end the items are removed,
+the carts emptied and the sessions closed; the accounts and their orders remain. The
+check needs the operator's password and does not affect other customers.
+
+With --chaos it also kills, pauses and isolates replicas and transfers leadership, one
+replica at a time, and undoes each fault. An outage is not a violation, but every
+customer must have a response within a minute after the workload stops.
 
   cartnet check --live
   cartnet check --live --seconds 60 --chaos --report report.html
@@ -54,7 +55,9 @@ class LiveOptions:
 def add_options(parser: argparse.ArgumentParser) -> None:
     """Add ``--live`` and the options that require it."""
     parser.add_argument(
-        "--live", action="store_true", help="check the running cluster, with customers"
+        "--live",
+        action="store_true",
+        help="check the running cluster with simulated customers",
     )
     live = parser.add_argument_group("with --live")
     for name, kind, metavar, help_text in (
@@ -62,7 +65,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
             "--seconds",
             _seconds,
             "S",
-            f"how long they shop, 1 to {LIVE_SECONDS_MAX} [default: 30]",
+            f"how many seconds the customers shop, 1 to {LIVE_SECONDS_MAX} "
+            "[default: 30]",
         ),
         (
             "--users",
@@ -74,15 +78,16 @@ def add_options(parser: argparse.ArgumentParser) -> None:
             "--seed",
             integer_between(0, SEED_MAX),
             "N",
-            "draws what they do [default: 1]",
+            "the seed for the customers' choices [default: 1]",
         ),
-        ("--report", Path, "FILE.html", "the verdict with a timeline"),
-        ("--history", Path, "FILE.jsonl", "every operation, one a line"),
+        ("--report", Path, "FILE.html", "write an HTML report with a timeline"),
+        ("--history", Path, "FILE.jsonl", "write every operation as a line of JSON"),
         (
             "--password-file",
             Path,
             "FILE",
-            "the operator's password [default: as configured, or as in DIR]",
+            "a file with the operator's password [default: from the "
+            "configuration, or from DIR]",
         ),
     ):
         live.add_argument(name, type=kind, metavar=metavar, help=help_text)
@@ -116,10 +121,13 @@ def usage_error(parsed: argparse.Namespace) -> str | None:
             "chaos",
         ):
             if getattr(parsed, name) not in (None, False):
-                return f"--{name.replace('_', '-')} is for check --live"
+                return f"--{name.replace('_', '-')} requires --live"
     files = [each.resolve() for each in (parsed.report, parsed.history) if each]
     if len(set(files)) < len(files):
-        return f"--report and --history are to be two files, not {parsed.report}"
+        return (
+            "--report and --history must be different files, but both are "
+            f"{parsed.report}"
+        )
     return None
 
 
@@ -127,6 +135,6 @@ def _seconds(text: str) -> float:
     seconds = float(text) if re.fullmatch(r"[0-9]{1,4}(\.[0-9]+)?", text) else 0.0
     if not 1 <= seconds <= LIVE_SECONDS_MAX:
         raise argparse.ArgumentTypeError(
-            f"{text!r} is no number from 1 to {LIVE_SECONDS_MAX}"
+            f"{text!r} is not a number from 1 to {LIVE_SECONDS_MAX}"
         )
     return seconds

@@ -80,7 +80,7 @@ def _head(observations: Observations, report: CheckReport) -> Iterator[str]:
             ),
             ("Users", options.users),
             ("Seed", options.seed),
-            ("Faults", (faults or "none yet") if options.chaos else "not asked for"),
+            ("Faults", (faults or "none yet") if options.chaos else "disabled"),
             ("Operations", f"{len(observations.operations):,}"),
         )
     )
@@ -92,7 +92,7 @@ def _head(observations: Observations, report: CheckReport) -> Iterator[str]:
 
 def _verdicts(report: CheckReport) -> Iterator[str]:
     yield '<h2>Verdict</h2><table class="verdicts"><thead><tr>'
-    yield "<th>Guarantee</th><th></th><th>Verdict</th><th>What was looked at</th>"
+    yield "<th>Guarantee</th><th></th><th>Verdict</th><th>What was checked</th>"
     yield "</tr></thead><tbody>"
     for name, section in report.sections.items():
         css = {"ok": "good", "WRONG": "wrong"}.get(section.verdict, "soft")
@@ -139,12 +139,12 @@ def _timeline(observations: Observations) -> Iterator[str]:
     yield f'<div class="scroll" tabindex="0">{timeline.svg()}</div></div>'
     if timeline.left_out:
         yield (
-            f'<p class="soft">{timeline.left_out:,} quick operations that were done'
+            f'<p class="soft">{timeline.left_out:,} fast, successful operations'
             " are not drawn.</p>"
         )
     if suspects:
         numbers = {id(each): n for n, each in enumerate(observations.operations, 1)}
-        yield "<h2>What the violations are about</h2><ul class='found'>"
+        yield "<h2>Operations involved in violations</h2><ul class='found'>"
         for each in {id(op): op for op in suspects}.values():
             number = numbers.get(id(each), 0)
             yield (
@@ -166,7 +166,7 @@ def _legend(observations: Observations, suspects: bool) -> Iterator[str]:
     )
     yield _legend_entry(
         '<line class="change" x1="11" x2="11" y1="2" y2="24"/>',
-        "a group has another leader",
+        "a change of leader",
     )
     if observations.options.chaos:
         yield _legend_entry(
@@ -204,8 +204,8 @@ def _calls(observations: Observations) -> Iterator[str]:
         cells_html = "".join(f"<td>{cell}</td>" for cell in cells)
         yield f"<tr><td>{escape(row.call)}</td>{cells_html}</tr>"
     yield "</tbody></table></div>"
-    yield '<p class="soft">Times are from the call to the known outcome, with all'
-    yield " that was sent again in between.</p>"
+    yield '<p class="soft">Latency is measured from the call to its final outcome,'
+    yield " including all retries.</p>"
 
 
 def _milliseconds(row: CallStatistics, q: float) -> str:
@@ -215,7 +215,7 @@ def _milliseconds(row: CallStatistics, q: float) -> str:
 
 def _outages(observations: Observations) -> Iterator[str]:
     yield '<h2>Outages</h2><div class="wide"><table class="numbers"><thead><tr>'
-    yield "<th>Group</th><th>Longest without an answer</th><th>From</th></tr></thead>"
+    yield "<th>Group</th><th>Longest outage</th><th>From</th></tr></thead>"
     yield "<tbody>"
     for group, (seconds, since) in Outages(observations).longest.items():
         yield (
@@ -225,5 +225,5 @@ def _outages(observations: Observations) -> Iterator[str]:
     yield "</tbody></table></div><ul>"
     for goal, took in observations.awaited.items():
         result = "not in time" if took is None else f"after {took:.2f} s"
-        yield f"<li>In the end {escape(goal)}: {result}</li>"
+        yield f"<li>Final check that {escape(goal)}: {result}</li>"
     yield "</ul>"

@@ -121,7 +121,7 @@ class LiveRun:
         try:
             await self._set_up()
             await self._run_workload()
-            self._progress("waiting for the last answers")
+            self._progress("waiting for the last responses")
             await self._final_phase.settle()
             await self._observer.collect_digests()
         finally:
@@ -141,7 +141,7 @@ class LiveRun:
     async def _close(self) -> None:
         self._observer.stop()
         try:
-            self._progress("removing what was put in")
+            self._progress("removing this run's items")
             await self._final_phase.clean_up()
         finally:
             self._hosts.stop()
@@ -176,10 +176,11 @@ class LiveRun:
                 put = await deferred.addTimeout(PUT_ITEM_SECONDS_MAX, self._clock)
             except DeferredTimeoutError:
                 raise CannotCheck(
-                    f"the inventory takes no item within {PUT_ITEM_SECONDS_MAX:g} s"
+                    "the inventory did not accept a new item within "
+                    f"{PUT_ITEM_SECONDS_MAX:g} s"
                 ) from None
             if put.outcome != "ok":
-                raise CannotCheck(f"the inventory takes no item: {put.error}")
+                raise CannotCheck(f"the inventory rejected a new item: {put.error}")
 
     async def _check_reachable(self) -> None:
         """Fail quickly if no cluster is running, instead of waiting for a timeout."""
@@ -201,8 +202,8 @@ class LiveRun:
     def _login_error(self, error: ApiError) -> CannotCheck:
         if error.code == "unauthenticated":
             return CannotCheck(
-                f"the operator's password is refused: {error.message}"
-                " --password-file tells another"
+                f"the operator's password was rejected: {error.message} Use "
+                "--password-file to give a different one."
             )
         return CannotCheck(
             f"cannot log in as the operator at {', '.join(self._balancers)}:"

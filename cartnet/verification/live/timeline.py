@@ -34,9 +34,9 @@ BAR_PIXELS_MIN: Final = 2.5
 
 OUTCOME_LABELS: Final = {
     "ok": "done",
-    "refused": "refused by the shop",
-    "nothing": "certainly not done",
-    "unknown": "perhaps done",
+    "refused": "rejected by the shop",
+    "nothing": "definitely not done",
+    "unknown": "outcome unknown",
 }
 
 
@@ -128,7 +128,7 @@ class SvgTimeline:
         x = self._x(self._observations.stopped)
         yield (
             f'<line class="stop" x1="{x:.1f}" x2="{x:.1f}" y1="0" y2="{height}">'
-            "<title>customers were told to stop</title></line>"
+            "<title>the workload was stopped</title></line>"
         )
 
     def _leader_changes(self, height: int) -> Iterator[str]:
@@ -264,7 +264,7 @@ def tooltip(observations: Observations, operation: Operation) -> str:
     if operation.stale:
         parts.append("may be stale")
     if operation.direct:
-        parts.append("past the balancers")
+        parts.append("bypassing the balancers")
     return " · ".join(parts)
 
 

@@ -128,7 +128,8 @@ def _check(
         if not members:
             continue
         report["files"].notes += [
-            f"{name}: a member that {configuration.source} lacks, so it is left out"
+            f"{name}: a member that {configuration.source} does not list, so "
+            "it is not checked"
             for name in voters(members)
             if name not in group.names
         ]
@@ -167,18 +168,20 @@ def _check_shop(
     directory = group_tables.get(topology.balancers.name)
     if shards:
         keys = shop_checks.check_idempotency(shards, report["S6"])
-        report["S6"].summary = f"{count(keys, 'key')} remembered"
+        report["S6"].summary = f"{count(keys, 'key')} stored"
         with report["S9"].reading("usernames"):
             users, homes = shop_checks.check_usernames(shards, directory, report["S9"])
             report["S9"].summary = f"{count(users, 'username')} on {_names(shards)}" + (
-                f", {count(homes, 'home')}" if directory else ""
+                f", {count(homes, 'directory entry', 'directory entries')}"
+                if directory
+                else ""
             )
     if inventory is not None:
         with report["S7"].reading("the inventory"):
             items, allocations = shop_checks.check_stock(inventory, report["S7"])
             report[
                 "S7"
-            ].summary = f"{count(items, 'item')}, {count(allocations, 'taking')}"
+            ].summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
     if shards:
         placed, pending = shop_checks.check_checkouts(
             shards,
@@ -193,8 +196,8 @@ def _check_shop(
         )
         if pending:
             report["S8"].notes.append(
-                f"{count(pending, 'order')} pending: the next leader of the shard"
-                " finishes what was cut off"
+                f"{count(pending, 'order')} pending: the shard's next leader "
+                "finishes interrupted checkouts"
             )
 
 

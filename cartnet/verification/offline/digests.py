@@ -31,7 +31,7 @@ def check(
     """Check a group's tables, and return the number of indexes that were compared."""
     digests: Digests = defaultdict(lambda: defaultdict(list))
     for file in files:
-        progress(f"recounting {file.replica}")
+        progress(f"verifying the tables of {file.replica}")
         known = len(section.problems)
         with section.reading(f"{file.replica}: its tables"):
             _check_file(file, section, digests)
@@ -62,7 +62,7 @@ def check(
             section.problems.append(
                 f"{group.name}: at index {index} {sides}"
                 + (
-                    "; no majority of the group says which is right"
+                    "; no majority of the group agrees on one digest"
                     if undecided
                     else ""
                 )
@@ -75,7 +75,8 @@ def _check_file(file: ReplicaFile, section: ReportSection, digests: Digests) -> 
     cursor.execute("SELECT 1 FROM sqlite_master WHERE name = 'digest'")
     if cursor.fetchone() is None:
         section.notes.append(
-            f"{file.replica}: it keeps no digests yet; a start of this release begins"
+            f"{file.replica}: it has no digests yet; this release adds them at "
+            "its next start"
         )
         digests[file.applied_index][digest.recompute(cursor)].append(file.replica)
         return
@@ -93,8 +94,8 @@ def _check_file(file: ReplicaFile, section: ReportSection, digests: Digests) -> 
     for index, value in recorded:
         if index > compared.applied_index:
             section.problems.append(
-                f"{file.replica}: a digest is recorded at index {index}, but the"
-                f" tables are those of {compared.applied_index}"
+                f"{file.replica}: a digest is recorded at index {index}, but "
+                f"the tables are at index {compared.applied_index}"
             )
         elif index < compared.applied_index:
             digests[index][value].append(file.replica)
@@ -124,8 +125,9 @@ def _digest_at(
     else:
         if not done:
             section.notes.append(
-                f"{file.replica}: its tables are those of index {file.applied_index};"
-                f" what leads from there to {index} is compacted away"
+                f"{file.replica}: its tables are at index "
+                f"{file.applied_index}; the entries from there to {index} have "
+                "been compacted"
             )
 
 
@@ -192,8 +194,9 @@ def _apply_remaining(
             done = replay(state, [best_log], end)
     except Exception as error:
         section.problems.append(
-            f"{state.replica}: what its log holds behind index {state.applied_index}"
-            f" cannot be applied: {type(error).__name__}: {error}"
+            f"{state.replica}: the log entries after index "
+            f"{state.applied_index} cannot be applied: {type(error).__name__}: "
+            f"{error}"
         )
         return state.applied_index
     return end if done else state.applied_index

@@ -117,7 +117,7 @@ def _lock(stack: ExitStack, path: Path) -> None:
         stack.enter_context(shared_lock(path.with_name(f"{path.name}.lock")))
     except LockHeldError as held:
         raise CannotCheck(
-            f"{path} is in use ({one_line(str(held))}): stop that one first"
+            f"{path} is in use ({one_line(str(held))}): stop that process first"
         ) from None
     except OSError as error:
         raise CannotCheck(f"{error.filename}: {error.strerror}") from None
@@ -204,7 +204,8 @@ def current_files(
     """Return a group's files, without those that predate a recovery or restore."""
     epoch = max((file.epoch for file in files), default=0)
     section.notes += [
-        f"{file.replica}: the file is from before a recovery or restore: left out"
+        f"{file.replica}: the file is from before a recovery or restore, so it "
+        "is not checked"
         for file in files
         if file.epoch < epoch
     ]

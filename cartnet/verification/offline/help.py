@@ -5,24 +5,26 @@ from __future__ import annotations
 from typing import Final
 
 CHECK_DESCRIPTION: Final = """\
-Hold the replicas' files of a stopped cluster against what cartnet guarantees. The
-files are copied to a temporary folder first (TMPDIR says where), and never changed.
-Files that are missing are named, and what only they could show is not judged.
+Check the files of a stopped cluster against cartnet's guarantees. The files are copied
+to a temporary folder (see TMPDIR) and are never changed. Missing files are listed, and
+checks that need them are skipped.
 
-  files  every file can be read, says of itself what was written, and is its replica's
-  S1     what is committed is in the logs of a majority, and no majority is lost: files
-         are new, or missing where all those of their host's other groups are here
+  files  every file is readable, has intact metadata and belongs to its replica
+  S1     committed entries are in the logs of a majority, and no group has lost its
+         majority; a file counts as lost if it is new, or if it is missing while its
+         host's files for all other groups are present
   S2     no log is ahead of its replica's term
-  S3     checksums are right, no entry is missing, equal terms mean equal entries
-  S4     tables have the digest that was kept, and equal indexes equal digests; files
-         that end earlier are brought to the same index by their logs
-  S6     no key has had two effects
-  S7     initial stock + changes - stock = what was sold, item by item
-  S8     orders and what was taken for them agree, both ways
-  S9     a username is on one shard, the one that the directory names
+  S3     log checksums match, no entry is missing, and entries with the same index and
+         term are equal
+  S4     tables match their stored digest, and replicas have the same digest at the
+         same index; a file that is behind is first caught up from the logs
+  S6     no idempotency key took effect twice
+  S7     for each item, initial stock + changes - current stock = units sold
+  S8     orders and the stock allocated to them match, in both directions
+  S9     each username is on one shard, the one that the directory assigns it to
 """
 CHECK_EPILOG: Final = """\
-exit status: 0 all is well, 1 something is wrong, 2 it could not be checked (a
-configuration that cannot be read, no files, or a running process holds one: stop it
-first; with --live, no cluster that answers)
+exit status: 0 if no problem was found, 1 if a guarantee is violated, 2 if the check
+could not run (the configuration is unreadable, there are no files, a running process
+has a file locked, or with --live the cluster does not respond)
 """

@@ -39,7 +39,8 @@ def _check_terms(file: ReplicaFile, section: ReportSection) -> None:
     # A vote may be for a member that was added while this replica was away.
     if vote not in (None, NOBODY) and not file.group.is_replica_name(vote):
         section.problems.append(
-            f"{file.replica}: it voted for {vote}, who is no member in term {term}"
+            f"{file.replica}: it voted for {vote}, which is not a member, in "
+            f"term {term}"
         )
 
 
@@ -69,7 +70,10 @@ class LogMatcher:
                 f"{replica}: log entries {last_index + 1} to {index - 1} are missing"
             )
         elif index <= last_index:
-            problems.append(f"{replica}: log entry {index} is compacted, but there")
+            problems.append(
+                f"{replica}: log entry {index} is still present although it was "
+                "compacted"
+            )
         if term < last_term:
             problems.append(
                 f"{replica}: the term falls from {last_term} to {term} at index {index}"

@@ -84,7 +84,7 @@ class SimulatedClock:
             self._calls_this_instant + 1 if due == self._now else 0
         )
         assert self._calls_this_instant < CALLS_AT_ONCE_MAX, (
-            f"{call} is due again and again"
+            f"{call} is rescheduled endlessly at one instant"
         )
         self._now = due
         self.events += 1

@@ -196,7 +196,7 @@ class SimulatedCluster:
     def start(self, *names: str) -> None:
         """Start the named replicas, or all replicas if none is named."""
         for name in names or self.topology.names:
-            assert name not in self.replicas, f"{name} runs already"
+            assert name not in self.replicas, f"{name} is already running"
             replica = self.replicas[name] = self._make(name)
             if self.on_start is not None:
                 self.on_start(replica)
@@ -378,7 +378,7 @@ class SimulatedCluster:
             lambda: not condition(), seconds_max=seconds_max
         )
         self.check()
-        assert succeeded, f"it did not come within {seconds_max} s"
+        assert succeeded, f"the condition was not met within {seconds_max} s"
         return self.world.clock.seconds() - start
 
     def run_until_serving(self, *, seconds_max: float = 10.0) -> float:

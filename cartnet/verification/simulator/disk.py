@@ -271,7 +271,7 @@ class SimulatedFile:
             self._crash_images.append(self.connection.image())
         try:
             result = job(self.connection)
-            assert not self.connection.in_transaction, "a job ends its transaction"
+            assert not self.connection.in_transaction, "a job must end its transaction"
             synced = self._level_at_commit >= LEVEL_FULL and not read_only
         except GuaranteeViolation:
             raise  # A failed check must not look like a disk error.
@@ -367,7 +367,7 @@ class SimulatedWorker:
         self._closing: Deferred[None] | None = None
 
     def run(self, job: Job) -> Deferred[Any]:
-        assert self._closing is None, "a closed worker runs nothing"
+        assert self._closing is None, "the worker is closed"
         done: Deferred[Any] = Deferred()
         self._waiting.append((job, done))
         self._next()

@@ -186,8 +186,12 @@ class Simulation:
                 self.tally.reached[fragment] += fragment in line
         world = self.cluster.world
         disks = [host.disk for host in world.hosts.values()]
-        self.tally.reached["a power cut took something"] += sum(d.lost for d in disks)
-        self.tally.reached["a power cut left a part"] += sum(d.torn for d in disks)
+        self.tally.reached["a power cut lost unsynced writes"] += sum(
+            d.lost for d in disks
+        )
+        self.tally.reached["a power cut kept part of the unsynced writes"] += sum(
+            d.torn for d in disks
+        )
         return RunResult(
             self._seed, status, message, world.digest, world.clock.seconds(), self.tally
         )
@@ -212,7 +216,7 @@ class Simulation:
             self._inject_faults(BOOTSTRAP_FAULTS_SECONDS, BOOTSTRAP_PAUSE_SECONDS)
             self.nemesis.heal()
         self._wait_until(
-            "the groups form", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups
+            "the groups bootstrap", BOOTSTRAP_SECONDS_MAX, self._leaderless_groups
         )
         self.workload.start()
         self._inject_faults(seconds, self._options.pause_seconds)
@@ -241,45 +245,45 @@ class Simulation:
         )
         if self.nemesis.member_changes is not None:
             self._wait_until(
-                "R9 L1 learners vote, and all know who was removed",
+                "R9 L1 learners are promoted and removals are known everywhere",
                 CONVERGENCE_SECONDS_MAX,
                 self.nemesis.member_changes.unfinished,
             )
         self._wait_until(
-            "S10 customers have answers",
+            "S10 all customers get responses",
             RESPONSE_SECONDS_MAX,
             self.workload.still_running,
             healed,
         )
         self._wait_until(
-            "S8 O4 no order is pending, though nobody asks for it",
+            "S8 O4 pending orders finish without a retry",
             CONVERGENCE_SECONDS_MAX,
             partial(convergence.pending_orders, self.cluster),
             healed,
         )
         self.workload.resolve_unknown()
         self._wait_until(
-            "S6 customers find out",
+            "S6 customers resolve unknown outcomes",
             RESPONSE_SECONDS_MAX,
             self.workload.still_running,
             healed,
         )
         self._wait_until(
-            "S1 L1 all members count again",
+            "S1 L1 all members rejoin",
             CONVERGENCE_SECONDS_MAX,
             self._incomplete_groups,
             healed,
         )
         if self.rollout is not None:
-            raised = "S4 all groups speak the newest version"
+            raised = "S4 all groups reach the newest format version"
             self._wait_until(raised, UPGRADE_SECONDS_MAX, self._outdated_replicas)
-        equal = "S4 S8 O4 replicas are equal, no order is pending"
+        equal = "S4 S8 O4 replicas converge and no order is pending"
         # The last checkouts' holds are in the tables only after convergence.
         self._wait_until(
             equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
         )
         self._wait_until(
-            "I3 I7 nothing is held that nobody pays, 2 s after its time",
+            "I3 I7 unpaid orders release their stock 2 s after the deadline",
             EXPIRY_SECONDS_MAX,
             partial(convergence.stock_holds, self.cluster),
             self.cluster.world.clock.seconds() + convergence.hold_seconds(self.cluster),
@@ -290,22 +294,32 @@ class Simulation:
         if self.workload.sale_item is not None:
             self.workload.sell_out()
             self._wait_until(
-                "W4 all is sold", SALE_SECONDS_MAX, self.workload.still_running
+                "W4 the flash sale sells out",
+                SALE_SECONDS_MAX,
+                self.workload.still_running,
             )
             self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged)
-        self._wait_until("F2 feeds speak", SILENCE_SECONDS_MAX, self._silent_watcher)
         self._wait_until(
-            "F1 F2 the feed of orders is read",
+            "F2 inventory feeds deliver events",
+            SILENCE_SECONDS_MAX,
+            self._silent_watcher,
+        )
+        self._wait_until(
+            "F1 F2 the order feed is read to its end",
             SILENCE_SECONDS_MAX,
             self._order_feed_lag,
         )
         self._wait_until(
-            "F2 pages show carts", SILENCE_SECONDS_MAX, self._outdated_cart_page
+            "F2 cart subscriptions are up to date",
+            SILENCE_SECONDS_MAX,
+            self._outdated_cart_page,
         )
-        self._wait_until("nothing piles up", SILENCE_SECONDS_MAX, self._resource_leak)
+        self._wait_until(
+            "no timer or connection piles up", SILENCE_SECONDS_MAX, self._resource_leak
+        )
         if self._options.lexical:
             self._wait_until(
-                "R11 the preferred lead",
+                "R11 the preferred replicas lead",
                 PREFERRED_SECONDS_MAX,
                 self._unpreferred_leader,
             )
@@ -366,7 +380,10 @@ class Simulation:
     def _silent_watcher(self) -> str | None:
         for watcher in self.workload.watchers:
             if watcher.silent_seconds > SILENCE_SECONDS_MAX / 2:
-                return f"{watcher.name} has heard nothing for {watcher.silent_seconds}"
+                return (
+                    f"{watcher.name} has received nothing for "
+                    f"{watcher.silent_seconds} s"
+                )
         return None
 
     def _order_feed_lag(self) -> str | None:
@@ -374,7 +391,10 @@ class Simulation:
         places = convergence.feed_length(self.cluster)
         if bookkeeper is None or bookkeeper.offset == places:
             return None
-        return f"the books end at {bookkeeper.offset}, the feed at {places}"
+        return (
+            f"the reader is at offset {bookkeeper.offset}, but the feed ends at "
+            f"{places}"
+        )
 
     def _outdated_cart_page(self) -> str | None:
         """Describe the first cart page that differs from the stored cart, if any."""

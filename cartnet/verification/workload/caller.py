@@ -187,7 +187,7 @@ class WorkloadClient:
         repeated = await self._send_with_same_key(operation, operation.args)
         if repeated.outcome in ("ok", "refused"):
             self.tally.require(
-                "S6 K3 a repeated call ends as it did",
+                "S6 K3 a repeated call has the same outcome",
                 _comparable_outcome(repeated) == _comparable_outcome(operation),
                 operation,
                 " but then ",
@@ -201,7 +201,7 @@ class WorkloadClient:
         other = await self._send_with_same_key(operation, args)
         if other.outcome in ("ok", "refused"):
             self.tally.require(
-                "S6 a key that was used otherwise is refused",
+                "S6 a key reused with different arguments is rejected",
                 _error_code(other) == "conflict",
                 operation,
                 " but then ",
@@ -266,7 +266,7 @@ class WorkloadClient:
             user, call, args, key=key, client=client, session=session
         )
         self.tally.require(
-            "S1 S5 a session that was ended is accepted no more",
+            "S1 S5 a closed session is rejected",
             tried.outcome in ("nothing", "unknown")
             or _error_code(tried) == "unauthenticated",
             tried,

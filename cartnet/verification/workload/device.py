@@ -223,7 +223,7 @@ class Device(WorkloadClient):
         repeated = await self.maybe_reuse_key(operation, CHECKOUT_REPEAT_PROBABILITY)
         if repeated is not None and repeated.outcome == "ok":
             self.tally.require(
-                "S6 a repeated checkout answers with its order",
+                "S6 a repeated checkout returns the same order",
                 immutable_fields(repeated.response)
                 == immutable_fields(operation.response),
                 operation,
@@ -255,7 +255,7 @@ class Device(WorkloadClient):
         )
         self._check_response(cancelled)
         self.tally.require(
-            "O2 a shopper cancels no order that is placed",
+            "O2 a shopper cannot cancel a placed order",
             cancelled.outcome != "ok"
             or order["status"] != "placed"
             or cancelled.response["status"] == "cancelled",
@@ -264,7 +264,7 @@ class Device(WorkloadClient):
         found = await self.call(self.user, "get_order", args, client=client)
         if cancelled.outcome == "ok" and found.outcome == "ok":
             self.tally.require(
-                "I4 an order that is cancelled stays so",
+                "I4 a cancelled order stays cancelled",
                 found.response["status"] == "cancelled",
                 found,
             )
@@ -292,7 +292,7 @@ class Device(WorkloadClient):
         self._check_cart(operation)
         error = operation.error if operation.outcome == "refused" else None
         self.tally.require(
-            "S1 a session that was given is known",
+            "S1 a session stays valid until logout",
             error is None or error.code != "unauthenticated",
             operation,
         )
@@ -305,7 +305,7 @@ class Device(WorkloadClient):
         quantities = [line["quantity"] for line in cart["items"]]
         items = {line["item"] for line in cart["items"]}
         self.tally.require(
-            "K2 a cart has whole lines within their bounds",
+            "K2 a cart's lines are unique and within their limits",
             all(1 <= each <= QUANTITY_MAX for each in quantities)
             and len(items) == len(quantities) <= CART_LINES_MAX,
             operation,

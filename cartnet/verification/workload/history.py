@@ -58,7 +58,7 @@ class Operation:
         args = " ".join(f"{name}={value}" for name, value in self.args.items())
         parts = [f"{self.call} {args}".rstrip()]
         parts += [f"of {self.user}"] if self.user else []
-        parts += [f"under {self.key}"] if self.key is not None else []
+        parts += [f"with key {self.key}"] if self.key is not None else []
         code = f" {self.error.code}" if self.error is not None else ""
         returned = "" if self.returned is None else self.returned
         text = f"{' '.join(parts)}: {self.outcome}{code} [{self.invoked}..{returned}]"

@@ -84,7 +84,7 @@ class Merchant(WorkloadClient):
             name: search[name] for name in ("status", "delivery") if name in search
         }
         self.tally.require(
-            "O5 a search finds each order once, and only those that are wanted",
+            "O5 a search returns only matching orders, each once",
             len({order["id"] for order in orders}) == len(orders)
             and all(filters.items() <= order.items() for order in orders)
             and ("refund" not in search or all(map(_is_refund_due, orders))),
@@ -118,10 +118,10 @@ class Merchant(WorkloadClient):
         outcome = _payment_outcome(paid.response)
         known = self._paid.setdefault((order["id"], reference), outcome)
         self.tally.require(
-            "O2 the same payment has the same answer for good",
+            "O2 a repeated payment gets the same response",
             known == outcome,
             paid,
-            ", but before ",
+            ", but earlier it was ",
             known,
         )
         self.tally.require(
@@ -144,16 +144,16 @@ class Merchant(WorkloadClient):
         done = await self.call(user, call, args, key=self.new_key(), session=session)
         if done.outcome == "ok":
             self.tally.require(
-                "O2 whatever becomes of an order, its lines and its total stay",
+                "O2 an order's lines and total survive every status change",
                 order["total"] is None
                 or immutable_fields(done.response) == immutable_fields(order),
                 done,
-                ", but before ",
+                ", but earlier it was ",
                 order,
             )
         if user != NAME and call not in PAYMENT_CALLS:
             self.tally.require(
-                "A1 a token allows what it has the right for, and nothing else",
+                "A1 an API token allows only the calls that it has permission for",
                 done.outcome != "ok",
                 done,
             )

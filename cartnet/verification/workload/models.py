@@ -82,7 +82,9 @@ def _search(
 ) -> None:
     search = LinearizabilitySearch(operations, initial)
     found = search.run()
-    tally.reached["histories too entangled to order"] += found is None
+    tally.reached["histories too complex for the linearizability search"] += (
+        found is None
+    )
     if found is None:
         return
     tally.require(
@@ -91,7 +93,7 @@ def _search(
         subject,
         ": ",
         search.furthest,
-        " operations can be put in order, but then not ",
+        " operations can be ordered legally, but not the next one: ",
         search.stuck.description if search.stuck else "?",
     )
 

@@ -125,7 +125,7 @@ class InventoryOperator(WorkloadClient):
         if done.outcome == "ok" and self.random.random() < REPEAT_PROBABILITY:
             repeated = await self.repeat_call(done)
             self.tally.require(
-                "S6 a catalogue that came in as a whole counts once",
+                "S6 a repeated catalogue import is applied once",
                 repeated.outcome != "ok" or repeated.response == done.response,
                 done,
                 " but then ",

@@ -69,7 +69,7 @@ class OrderFeedReader(WorkloadClient):
         args = {**self._resume_arguments(), "limit": self.random.choice((1, 3, 100))}
         page = await self.call(NAME, "list_order_events", args)
         self.tally.require(
-            "F2 the feed of orders knows the cursors that it has given",
+            "F2 the order feed accepts the cursors that it issued",
             page.error is None or page.error.code != "not_found",
             page,
         )
@@ -78,16 +78,16 @@ class OrderFeedReader(WorkloadClient):
                 self._record(event)
 
     def _on_event(self, raw: msgspec.Raw) -> None:
-        self.tally.reached["the feed of orders spoke"] += 1
+        self.tally.reached["the order feed delivered an event"] += 1
         self._record(msgspec.json.decode(raw))
 
     def _record(self, event: dict[str, Any]) -> None:
         offset = int(event["cursor"].rpartition("-")[2])
         self.tally.require(
-            "F1 the feed of orders leaves out nothing, and repeats nothing",
+            "F1 the order feed has no gaps or duplicates",
             offset == self.offset + 1,
             event,
-            " came after place ",
+            " came after offset ",
             self.offset,
         )
         self.offset = offset
@@ -99,9 +99,9 @@ class OrderFeedReader(WorkloadClient):
         }
         known = self.events.setdefault(offset, order)
         self.tally.require(
-            "F1 an event shows its order as it was, whenever it is read",
+            "F1 an order event is the same whenever it is read",
             known == order,
             event,
-            ", but before ",
+            ", but earlier it was ",
             known,
         )

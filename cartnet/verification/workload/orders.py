@@ -50,10 +50,10 @@ def check_total(checkout: Operation, total: int, tally: Tally) -> None:
     :raises GuaranteeViolation: the totals differ.
     """
     tally.require(
-        "O3 an order is taken at the total that was expected",
+        "O3 an order's total equals the expected total",
         checkout.args.get("expected_total") in (None, total),
         checkout,
-        ", but it was taken at ",
+        ", but the total was ",
         total,
     )
 
@@ -76,7 +76,7 @@ def _check_user(operations: list[Operation], tally: Tally) -> None:
             continue
         for order in _placed(each):
             tally.require(
-                "O1 O2 what was ordered never changes",
+                "O1 O2 an order's lines and amounts never change",
                 placed.setdefault(order["id"], immutable_fields(order))
                 == immutable_fields(order),
                 each,
@@ -108,7 +108,7 @@ def _check_complete(listed: Operation, known: dict[str, Any], tally: Tally) -> N
         return
     missing = known.keys() - {order["id"] for order in listed.response["orders"]}
     tally.require(
-        "O1 O5 a list has all orders that were known before it",
+        "O1 O5 a list has every previously known order",
         not missing,
         listed,
         " lacks ",
@@ -117,10 +117,10 @@ def _check_complete(listed: Operation, known: dict[str, Any], tally: Tally) -> N
     for order in listed.response["orders"]:
         before = known.get(order["id"], {}).get("changes", [])
         tally.require(
-            "K4 O2 what has become of an order is not undone",
+            "K4 O2 an order's changes are never undone",
             order.get("changes", [])[: len(before)] == before,
             listed,
-            ", but there was ",
+            ", but the earlier changes were ",
             before,
         )
 

@@ -32,7 +32,7 @@ class CartPage:
 
     def _on_event(self, raw: msgspec.Raw) -> None:
         event: dict[str, Any] = msgspec.json.decode(raw)
-        self._tally.reached["a cart's feed spoke"] += 1
+        self._tally.reached["a cart subscription delivered an event"] += 1
         if "version" not in event:
             return  # A keep-alive event.
         lines = [(each["item"], each["quantity"]) for each in event["items"]]

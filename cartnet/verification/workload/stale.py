@@ -64,20 +64,20 @@ def _compare(
         version = _version(read)
         assert read.returned is not None
         tally.require(
-            "S5 a read that may be stale says so",
+            "S5 a stale read is flagged as stale",
             read.response.get("stale") is True,
             read,
         )
         later = bisect_right(called, read.returned)
         tally.require(
-            "R12 what a stale read shows is there for all later ones",
+            "R12 a stale read is never ahead of a later linearizable read",
             later == len(oldest) or version <= oldest[later],
             read,
-            ", but later one saw ",
+            ", but a later read saw ",
             oldest[later:][:1],
         )
         tally.require(
-            "S5 a stale read shows what once was so",
+            "S5 a stale read returns a state that existed",
             version not in known or known[version] == _content(read),
             read,
             ", not ",

@@ -71,10 +71,10 @@ class InventoryWatcher:
             assert self._watch is not None
             self._watch.stop()
             await deferLater(self._clock, random.uniform(0, 2 * SUBSCRIPTION_SECONDS))
-            self._resume_reason = "an absence"
+            self._resume_reason = "a disconnect"
             if random.random() < 0.3:
                 self._revision += 1_000_000
-                self._resume_reason = "a revision that is ahead"
+                self._resume_reason = "a future revision"
             self.subscribe(self._client)
 
     @property
@@ -92,7 +92,7 @@ class InventoryWatcher:
         changed = bool(event["items"] or event["removed"])
         before = -1 if self._revision is None else self._revision
         if self._resume_reason is not None:
-            behaviour = "begins anew" if event["full"] else "goes on"
+            behaviour = "restarts" if event["full"] else "resumes"
             self._tally.reached[
                 f"F2 a feed {behaviour} after {self._resume_reason}"
             ] += 1
@@ -101,7 +101,7 @@ class InventoryWatcher:
             self._table = {}
         else:
             self._tally.require(
-                "F1 a feed that was not begun begins whole",
+                "F1 a new feed starts with all items",
                 self._revision is not None,
                 self.name,
                 " got ",
@@ -109,7 +109,7 @@ class InventoryWatcher:
                 " at first",
             )
             self._tally.require(
-                "F1 a feed goes on in order",
+                "F1 a feed's revisions are in order",
                 revision > before or (revision == before and not changed),
                 self.name,
                 " got ",

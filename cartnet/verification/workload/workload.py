@@ -175,7 +175,7 @@ class Workload:
         :raises Exception: the first failure of a client task.
         """
         self.check()
-        return f"{self.busy} are at work" if self.busy else None
+        return f"{self.busy} clients are still running" if self.busy else None
 
     def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         def ended(result: Any) -> None:

@@ -113,7 +113,7 @@ class ClusterChecks:
             default=None,
         )
         self._tally.require(
-            "S4 a former release has no entry that raises the version to apply",
+            "S4 an old release never commits an upgrade that it does not support",
             upgraded is None or raft.commit_index < upgraded,
             name,
             " commits ",
@@ -149,7 +149,9 @@ class ClusterChecks:
                 return f"{group.name} differs: {states}"
             applied = self._committed_logs[group.name].applied_index
             if any(row[0] < applied for row in states.values()):
-                return f"{group.name} has applied {applied}, its tables: {states}"
+                return (
+                    f"{group.name} has applied {applied}, but its files are at {states}"
+                )
         for missing in (
             convergence.pending_orders,
             convergence.pending_restocks,
@@ -213,7 +215,9 @@ class ClusterChecks:
         unacknowledged = operations.check(
             workload.history, self._tally, shards, inventory
         )
-        assert self._effect_times is not None, "customers come before the verdict"
+        assert self._effect_times is not None, (
+            "call track_history() before the final checks"
+        )
         order_history.check_cancellations(
             workload.history, inventory, self._effect_times, self._tally
         )
@@ -250,7 +254,7 @@ class ClusterChecks:
         for member in group.names:
             difference = digest.scrub(self._cluster.plain_cursor(member)).difference
             self._tally.require(
-                "S4 R13 a recount finds what the digest says",
+                "S4 R13 a scrub confirms the stored digest",
                 difference is None,
                 member,
                 ": ",
@@ -261,7 +265,7 @@ class ClusterChecks:
                 sql = f"SELECT * FROM {table}"  # noqa: S608 (a name from the schema)
                 expected = sorted(replayed.execute(sql).fetchall(), key=repr)
                 self._tally.require(
-                    "S4 R5 rows are those of a full replay",
+                    "S4 R5 rows match a full replay",
                     table in names and rows == expected,
                     member,
                     ": ",
@@ -276,7 +280,7 @@ class ClusterChecks:
         for watcher in workload.watchers:
             for revision, table in watcher.states:
                 self._tally.require(
-                    "F3 a feed replayed is the table at its revision",
+                    "F3 the inventory feed reproduces the items at each revision",
                     table == model.at(revision),
                     watcher.name,
                     " at ",
@@ -295,7 +299,7 @@ class ClusterChecks:
                 items = operation.response["items"]
                 table = {each["id"]: (each["price"], each["stock"]) for each in items}
                 self._tally.require(
-                    "S5 a read's table is that of its revision",
+                    "S5 an inventory read returns the items of its revision",
                     table == model.at(revision),
                     operation,
                     ": not ",
@@ -309,7 +313,7 @@ class ClusterChecks:
             group_id, _, digits = number.rpartition("-")
             allocation = inventory.allocations.get((group_id, int(digits)))
             require(
-                "S8 O4 I5 what is placed was taken, all its lines",
+                "S8 O4 I5 every placed order matches its allocation",
                 order.purchase is None or allocation == order.purchase,
                 "order ",
                 number,
@@ -321,14 +325,14 @@ class ClusterChecks:
         for (group_id, index), allocation in inventory.allocations.items():
             if group_id == model.group_id:
                 require(
-                    "S8 O4 I5 what was taken is placed",
+                    "S8 O4 I5 every allocation has an order",
                     f"{group_id}-{index}" in model.orders.known,
                     allocation,
                     " for ",
                     group_id,
                     "-",
                     index,
-                    ", which is no order",
+                    ", which is not an order",
                 )
 
     def _check_homes(
@@ -338,7 +342,7 @@ class ClusterChecks:
         for name, model in shards.items():
             for user in model.accounts:
                 self._tally.require(
-                    "S9 D1 D3 a username lives where its home is, and nowhere else",
+                    "S9 D1 D3 an account exists only on its assigned shard",
                     user not in shard_of and directory.homes.get(user) == name,
                     user,
                     " on ",

@@ -78,7 +78,7 @@ class ConsensusChecker:
 
     def _check_progress(self, name: str, raft: Raft, seen: _ObservedState) -> None:
         self._tally.require(
-            "R8 commit and applied index never fall",
+            "R8 commit and applied index never decrease",
             raft.commit_index >= seen.commit_index
             and raft.applied_index >= seen.applied,
             name,
@@ -97,7 +97,7 @@ class ConsensusChecker:
     ) -> None:
         if seen.led_term == raft.term and raft.commit_index > seen.commit_index:
             self._tally.require(
-                "R4 a leader commits by an entry of its own term",
+                "R4 a leader only commits up to an entry of its own term",
                 raft.log.term(raft.commit_index) == raft.term,
                 name,
                 " commits ",
@@ -138,7 +138,7 @@ class ConsensusChecker:
             and self._has_admitted_file(member)
         ]
         self._tally.require(
-            "S1 R9 a majority that counts has synced what is committed",
+            "S1 R9 a majority of admitted files has synced each committed entry",
             any(
                 _are_majority(holders, configuration)
                 for configuration in configurations
@@ -171,12 +171,12 @@ class ConsensusChecker:
                 continue
             term = raft.log.term(match_index)
             self._tally.require(
-                "R3 S1 a follower keeps what it has acknowledged",
+                "R3 S1 a follower keeps the entries that it acknowledged",
                 term is None or term == follower.raft.log.term(match_index),
                 name,
                 " in ",
                 raft.term,
-                " counts on ",
+                " expects entry ",
                 match_index,
                 " of ",
                 term,
@@ -189,7 +189,7 @@ class ConsensusChecker:
     def _check_leader(self, name: str, raft: Raft, seen: _ObservedState) -> None:
         leader = self._leaders.setdefault(raft.term, name)
         self._tally.require(
-            "R1 S2 one leader a term",
+            "R1 S2 one leader per term",
             leader == name,
             leader,
             " and ",
@@ -200,12 +200,12 @@ class ConsensusChecker:
         if seen.led_term == raft.term:
             # Any truncation or overwrite would include the last entry.
             self._tally.require(
-                "R2 a leader never takes back",
+                "R2 a leader never truncates its own log",
                 seen.last is None or _has_entry(raft, seen.last),
                 name,
                 ", whose log ended with ",
                 seen.last,
-                ", has another there, or ends at ",
+                ", now has a different entry there or ends at ",
                 raft.log.last_index,
             )
             return
@@ -216,7 +216,7 @@ class ConsensusChecker:
             if index <= raft.log.base_index or self._committed_in[index] >= raft.term:
                 continue
             self._tally.require(
-                "R4 a leader has all that is committed",
+                "R4 a leader has all committed entries",
                 raft.log.term(index) == term,
                 name,
                 " leads ",
@@ -236,9 +236,10 @@ class ConsensusChecker:
             if self._files.has_durable_vote(v, raft.term, name)
         ]
         self._tally.require(
-            "R9 S2 a leader has the votes of a majority of its roster",
+            "R9 S2 a leader has the votes of a majority of its voters",
             _are_majority(voted, seen.configuration),
-            f"{name} leads {raft.term} by {voted} of {seen.configuration}",
+            f"{name} leads {raft.term} with the votes of {voted} in "
+            f"{seen.configuration}",
         )
 
 

@@ -26,7 +26,7 @@ def pending_restocks(cluster: SimulatedCluster) -> str | None:
     """Describe a shard with a cancelled order that is not yet restocked, if any."""
     return _describe_first_nonzero(
         cluster,
-        "orders whose stock is on its way back",
+        "orders waiting to be restocked",
         "SELECT COUNT(*) FROM holds WHERE ends_at = 0",
     )
 
@@ -62,7 +62,8 @@ def unpublished_events(cluster: SimulatedCluster) -> str | None:
         ).fetchone()
         if events != published.get(group_id, 0):
             return (
-                f"{group.name} has {events} events, the feed {published.get(group_id)}"
+                f"{group.name} has {events} events, but the feed has "
+                f"{published.get(group_id)}"
             )
     return None
 

@@ -123,13 +123,13 @@ class FileChecker:
         """
         if is_rebuilding:
             self._tally.require(
-                "S4 a replica begins anew only after its file was hurt",
+                "S4 a replica rebuilds its file only if the file was damaged",
                 disk.damaged,
                 name,
             )
         else:
             self._tally.require(
-                "L1 a replica stops by its disk only after a disk fault",
+                "L1 a replica reports a disk failure only after a disk fault",
                 disk.has_failed_statement or disk.damaged,
                 name,
             )
@@ -206,7 +206,7 @@ class FileChecker:
         is_synced: bool,
     ) -> None:
         self._tally.require(
-            "R7 S2 a term never falls",
+            "R7 S2 the term never decreases",
             term >= durable.term,
             name,
             ": term ",
@@ -222,7 +222,7 @@ class FileChecker:
             votes = self._votes.setdefault((name, term), {})
             first = votes.setdefault(durable.generation, vote)
             self._tally.require(
-                "R7 S2 one vote a term",
+                "R7 S2 one vote per term",
                 first == vote,
                 name,
                 " votes for ",
@@ -236,7 +236,7 @@ class FileChecker:
         # Members that know of the replacement ignore its vote.
         if durable.is_complete:
             self._tally.require(
-                "R7 R9 S2 a file that was not let in votes for nobody",
+                "R7 R9 S2 a file that was not admitted never votes",
                 vote in (None, NOBODY)
                 or durable.file_id == self.admitted_file_id(name),
                 name,
@@ -276,7 +276,7 @@ class FileChecker:
                 before = None
             known_sum, known_before = self._entries.get((index, term), (checksum, None))
             self._tally.require(
-                "R3 S3 equal index and term, equal entry and prefix",
+                "R3 S3 equal index and term imply equal entries and prefixes",
                 known_sum == checksum
                 and (before is None or known_before is None or before == known_before),
                 name,
@@ -284,9 +284,9 @@ class FileChecker:
                 index,
                 " in term ",
                 term,
-                ": behind ",
+                ": preceded by ",
                 before,
-                ", elsewhere behind ",
+                ", but elsewhere by ",
                 known_before,
                 ", checksums ",
                 checksum,

@@ -58,12 +58,12 @@ class MembershipChecker:
         # Until it receives a configuration, a new file uses all members ever admitted.
         if configuration.index or raft.is_leader:
             self._tally.require(
-                "R9 the voters are those of the last roster in the log",
+                "R9 the voters are those of the latest configuration in the log",
                 set(raft.voters) == voters_of(configuration),
                 name,
-                " goes by ",
+                " uses the voters ",
                 raft.voters,
-                ", not by ",
+                ", not those of ",
                 configuration,
             )
 
@@ -80,10 +80,10 @@ class MembershipChecker:
         self, name: str, raft: Raft, configuration: ClusterConfiguration, term: int
     ) -> None:
         before = self._last(raft, configuration.index - 1)
-        details = name, " has ", configuration, " behind ", before
-        self._tally.reached["a roster was appended"] += 1
+        details = name, " has ", configuration, " after ", before
+        self._tally.reached["a configuration change was appended"] += 1
         self._tally.require(
-            "R9 rosters differ by one voter at most",
+            "R9 consecutive configurations differ by at most one voter",
             len(voters_of(before) ^ voters_of(configuration)) <= 1,
             *details,
         )
@@ -92,14 +92,15 @@ class MembershipChecker:
             range(before.places, configuration.places),
         )
         self._tally.require(
-            "R9 no name is given twice",
+            "R9 no replica name is reused",
             configuration.places >= before.places
             and configuration.members.keys() - before.members.keys() == set(new_names),
             *details,
         )
         if raft.is_leader and raft.term == term:
             self._tally.require(
-                "R9 a roster follows a committed one, and a commit of its term",
+                "R9 a configuration change waits for the previous one and for "
+                "a commit in its term",
                 before.index <= raft.commit_index
                 and raft.log.term(raft.commit_index) == term,
                 *details,

@@ -51,13 +51,13 @@ def check(
         key = operation.user, operation.key
         if operation.outcome == "nothing":
             tally.require(
-                "S10 what was refused for now was not done",
+                "S10 a call that failed with a retryable error was not executed",
                 key not in used,
                 operation,
             )
         elif operation.outcome == "ok":
             tally.require(
-                "S1 S6 R6 K3 what was acknowledged is in the log",
+                "S1 S6 R6 K3 every acknowledged write is in the log",
                 key in used,
                 operation,
             )
@@ -77,18 +77,18 @@ def _check_account(
     }
     if operation.outcome == "ok":
         tally.require(
-            "S1 D1 W7 an acknowledged account is there, under its key",
+            "S1 D1 W7 an acknowledged account exists with its creation key",
             created == {operation.response["shard"]: operation.key},
             operation,
-            ", but there are ",
+            ", but the shards have ",
             created,
         )
     elif operation.outcome != "unknown":
         tally.require(
-            "S10 D1 an account that was refused was not made",
+            "S10 D1 a rejected account was not created",
             operation.key not in created.values(),
             operation,
-            ", but there are ",
+            ", but the shards have ",
             created,
         )
 
@@ -99,7 +99,7 @@ def _check_order(
     answer = operation.response
     order = orders.get(answer["id"])
     tally.require(
-        "O1 O2 an acknowledged order exists, as it was told",
+        "O1 O2 an acknowledged order exists and matches its response",
         order is not None
         and (order.user, order.key) == (operation.user, operation.key)
         and order.purchase == _purchase(answer),
@@ -124,7 +124,7 @@ def _check_list(
         model = begun.get(order["id"])
         lines = [(e["item"], e["quantity"], e["price"]) for e in order["lines"]]
         tally.require(
-            "O1 O2 a list shows orders as their logs have them",
+            "O1 O2 listed orders match the log",
             model is not None
             and model.user == operation.user
             and [line[:2] for line in lines] == model.lines
@@ -160,7 +160,7 @@ def _unacknowledged_orders(
             continue
         operation = unknown.get((order.user, order.key))
         tally.require(
-            "O1 S10 an order was asked for, and not said to be refused",
+            "O1 S10 every order comes from a checkout that was not rejected",
             operation is not None,
             "order ",
             number,
@@ -175,6 +175,6 @@ def _unacknowledged_orders(
         ]
         step = models.sale_step({"lines": lines})
         steps.append(
-            TimedStep(step, operation.invoked, None, f"unheard order {number}")
+            TimedStep(step, operation.invoked, None, f"unacknowledged order {number}")
         )
     return steps

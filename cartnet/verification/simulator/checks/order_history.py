@@ -32,7 +32,7 @@ def check_transitions(model: ShardModel, tally: Tally) -> None:
     for event in model.orders.events:
         before = known.get(event.order)
         tally.require(
-            "I4 I7 an order that is cancelled, or placed, stays so",
+            "I4 I7 an order's status only changes in legal ways",
             event.status in STATUS_TRANSITIONS[before],
             event,
             " came after ",
@@ -47,7 +47,7 @@ def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -
         group_id, _, index = name.rpartition("-")
         returned = (group_id, int(index)) in inventory.returned
         tally.require(
-            "I3 I4 I5 stock goes back for what is cancelled, and for nothing else",
+            "I3 I4 I5 exactly the cancelled orders are restocked",
             returned == order.should_restock and order.held_until is None,
             name,
             ": ",
@@ -65,7 +65,7 @@ def restock_steps(
         lines = [(item, count) for item, count, _ in inventory.allocations[order].lines]
         began, ended = effect_times.interval(at)
         yield TimedStep(
-            models.restock_step(lines), began, ended, f"{order} was taken back"
+            models.restock_step(lines), began, ended, f"{order} was restocked"
         )
 
 
@@ -83,10 +83,10 @@ def check_cancellations(
         at = inventory.returned.get((group_id, int(index)))
         ended = None if at is None else effect_times.interval(at)[1]
         tally.require(
-            "S7 stock is back before anybody is told so",
+            "S7 an order is restocked before its cancellation is acknowledged",
             at is None or (ended is not None and ended < (operation.returned or 0)),
             operation,
-            ", but its stock was back at ",
+            ", but it was restocked at ",
             ended,
         )
 
@@ -104,7 +104,7 @@ def check_feed(
         event = models_by_id[group_id].orders.events[number - 1]
         received = [order[name] for name in ("id", "status", "delivery")]
         tally.require(
-            "F3 each event in the feed is as its shard has it",
+            "F3 each event in the order feed matches its shard's event",
             received == [event.order, event.status, event.delivery or "open"]
             and order.get("tracking") == event.tracking,
             order,
@@ -124,11 +124,11 @@ def check_feed_complete(
             number for group, number in inventory.feed if group == model.group_id
         ]
         tally.require(
-            "F1 each event of each shard has one place in the feed, in its order",
+            "F1 the order feed has each shard's events once and in order",
             published == [*range(1, len(model.orders.events) + 1)],
             model.group_id,
             " has ",
             len(model.orders.events),
-            " events, the feed ",
+            " events, but the feed has ",
             published,
         )

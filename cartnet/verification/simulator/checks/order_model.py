@@ -158,7 +158,7 @@ class ShardOrdersModel:
         order = self.known.get(name)
         if order is None or order.status != "unpaid":
             return
-        assert order.held_until is not None, "an unpaid order has its stock for a time"
+        assert order.held_until is not None, "an unpaid order must have a stock hold"
         if time >= order.held_until:
             self._cancel(name, order, date, None, "not paid in time", restock=True)
 

@@ -45,7 +45,7 @@ def replay(
     digest.open_tables(cursor)
     for index in range(1, max(committed_log.committed, default=0) + 1):
         tally.require(
-            "S3 nothing is missing in what is committed",
+            "S3 the committed log has no gaps",
             index in committed_log.committed,
             committed_log.group.name,
             " at ",
@@ -69,7 +69,7 @@ def _compare(
 ) -> None:
     name, found = committed_log.digests[index]
     tally.require(
-        "R5 R10 R13 digests are those of a full replay",
+        "R5 R10 R13 digests match a full replay",
         found == expected,
         name,
         " at ",

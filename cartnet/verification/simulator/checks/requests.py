@@ -64,7 +64,7 @@ class RequestChecker:
         if probe == self._last_probe:
             return
         self._last_probe = probe
-        self._tally.reached["a leader that is behind was asked"] += 1
+        self._tally.reached["a lagging leader received a read"] += 1
         try:
             reading = replica.read(lambda tables: None)
         except ApiError:
@@ -94,7 +94,7 @@ class RequestChecker:
         if isinstance(tables, CacheView) or type(tables).__name__ == CACHE_VIEW_CLASS:
             assert replica.raft is not None
             applied = replica.raft.applied_index
-            self._tally.reached["a read looked at memory"] += 1
+            self._tally.reached["a read was served from memory"] += 1
         else:
             # Release 0.1.0 passes the cursor itself to a query.
             cursor = getattr(tables, "cursor", tables).connection.plain_cursor()
@@ -103,12 +103,12 @@ class RequestChecker:
             ).fetchone()
         try:
             self._tally.require(
-                "R12 a read sees all that was applied when it was asked for",
+                "R12 a read sees every entry applied before it began",
                 applied >= min_index,
                 replica.name,
-                " reads after ",
+                " reads at index ",
                 applied,
-                " what was applied through ",
+                ", but the group had applied ",
                 min_index,
             )
         except GuaranteeViolation as violation:
@@ -146,12 +146,12 @@ class RequestChecker:
                 committed[bytes(msgspec.json.decode(payload, type=_Stamped)[1])] += 1
         for proposal, refused in self._refused.items():
             self._tally.require(
-                "S10 what was refused is not in the log",
+                "S10 a rejected proposal is not in the log",
                 committed[proposal] <= self._proposed[proposal] - refused,
                 proposal,
                 " was proposed ",
                 self._proposed[proposal],
-                " times, refused ",
+                " times, rejected ",
                 refused,
                 " times, and committed ",
                 committed[proposal],

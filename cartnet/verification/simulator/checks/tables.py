@@ -50,7 +50,7 @@ def _check_homes(model: DirectoryModel, cursor: Any, index: int, tally: Tally) -
     """Check that each username is still on the shard it was first assigned to."""
     homes = dict(cursor.execute("SELECT username, shard FROM homes"))
     tally.require(
-        "S9 D3 homes are those of the first claims, at every index",
+        "S9 D3 homes keep each username's first assignment, at every index",
         homes == model.homes,
         "after ",
         index,
@@ -72,7 +72,7 @@ def _check_accounts(
         )
     }
     tally.require(
-        "S1 D1 accounts are what their logs say, at every index",
+        "S1 D1 accounts match the model, at every index",
         found == model.accounts,
         "after ",
         index,
@@ -104,7 +104,7 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
         item: (price, stock) for item, price, stock, removed, _ in rows if not removed
     }
     tally.require(
-        "S7 I1 the inventory is what its log says, at every index",
+        "S7 I1 the inventory matches the model, at every index",
         found == model.table,
         "after ",
         index,
@@ -121,7 +121,7 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
         index,
         ": ",
         gone,
-        " gone, by the log ",
+        " left the stock, but the model sold ",
         dict(model.sold),
     )
 
@@ -140,10 +140,10 @@ def check_allocations(model: InventoryModel, cursor: Any, tally: Tally) -> None:
         )
     )
     tally.require(
-        "S7 I2 takings add up to what was sold",
+        "S7 I2 allocations add up to the units sold",
         taken == _sold(model),
         taken,
-        " taken, by the log ",
+        " allocated, but the model sold ",
         dict(model.sold),
     )
 
@@ -169,7 +169,7 @@ def _check_carts(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         for user, cart in model.carts.items()
     }
     tally.require(
-        "K1 K2 K5 carts are what their logs say, at every index",
+        "K1 K2 K5 carts match the model, at every index",
         found == expected and not lines,
         "after ",
         index,
@@ -177,7 +177,7 @@ def _check_carts(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         found,
         " != ",
         expected,
-        ", and lines of no cart: ",
+        ", and lines without a cart: ",
         dict(lines),
     )
 
@@ -192,7 +192,7 @@ def _check_holds(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         if order.held_until is not None
     }
     tally.require(
-        "I3 I4 stock is held for those orders that may give it back, at every index",
+        "I3 I4 stock holds match the model, at every index",
         found == expected,
         "after ",
         index,
@@ -213,7 +213,7 @@ def _check_holds(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         if (each := order.payment) is not None
     }
     tally.require(
-        "O2 payments are what their logs say, at every index",
+        "O2 payments match the model, at every index",
         payments == paid,
         "after ",
         index,
@@ -237,17 +237,17 @@ def check_orders(model: ShardModel, cursor: Any, tally: Tally) -> None:
     ]
     expected = [_expected(name, order) for name, order in model.orders.known.items()]
     tally.require(
-        "O1 O2 O5 orders and their lines are what their logs say",
+        "O1 O2 O5 orders and their lines match the model",
         found == expected and not lines,
         found,
         " != ",
         expected,
-        ", and lines of no order: ",
+        ", and lines without an order: ",
         dict(lines),
     )
     for name, _, _, ordered, (total, _, shipping, _), *_ in found:
         tally.require(
-            "O2 a total is the sum of its lines, and of what it costs to send",
+            "O2 a total is the sum of its lines and its shipping",
             total is None
             or total == sum(n * (price or 0) for _, n, price in ordered) + shipping,
             "order ",
@@ -270,7 +270,7 @@ def check_events(model: ShardModel, cursor: Any, tally: Tally) -> None:
         for number, event in enumerate(model.orders.events, 1)
     ]
     tally.require(
-        "F1 the events of orders are what their log says, each once",
+        "F1 order events match the model",
         found == expected,
         found,
         " != ",
@@ -286,14 +286,14 @@ def check_feed_offsets(model: InventoryModel, cursor: Any, tally: Tally) -> None
     ):
         found += [(group_id, event - count + n + 1) for n in range(count)]
         tally.require(
-            "F1 places in the feed follow each other",
+            "F1 offsets in the order feed are consecutive",
             offset == len(found),
             offset,
             " is the last of ",
             len(found),
         )
     tally.require(
-        "F1 each event has the place that the log gave it",
+        "F1 offsets in the order feed match the model",
         found == model.feed,
         found,
         " != ",

@@ -46,12 +46,13 @@ class VoteChecker:
     def _check_vote(self, voter: str, term: int, candidate: str) -> None:
         first = self._votes.setdefault((voter, term), candidate)
         self._tally.require(
-            "R7 S2 one vote a term, over all lives and files",
+            "R7 S2 one vote per term, across all restarts and files",
             first == candidate,
             f"{voter} votes for {first} and {candidate} in term {term}",
         )
         self._tally.require(
-            "R7 S2 a vote is on the disk before it is said",
+            "R7 S2 a vote is on disk before it is sent",
             self._files.has_durable_vote(voter, term, candidate),
-            f"{voter} votes for {candidate} in {term}, which no file of it has held",
+            f"{voter} votes for {candidate} in {term}, but none of its files "
+            "has held that vote",
         )

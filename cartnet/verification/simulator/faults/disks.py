@@ -97,7 +97,7 @@ class DiskFaults:
                     disk.before.pop(before)
                     return
                 self._tally.require(
-                    "S1 after a sync that failed nothing more is written",
+                    "S1 nothing is committed after a failed sync",
                     sql != "COMMIT",
                     name,
                 )
@@ -105,7 +105,7 @@ class DiskFaults:
             disk.before[before] = None
             if name in self._cluster.old_hosts:
                 assert self._cluster.old_release is not None
-                self._tally.reached["a former release's sync failed"] += 1
+                self._tally.reached["an old release's sync failed"] += 1
                 raise self._cluster.old_release.adapter.sync_error()
             raise SyncFailed("a sync has failed: disk I/O error")
 

@@ -22,39 +22,39 @@ if TYPE_CHECKING:
 When = Literal["before", "after"]
 
 STATEMENTS: Final = {
-    "making the file": "CREATE TABLE hard_state ",
-    "making the tables": "CREATE TABLE IF NOT EXISTS machine ",
-    "writing what the file says of itself": "INSERT INTO meta ",
+    "creating the file": "CREATE TABLE hard_state ",
+    "creating the tables": "CREATE TABLE IF NOT EXISTS machine ",
+    "writing the file's metadata": "INSERT INTO meta ",
     "writing to the log": "INSERT INTO log (",
-    "taking back from the log": "DELETE FROM log WHERE idx >= ",
+    "truncating the log": "DELETE FROM log WHERE idx >= ",
     "compacting the log": "DELETE FROM log WHERE idx <= ",
-    "writing where the log begins": "UPDATE log_base ",
-    "writing what is committed and applied": "UPDATE hard_state ",
+    "writing the log's base": "UPDATE log_base ",
+    "writing the commit and applied index": "UPDATE hard_state ",
     "writing a term or vote": "UPDATE hard_state ",
     "committing with a sync": "COMMIT",
     "committing without a sync": "COMMIT",
     "writing the digest": "INSERT INTO digest (",
-    "marking the digest": "INSERT INTO digests (",
+    "recording a digest": "INSERT INTO digests (",
     "staging a part of a snapshot": "INSERT INTO incoming ",
-    "emptying what was staged": "DELETE FROM incoming",
+    "clearing the staged snapshot": "DELETE FROM incoming",
     "emptying the tables for a snapshot": "DELETE FROM machine",
     "installing a snapshot's rows": "INSERT INTO machine VALUES",
     "writing accounts": "INSERT INTO accounts (",
     "writing homes": "INSERT INTO homes (",
     "writing sessions": "INSERT INTO sessions (",
-    "writing lines of carts": "INSERT INTO cart_lines (",
+    "writing cart lines": "INSERT INTO cart_lines (",
     "writing keys": "INSERT INTO remembered_keys (",
     "writing orders": "INSERT INTO orders (",
     "writing items": "INSERT INTO items (",
-    "writing takings": "INSERT INTO takings (",
-    "writing refused takes": "INSERT INTO refused_takes (",
-    "deleting refused orders": "DELETE FROM orders ",
-    "writing what is finished": "INSERT INTO finished_orders (",
+    "writing allocations": "INSERT INTO takings (",
+    "writing rejected allocations": "INSERT INTO refused_takes (",
+    "deleting rejected orders": "DELETE FROM orders ",
+    "writing finished orders": "INSERT INTO finished_orders (",
 }
 """The SQL statement prefix that identifies each storage action."""
 
 _TERM: Final = "writing a term or vote"
-_NO_TERM: Final = "writing what is committed and applied"
+_NO_TERM: Final = "writing the commit and applied index"
 _SYNC: Final = "committing with a sync"
 _NO_SYNC: Final = "committing without a sync"
 
@@ -71,16 +71,16 @@ LINES: Final = {
     "install_snapshot": rb'\{"type":"install_snapshot"',
     "install_snapshot_reply": rb'\{"type":"install_snapshot_reply"',
     "timeout_now": rb'\{"type":"timeout_now"',
-    "a checkout's begin to followers": rb'\{"type":"append.*"begin_checkout"',
-    "a take to the inventory": rb'\{"id":\d+,"call":"take"',
-    "a take to followers": rb'\{"type":"append.*\{"do":"take"',
-    "what was taken": rb'\{"id":\d+,"ok":\{"type":"taken"',
-    "what was not taken": rb'\{"id":\d+,"ok":\{"type":"out_of_stock"',
-    "a checkout's end to followers": rb'\{"type":"append.*"finish_checkout"',
+    "begin_checkout to followers": rb'\{"type":"append.*"begin_checkout"',
+    "an allocation request to the inventory": rb'\{"id":\d+,"call":"take"',
+    "an allocation to followers": rb'\{"type":"append.*\{"do":"take"',
+    "a successful allocation": rb'\{"id":\d+,"ok":\{"type":"taken"',
+    "an out-of-stock decision": rb'\{"id":\d+,"ok":\{"type":"out_of_stock"',
+    "finish_checkout to followers": rb'\{"type":"append.*"finish_checkout"',
     "an order": rb'\{"id":\d+,"ok":\{"id":"[0-9a-f]+-\d+"',
     "a session": rb'\{"id":\d+,"ok":\{"session":"',
     "a cart": rb'\{"id":\d+,"ok":\{"version":',
-    "an event of the inventory": rb'\{"id":\d+,"event":\{"revision":',
+    "an inventory event": rb'\{"id":\d+,"event":\{"revision":',
 }
 """A pattern for the start of the line that identifies each kind of message."""
 

@@ -117,7 +117,7 @@ class MemberChanges:
         def done(_: object) -> None:
             self._tally.faults[call.replace("_", " ")] += 1
 
-        self._record(f"{leader} is asked: {call} {args['name']}")
+        self._record(f"{leader} receives a request: {call} {args['name']}")
         response = self._cluster.call_as_operator(leader, call, **args)
         response.addCallbacks(done, lambda failure: failure.trap(ApiError))
 
@@ -128,7 +128,7 @@ class MemberChanges:
                 view.is_removed(name)
                 for view in self._cluster.membership_views.values()
             ):
-                self._record(f"{name} is stopped for good")
+                self._record(f"{name} is stopped permanently")
                 self._cluster.retire(name)
 
     def unfinished(self) -> str | None:
@@ -152,7 +152,7 @@ class MemberChanges:
                         leader, "add_replica", name=member.name, address=member.address
                     )
                 if member.name not in configuration.voters:
-                    return f"{member.name} is no voter"
+                    return f"{member.name} is not a voter"
             if not cluster.is_fully_joined(group.name):
-                return f"not all of {group.name} count"
+                return f"not all members of {group.name} have fully joined"
         return None

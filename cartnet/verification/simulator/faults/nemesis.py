@@ -135,7 +135,7 @@ class Nemesis:
                 self._cluster.world.network.heal()
                 self._cluster.world.network.reset_links()
             case 1:
-                self._record("the disks are mended")
+                self._record("the disks are repaired")
                 self._disks.repair()
             case _ if stopped:
                 name = self._random.choice(stopped)
@@ -144,7 +144,7 @@ class Nemesis:
 
     def heal(self) -> None:
         """End all faults and start every replica that is not running."""
-        self._record("all is healed")
+        self._record("all faults are healed")
         self._processes.disarm()
         self._failpoints.disarm()
         self._frames.disarm()

@@ -57,7 +57,7 @@ class Rollout:
         self.methods: dict[str, HostAction] = {
             "crashed": self._crash,
             "stopped": self._stop,
-            "away for long": self._stay_down,
+            "down for a long time": self._stay_down,
             "crashed again": self._crash_again,
             "hung": self._hang,
             "with an old copy": self._with_old_copy,
@@ -199,8 +199,8 @@ class Rollout:
         """
         if name in self._cluster.old_hosts or self._victims.expendable(name) is None:
             return
-        self._record(f"upgrade: {name} goes back")
-        self._tally.faults["the former release started again"] += 1
+        self._record(f"upgrade: {name} is downgraded")
+        self._tally.faults["the old release started again"] += 1
         self._processes.kill(name)
         self._cluster.old_hosts.add(name)
         self._start(name)
