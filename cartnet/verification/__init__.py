@@ -3,6 +3,7 @@
 Read in this order::
 
     workload/        simulated customers, and checks on the responses they get
+    table_checks.py  the end-state checks shared by the simulator and ``cartnet check``
     shop_checks.py   checks that the groups' tables agree (S6 to S9)
     order_checks.py  checks orders, payments and the order feed in the tables (S8)
     report.py        collects and prints findings by guarantee

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterator
 from typing import TYPE_CHECKING
 
 from cartnet.ops.replica_files import no_files_error
 from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
-from cartnet.verification import order_checks, shop_checks
+from cartnet.verification import table_checks
 from cartnet.verification.offline import digests
 from cartnet.verification.offline import logs as check_logs
 from cartnet.verification.offline.files import (
@@ -152,54 +152,4 @@ def _check(
             f" {count(compared, 'common index', 'common indexes')}"
         )
     progress("comparing the groups")
-    _check_shop(configuration, group_tables, report)
-
-
-def _check_shop(
-    configuration: Configuration,
-    group_tables: dict[str, ReplayedGroup],
-    report: CheckReport,
-) -> None:
-    topology = configuration.topology
-    shards = [
-        group_tables[each.name] for each in topology.shards if each.name in group_tables
-    ]
-    inventory = group_tables.get(topology.inventory.name)
-    directory = group_tables.get(topology.balancers.name)
-    if shards:
-        keys = shop_checks.check_idempotency(shards, report["S6"])
-        report["S6"].summary = f"{count(keys, 'key')} stored"
-        with report["S9"].reading("usernames"):
-            users, homes = shop_checks.check_usernames(shards, directory, report["S9"])
-            report["S9"].summary = f"{count(users, 'username')} on {_names(shards)}" + (
-                f", {count(homes, 'directory entry', 'directory entries')}"
-                if directory
-                else ""
-            )
-    if inventory is not None:
-        with report["S7"].reading("the inventory"):
-            items, allocations = shop_checks.check_stock(inventory, report["S7"])
-            report[
-                "S7"
-            ].summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
-    if shards:
-        placed, pending = shop_checks.check_checkouts(
-            shards,
-            inventory,
-            report["S8"],
-            all_shards=len(shards) == len(topology.shards),
-        )
-        order_checks.check(shards, inventory, report["S8"])
-        report["S8"].summary = (
-            f"{count(placed, 'order')} placed and {pending} pending on"
-            f" {_names(shards)}" + ("" if inventory else "; no inventory to compare")
-        )
-        if pending:
-            report["S8"].notes.append(
-                f"{count(pending, 'order')} pending: the shard's next leader "
-                "finishes interrupted checkouts"
-            )
-
-
-def _names(groups: Iterable[ReplayedGroup]) -> str:
-    return ", ".join(group.name for group in groups)
+    table_checks.check(configuration.topology, group_tables, report)

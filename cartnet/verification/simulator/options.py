@@ -81,12 +81,25 @@ MEMBER_CHANGE_PROBABILITY: Final = 0.4
 UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a run starts on an older release, if one is given."""
 
+LABELS: Final = {
+    "lexical": "preferred_leader",
+    "objects_kept": "cache_size",
+    "faults_while_forming": "bootstrap_faults",
+    "former": "upgrade_from",
+    "changes": "member_changes",
+    "sale": "flash_sale_stock",
+    "roaming": "roaming_watcher",
+    "following": "watch_carts",
+}
+"""The displayed names of the options that are not displayed under their own name."""
+
 
 @dataclass(frozen=True)
 class SimulationOptions:
     """The cluster layout, workload and faults of one run.
 
     :ivar sizes: the number of replicas in each group.
+    :ivar lexical: whether the replica with the lowest address is preferred as leader.
     :ivar delay_min: see :class:`NetworkLink`, also for ``delay_mean`` and ``split``.
     :ivar disk: the speed of all disks.
     :ivar objects_kept: the size of each replica's object cache.
@@ -183,7 +196,7 @@ class SimulationOptions:
                 value = " ".join(f"{group}={size}" for group, size in value.items())
             elif each.name == "faults":
                 value = ", ".join(value)
-            lines.append(f"{each.name:17} {value}")
+            lines.append(f"{LABELS.get(each.name, each.name):17} {value}")
         return lines
 
 

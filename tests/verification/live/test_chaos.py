@@ -168,7 +168,7 @@ class ChaosTests(TestCase):
         self.assertEqual(
             self.observations.leftovers[:1],
             [
-                f"{dead[0]} could not be told to start; do it yourself:"
+                f"{dead[0]} could not be made to start; do it yourself:"
                 f" cartnet ctl start {dead[0]}"
             ],
         )
@@ -227,7 +227,7 @@ class ChaosTests(TestCase):
             "[admin] chaos = yes and [admin] listen", refused(admin_listen=None)
         )
         self.patch(chaos, "MEMBERS_MIN", 4)
-        self.assertIn("a group of 4 replicas", refused())
+        self.assertIn("a group of 4 or more replicas", refused())
 
     async def test_unreachable_admin_line_is_detected_up_front(self) -> None:
         await self.chaos().check_admin_line()

@@ -118,7 +118,8 @@ class OutageTests(SynchronousTestCase):
     def test_unused_group_has_no_outage(self) -> None:
         self.observations.groups = ("lb", "s1", "s2", "s3", "it")
         self.assertRegex(
-            evaluate(self.observations)["L1"].summary, "it .* s; s3 was not asked$"
+            evaluate(self.observations)["L1"].summary,
+            "it .* s; s3 received no requests$",
         )
         self.assertNotIn("s3", Outages(self.observations).longest)
 
@@ -130,4 +131,4 @@ class OutageTests(SynchronousTestCase):
             args = {"username": name, "password": SCOPE.password(name)}
             self.begin(name, "create_account", 2 + number, **args)
         reported = evaluate(self.observations)["L1"].summary
-        self.assertRegex(reported, "s3 gave no answer, and 3 calls waited for a")
+        self.assertRegex(reported, "s3 did not respond, and 3 calls waited for an")

@@ -145,7 +145,7 @@ class PageTests(ReportCase):
         self.assertIn("s1r1 leads s1 from here on (term 2)", parsed.text)
         self.assertIn("kill s1r0, 2.0 s", parsed.text)
         self.assertIn("add_to_cart A 2 · done · 100 ms · at 0.400 s", parsed.text)
-        self.assertIn(f"{unknown.call} · perhaps done", parsed.text)
+        self.assertIn(f"{unknown.call} · outcome unknown", parsed.text)
 
     def test_many_operations(self) -> None:
         """With too many operations, only the failed and the slowest ones are drawn."""
@@ -160,11 +160,11 @@ class PageTests(ReportCase):
         self.assertIn(
             f'id="op{len(self.observations.operations)}" class="unknown"', svg
         )
-        self.assertIn("8 quick operations that were done are not drawn", self.html())
+        self.assertIn("8 fast, successful operations are not drawn", self.html())
 
     def test_run_without_operations_has_a_report(self) -> None:
         parsed = self.page()
-        self.assertIn("nothing that this run could show", parsed.text)
+        self.assertIn("this run could not check it", parsed.text)
 
     def test_no_secrets(self) -> None:
         """Neither the report nor the history contains a password or a session token."""

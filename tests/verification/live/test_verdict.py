@@ -51,7 +51,7 @@ class VerdictTests(SynchronousTestCase):
         self.assertIn("7 ok, 0 refused, 0 not done, 0 unknown", lines)
         self.assertIn("A: 50 = 48 + 2 sold, B: 50 = 50 + 0 sold", lines)
         self.assertIn("1 order of 1 user", lines)
-        self.assertIn("1 order, none of them by 0 refused checkouts", lines)
+        self.assertIn("1 order, none of them from 0 refused checkouts", lines)
         self.assertEqual(lines.splitlines()[-1], "clean")
         self.assertEqual(self.status(), 0)
 
@@ -79,7 +79,7 @@ class VerdictTests(SynchronousTestCase):
         self.run_.read_inventory()
         self.run_.revision -= 3
         self.run_.read_inventory()
-        self.assert_violated("S5", "no older revision")
+        self.assert_violated("S5", "never has an older revision")
 
     def test_lost_order(self) -> None:
         """An acknowledged order that is missing at the end violates S1 and S7."""
@@ -87,8 +87,8 @@ class VerdictTests(SynchronousTestCase):
         self.observations.orders[USER].clear()
         problems = self.run_.problems()
         self.assertEqual(list(problems), ["S1", "S7"])
-        self.assertIn("is there in the end, as it was told", problems["S1"][0])
-        self.assertIn("given 50, in stock 48, sold 0", problems["S7"][0])
+        self.assertIn("still exists at the end, unchanged", problems["S1"][0])
+        self.assertIn("supplied 50, in stock 48, sold 0", problems["S7"][0])
 
     def test_changed_order(self) -> None:
         """An order that differs from its checkout response violates S1."""
@@ -126,7 +126,7 @@ class VerdictTests(SynchronousTestCase):
         """Stock that is neither present nor sold violates S7."""
         self.run_.shop()
         self.observations.stock = {A: 48, B: 49}
-        self.assert_violated("S7", "given 50, in stock 49, sold 0", "somebody else")
+        self.assert_violated("S7", "supplied 50, in stock 49, sold 0", "somebody else")
 
     def test_stock_unknown(self) -> None:
         """The stock balance is not checked if a stock change has an unknown outcome."""
@@ -190,7 +190,7 @@ class VerdictTests(SynchronousTestCase):
         self.run_.shop()
         gone = ApiError("unauthenticated", "who?")
         self.run_.record("operator", "remove_item", gone, item=A)
-        self.assert_violated("S1", "a session that was given is known", "who?")
+        self.assert_violated("S1", "a session stays valid", "who?")
 
     def test_two_leaders(self) -> None:
         """Two leaders in one term violate S2."""
@@ -223,7 +223,9 @@ class VerdictTests(SynchronousTestCase):
             self.observations.missing[goal] = "s1"
         problems = self.run_.problems()
         self.assertEqual(sorted(problems), ["L1", "S8", "feeds"])
-        self.assertIn("not within 60 s: all groups take writes; s1", problems["L1"][0])
+        self.assertIn(
+            "not within 60 s: all groups accept writes; s1", problems["L1"][0]
+        )
         self.assertEqual(self.status(), 1)
 
         self.observations.interrupted = True
@@ -233,18 +235,20 @@ class VerdictTests(SynchronousTestCase):
         self.assertEqual(self.run_.problems(), {})
         self.assertEqual(self.status(), 130)
         (note,) = evaluate(self.observations)["L1"].notes
-        self.assertEqual(note, "not within 5 s: all groups take writes; s1, asked with")
+        self.assertEqual(
+            note, "not within 5 s: all groups accept writes; s1, asked with"
+        )
 
     def test_orders_could_not_be_read(self) -> None:
         """If no orders can be read, L1 is violated and S8 is not checked."""
         self.run_.shop()
         self.observations.orders = {}
         self.observations.awaited[final_checks.PLACED] = None
-        self.observations.missing[final_checks.PLACED] = "nobody could be asked"
-        self.assert_violated("L1", "no order is pending; nobody could be asked")
+        self.observations.missing[final_checks.PLACED] = "no orders could be read"
+        self.assert_violated("L1", "no order is pending; no orders could be read")
         self.assertEqual(self.status(), 1)
         self.assertRegex(
-            "\n".join(evaluate(self.observations).lines()), r"S8 .* not seen  noth"
+            "\n".join(evaluate(self.observations).lines()), r"S8 .* not seen  this"
         )
 
     def test_violation_has_no_unchecked_text(self) -> None:
@@ -262,7 +266,8 @@ class VerdictTests(SynchronousTestCase):
         self.run_.shop()
         self.observations.groups = ("lb", "s1", "s2", "it")
         self.assertRegex(
-            evaluate(self.observations)["L1"].summary, "it .* s; s2 was not asked$"
+            evaluate(self.observations)["L1"].summary,
+            "it .* s; s2 received no requests$",
         )
 
     def test_operation_formatting(self) -> None:
@@ -270,12 +275,12 @@ class VerdictTests(SynchronousTestCase):
         unknown = self.run_.record(USER, "add_to_cart", item=A, quantity=2)
         self.assertEqual(
             str(unknown),
-            f"add_to_cart item={A} quantity=2 of {USER} under {USER}-0: unknown [1..]",
+            f"add_to_cart item={A} quantity=2 of {USER} with key {USER}-0: unknown [1..]",
         )
         refused = ApiError("empty_cart", "It is empty.")
         self.assertEqual(
             str(self.run_.record("", "checkout", refused)),
-            "checkout under -1: refused empty_cart [2..3] It is empty.",
+            "checkout with key -1: refused empty_cart [2..3] It is empty.",
         )
 
     def test_unknown(self) -> None:
@@ -284,7 +289,7 @@ class VerdictTests(SynchronousTestCase):
         unknown.error = ApiError("unavailable", "Nothing was done.")
         self.assertEqual(
             describe(unknown),
-            f"checkout of {USER} under {USER}-0: unknown [1..] sent once, in the end"
+            f"checkout of {USER} with key {USER}-0: unknown [1..] sent once, last error"
             " unavailable",
         )
         self.observations.findings.require("S5 whatever", 0, "before ", unknown)
@@ -314,7 +319,9 @@ class VerdictTests(SynchronousTestCase):
         self.observations.findings.require(
             "K4 a device never sees an older cart", 0, operation
         )
-        self.observations.findings.require("F1 a feed goes on in order", 0, "watcher0")
+        self.observations.findings.require(
+            "F1 a feed's revisions are in order", 0, "watcher0"
+        )
         self.assertEqual(sorted(self.run_.problems()), ["S5", "feeds"])
         self.assertEqual(
             self.observations.findings.violations[0].operations, [operation]

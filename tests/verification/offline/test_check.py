@@ -121,8 +121,8 @@ class HealthyTests(CheckCase):
         lines = "\n".join(report.lines())
         self.assertIn("12 files of 12", lines)
         self.assertIn("6 orders placed and 1 pending on s1, s2", lines)
-        self.assertIn("3 items, 6 takings", lines)
-        self.assertIn("3 usernames on s1, s2, 3 homes", lines)
+        self.assertIn("3 items, 6 allocations", lines)
+        self.assertIn("3 usernames on s1, s2, 3 in the directory", lines)
         self.assertRegex(lines, r"S5 +linearizable +not seen")
         self.assertEqual(lines.splitlines()[-1], "clean")
 
@@ -285,7 +285,7 @@ class HealthyTests(CheckCase):
         self.edit("s2r2", f"DELETE FROM log WHERE idx >= {log.index - 1}")
         report = self.check()
         self.assertEqual(self.problems(report), {})
-        self.assertIn("is compacted away", report["S4"].notes[0])
+        self.assertIn("have been compacted", report["S4"].notes[0])
 
 
 class CommandTests(CheckCase):
@@ -550,7 +550,7 @@ class ShopTests(CheckCase):
         """Two orders under one idempotency key are reported."""
         self.edit_group("s1", "UPDATE orders SET key = 'first-0' WHERE key = 'first-1'")
         self.assert_violated(
-            "S6", "the key 'first-0' of ann has ordered twice", alone=False
+            "S6", "the key 'first-0' of ann placed two orders", alone=False
         )
 
     def test_key_without_order(self) -> None:
@@ -559,7 +559,7 @@ class ShopTests(CheckCase):
             "s1",
             "UPDATE remembered_keys SET order_index = 999 WHERE key = 'first-0'",
         )
-        self.assert_violated("S6", "the key 'first-0' of ann stands for order 999")
+        self.assert_violated("S6", "the key 'first-0' of ann refers to order 999")
 
     def test_stock(self) -> None:
         """Stock that no change accounts for is reported."""
@@ -571,7 +571,9 @@ class ShopTests(CheckCase):
     def test_sold_unknown(self) -> None:
         """A sold item that is missing from the inventory is reported."""
         self.edit_group("it", "DELETE FROM items WHERE item = 'A'")
-        self.assert_violated("S7", "item A: it is sold, but the inventory never had it")
+        self.assert_violated(
+            "S7", "item A: it was sold, but is missing from the inventory"
+        )
 
     def test_order_without_allocation(self) -> None:
         """A placed order without an allocation is reported."""
@@ -583,7 +585,9 @@ class ShopTests(CheckCase):
             "it", f"DELETE FROM taking_lines{where}", f"DELETE FROM takings{where}"
         )
         self.assert_violated(
-            "S8", "of s2 is placed, but was not taken from the inventory", alone=False
+            "S8",
+            "of s2 is placed, but the inventory has no allocation for it",
+            alone=False,
         )
 
     def test_allocation_without_order(self) -> None:
@@ -594,7 +598,7 @@ class ShopTests(CheckCase):
             " (SELECT MIN(log_index) FROM orders)",
             "DELETE FROM orders WHERE log_index = (SELECT MIN(log_index) FROM orders)",
         )
-        self.assert_violated("S8", "is taken, but s2 has no such order")
+        self.assert_violated("S8", "has stock allocated, but s2 has no such order")
 
     def test_other_lines(self) -> None:
         """An order whose lines or total differ from its allocation is reported."""
@@ -607,8 +611,8 @@ class ShopTests(CheckCase):
         )
         problems = self.problems(self.check())
         self.assertEqual(list(problems), ["S8"])
-        self.assertIn("was taken with other lines", problems["S8"][0])
-        self.assertIn("was taken with another total, time, number", problems["S8"][1])
+        self.assertIn("its allocation has different lines", problems["S8"][0])
+        self.assertIn("its allocation has a different total, time", problems["S8"][1])
 
     def test_cart_frozen_without_pending_order(self) -> None:
         """A cart that is frozen for an order that is not pending is reported."""
@@ -624,7 +628,9 @@ class ShopTests(CheckCase):
             "UPDATE takings SET group_id = 'x' WHERE group_id = 'id-of-s2'",
             "UPDATE taking_lines SET group_id = 'x' WHERE group_id = 'id-of-s2'",
         )
-        self.assert_violated("S8", "3 takings of a shard with the id x", alone=False)
+        self.assert_violated(
+            "S8", "3 allocations of a shard with the id x", alone=False
+        )
 
     def test_username_on_two_shards(self) -> None:
         """A username on two shards is reported."""
@@ -634,9 +640,13 @@ class ShopTests(CheckCase):
     def test_username_on_wrong_shard(self) -> None:
         """A username on a different shard than the directory names is reported."""
         self.edit_group("lb", "UPDATE homes SET shard = 's2' WHERE username = 'ann'")
-        self.assert_violated("S9", "the username ann is on s1, but its home is s2")
+        self.assert_violated(
+            "S9", "the username ann is on s1, but the directory assigns it to s2"
+        )
 
     def test_username_not_in_directory(self) -> None:
         """A username that is missing from the directory is reported."""
         self.edit_group("lb", "DELETE FROM homes WHERE username = 'ann'")
-        self.assert_violated("S9", "the username ann is on s1, but has no home in lb")
+        self.assert_violated(
+            "S9", "the username ann is on s1, but is missing from the directory"
+        )

@@ -112,23 +112,21 @@ class OrderFilesTests(CheckCase):
         self.edit_group("it", f"INSERT INTO returns VALUES ('id-of-s1', {index}, 1000)")
         self.assert_violated(
             "S8",
-            f"order {index} of s1 is not cancelled, but it has taken its lines back",
+            f"order {index} of s1 is not cancelled, but it has restocked it",
             alone=False,
         )
 
     def test_restock_without_allocation(self) -> None:
         """A restock of an order that was never allocated is reported."""
         self.edit_group("it", "INSERT INTO returns VALUES ('id-of-s1', 999, 1000)")
-        self.assert_violated(
-            "S8", "id-of-s1-999 was taken back, but never", alone=False
-        )
+        self.assert_violated("S8", "id-of-s1-999 was restocked, but never", alone=False)
 
     def test_total(self) -> None:
         """A total that is not the sum of lines and shipping is reported."""
         self.edit_group("it", "UPDATE takings SET shipping = 30 WHERE shipping = 40")
         self.edit_group("s1", "UPDATE orders SET shipping = 30 WHERE shipping = 40")
         self.assert_violated(
-            "S8", "has a total that its lines and its shipping do not add", alone=False
+            "S8", "is not the sum of its lines and shipping", alone=False
         )
 
     def test_numbers(self) -> None:
@@ -140,12 +138,12 @@ class OrderFilesTests(CheckCase):
     def test_other_terms(self) -> None:
         """An order whose number differs from its allocation's is reported."""
         self.edit_group("s1", "UPDATE orders SET number = 9 WHERE number = 2")
-        self.assert_violated("S8", "was taken with another total, time, number")
+        self.assert_violated("S8", "has a different total, time, number")
 
     def test_not_held(self) -> None:
         """An unpaid order without a stock hold is reported."""
         self.edit_group("s1", "DELETE FROM holds WHERE ends_at > 0")
-        self.assert_violated("S8", "is not paid, but nothing holds its stock")
+        self.assert_violated("S8", "is unpaid, but has no stock hold")
 
     def test_hold_on_paid_order(self) -> None:
         """A paid order that still has a stock hold is reported."""
@@ -162,26 +160,24 @@ class OrderFilesTests(CheckCase):
             "s1",
             "UPDATE payments SET amount = 1 WHERE due = 0",
         )
-        self.assert_violated("S8", "was paid, but not its total")
+        self.assert_violated("S8", "has a payment that differs from its total")
 
     def test_payment_due(self) -> None:
         """A paid and cancelled order that is neither refunded nor due a refund is
         reported.
         """
         self.edit_group("s1", "UPDATE payments SET due = 0")
-        self.assert_violated(
-            "S8", "is cancelled and was paid, but nobody has to pay it"
-        )
+        self.assert_violated("S8", "is neither refunded nor due a refund")
 
     def test_refund_without_cancellation(self) -> None:
         """A refund due for an order that is not cancelled is reported."""
         self.edit_group("s1", "UPDATE payments SET due = 1")
-        self.assert_violated("S8", "to be paid back, though it is not cancelled")
+        self.assert_violated("S8", "has a refund due, though it is not cancelled")
 
     def test_status(self) -> None:
         """An order that differs from its last event is reported."""
         self.edit_group("s1", "UPDATE orders SET tracking = 'T2' WHERE tracking = 'T1'")
-        self.assert_violated("S8", "is not as its last event says")
+        self.assert_violated("S8", "differs from its last event")
 
     def test_event_gone(self) -> None:
         """A missing event is reported."""
@@ -189,28 +185,24 @@ class OrderFilesTests(CheckCase):
         self.assert_violated(
             "S8", "of its orders from 1 to 8, but 7 are there", alone=False
         )
-        self.assert_violated("S8", "has other changes than its events say", alone=False)
+        self.assert_violated("S8", "has a change count that differs", alone=False)
 
     def test_event_without_order(self) -> None:
         """An event of a missing order is reported."""
         self.edit_group(
             "s1", "UPDATE order_events SET order_index = 999 WHERE what = 'unpaid'"
         )
-        self.assert_violated("S8", "order 999 of s1 has events, but is not there")
+        self.assert_violated("S8", "order 999 of s1 has events, but does not exist")
 
     def test_event_twice_in_feed(self) -> None:
         """An event that appears twice in the feed is reported."""
         self.edit_group("it", "INSERT INTO places VALUES (9, 'id-of-s1', 8, 1)")
-        self.assert_violated(
-            "S8", "the feed goes on at place 9 with event 8 of id-of-s1"
-        )
+        self.assert_violated("S8", "continues at offset 9 with event 8 of id-of-s1")
 
     def test_events_missing_from_feed(self) -> None:
         """Events that are missing from the feed are reported."""
         self.edit_group("it", "DELETE FROM places")
-        self.assert_violated(
-            "S8", "8 events of id-of-s1 should have a place in the feed"
-        )
+        self.assert_violated("S8", "8 events of id-of-s1 should be in the feed")
 
     def test_feed_ahead_of_shard(self) -> None:
         """A feed with more events than the shard has is reported."""
@@ -219,4 +211,4 @@ class OrderFilesTests(CheckCase):
             "INSERT INTO places VALUES (13, 'id-of-s1', 13, 5)",
             "UPDATE finished_orders SET events = 13 WHERE group_id = 'id-of-s1'",
         )
-        self.assert_violated("S8", "s1: the feed has 13 events", "there have been 9")
+        self.assert_violated("S8", "s1: the feed has 13 events", "the shard has only 9")

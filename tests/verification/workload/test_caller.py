@@ -94,7 +94,7 @@ class WorkloadClientTests(SynchronousTestCase):
         self.assertEqual((repeated.key, repeated.args), (operation.key, operation.args))
         self.answer(error("not_found"))
         with self.assertRaisesRegex(
-            GuaranteeViolation, "K3 a repeated call ends as it did"
+            GuaranteeViolation, "K3 a repeated call has the same"
         ):
             self.group.run(self.caller.repeat_call(operation))
 
@@ -105,7 +105,7 @@ class WorkloadClientTests(SynchronousTestCase):
         self.group.run(self.caller.repeat_call(refused))
         self.answer(error("out_of_stock", shortages=[2]))
         with self.assertRaisesRegex(
-            GuaranteeViolation, "K3 a repeated call ends as it did"
+            GuaranteeViolation, "K3 a repeated call has the same"
         ):
             self.group.run(self.caller.repeat_call(refused))
 
@@ -121,7 +121,7 @@ class WorkloadClientTests(SynchronousTestCase):
         for wrong in (ok(version=1), error("not_found")):
             self.answer(wrong)
             with self.assertRaisesRegex(
-                GuaranteeViolation, "used otherwise is refused"
+                GuaranteeViolation, "different arguments is rejected"
             ):
                 self.group.run(self.caller.misuse_key(operation))
 
@@ -151,7 +151,9 @@ class WorkloadClientTests(SynchronousTestCase):
         self.group.run(self.caller.use_closed_session("ada", "get_cart", {}, None))
         for wrong in (ok(version=1, items=[]), error("empty_cart")):
             self.answer(wrong)
-            with self.assertRaisesRegex(GuaranteeViolation, "accepted no more"):
+            with self.assertRaisesRegex(
+                GuaranteeViolation, "closed session is rejected"
+            ):
                 self.group.run(
                     self.caller.use_closed_session("ada", "get_cart", {}, None)
                 )

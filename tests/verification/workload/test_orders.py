@@ -79,7 +79,7 @@ class OrdersTests(SynchronousTestCase):
         """A placed order must not change, even in a stale list."""
         self.listed(order(1, total=7), stale=True)
 
-        self.assert_violation("never changes")
+        self.assert_violation("never change")
 
     def test_total(self) -> None:
         """An order's total must equal ``expected_total``, if that was given (O3)."""
@@ -87,5 +87,5 @@ class OrdersTests(SynchronousTestCase):
         orders.check_total(self.history.operations[0], 6, Tally())
         orders.check_total(checkout, 5, Tally())
 
-        with self.assertRaisesRegex(GuaranteeViolation, "O3 .* taken at 6"):
+        with self.assertRaisesRegex(GuaranteeViolation, "O3 .* the total was 6"):
             orders.check_total(checkout, 6, Tally())

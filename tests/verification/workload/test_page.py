@@ -59,5 +59,5 @@ class PageTests(SynchronousTestCase):
         self.show(1, 2)
         self.read(1, 3)
 
-        with self.assertRaisesRegex(GuaranteeViolation, "once was so"):
+        with self.assertRaisesRegex(GuaranteeViolation, "a state that existed"):
             stale.check(self.history, self.tally)

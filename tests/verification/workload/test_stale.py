@@ -51,20 +51,18 @@ class StaleTests(SynchronousTestCase):
         self.read(inventory_response(1, 10))
         self.read(inventory_response(1, 11, is_stale=True))
 
-        self.assertRaisesRegex(GuaranteeViolation, "once was so", self.check)
+        self.assertRaisesRegex(GuaranteeViolation, "a state that existed", self.check)
 
     def test_uncommitted_revision(self) -> None:
         """A stale read of a revision that later reads do not reach is a violation."""
         self.read(inventory_response(5, 7, is_stale=True))
         self.read(inventory_response(4, 8))
 
-        self.assertRaisesRegex(
-            GuaranteeViolation, "there for all later ones", self.check
-        )
+        self.assertRaisesRegex(GuaranteeViolation, "never ahead of a later", self.check)
 
     def test_unmarked(self) -> None:
         """A stale response without the ``stale`` flag is a violation."""
         operation = self.read(inventory_response(1, 10))
         operation.stale = True
 
-        self.assertRaisesRegex(GuaranteeViolation, "says so", self.check)
+        self.assertRaisesRegex(GuaranteeViolation, "flagged as stale", self.check)

@@ -4,7 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from cartnet.base import versions
 from cartnet.replication.storage import digest
+from cartnet.verification import table_checks
+from cartnet.verification.report import CheckReport
+from cartnet.verification.shop_checks import ReplayedGroup
 from cartnet.verification.simulator.checks import (
     convergence,
     operations,
@@ -192,10 +196,10 @@ class ClusterChecks:
             shards' models.
         :raises GuaranteeViolation: a check failed.
         """
-        directory, inventory = DirectoryModel(), InventoryModel()
+        inventory = InventoryModel()
         shards = {group.name: ShardModel() for group in self._cluster.topology.shards}
         group_models: dict[str, tables.GroupModel] = {
-            "lb": directory,
+            "lb": DirectoryModel(),
             "it": inventory,
             **shards,
         }
@@ -211,7 +215,7 @@ class ClusterChecks:
             tables.check_events(model, replayed[name], self._tally)
             order_history.check_transitions(model, self._tally)
             self._check_placed(model, inventory)
-        self._check_homes(shards, directory)
+        self._check_end_state(replayed)
         unacknowledged = operations.check(
             workload.history, self._tally, shards, inventory
         )
@@ -335,21 +339,17 @@ class ClusterChecks:
                     ", which is not an order",
                 )
 
-    def _check_homes(
-        self, shards: dict[str, ShardModel], directory: DirectoryModel
-    ) -> None:
-        shard_of: dict[str, str] = {}
-        for name, model in shards.items():
-            for user in model.accounts:
-                self._tally.require(
-                    "S9 D1 D3 an account exists only on its assigned shard",
-                    user not in shard_of and directory.homes.get(user) == name,
-                    user,
-                    " on ",
-                    name,
-                    " and ",
-                    shard_of.get(user),
-                    "; home ",
-                    directory.homes,
-                )
-                shard_of[user] = name
+    def _check_end_state(self, replayed: dict[str, Any]) -> None:
+        """Run the table checks of ``cartnet check`` on the replayed tables."""
+        groups = {}
+        for name, log in self._committed_logs.items():
+            index = max(log.committed, default=0)
+            if log.version(index + 1) < versions.NEWEST:
+                return  # The run timed out before this group was upgraded.
+            groups[name] = ReplayedGroup(name, replayed[name], index, complete=True)
+        report = CheckReport()
+        table_checks.check(self._cluster.topology, groups, report)
+        for guarantee in table_checks.GUARANTEES:
+            problems = report[guarantee].problems
+            check = f"{guarantee} the tables pass the end-state checks of cartnet check"
+            self._tally.require(check, not problems, "; ".join(problems))

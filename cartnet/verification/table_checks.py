@@ -1,0 +1,65 @@
+"""Runs the end-state checks that ``cartnet check`` and the simulator share (S6 to S9).
+
+They need only the tables of each group, at the newest format version.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.verification import order_checks, shop_checks
+from cartnet.verification.report import CheckReport, count
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.verification.shop_checks import ReplayedGroup
+
+GUARANTEES: Final = ("S6", "S7", "S8", "S9")
+"""The report sections that :func:`check` fills in."""
+
+
+def check(
+    topology: Topology, groups: Mapping[str, ReplayedGroup], report: CheckReport
+) -> None:
+    """Check that the groups' tables are consistent with each other.
+
+    :param groups: the available groups, by name. Checks that need a missing group are
+        skipped.
+    """
+    shards = [groups[each.name] for each in topology.shards if each.name in groups]
+    inventory = groups.get(topology.inventory.name)
+    directory = groups.get(topology.balancers.name)
+    if inventory is not None:
+        with report["S7"].reading("the inventory"):
+            items, allocations = shop_checks.check_stock(inventory, report["S7"])
+            summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
+            report["S7"].summary = summary
+    if not shards:
+        return
+    shard_names = ", ".join(shard.name for shard in shards)
+
+    keys = shop_checks.check_idempotency(shards, report["S6"])
+    report["S6"].summary = f"{count(keys, 'key')} stored"
+
+    placed, pending = shop_checks.check_checkouts(
+        shards, inventory, report["S8"], all_shards=len(shards) == len(topology.shards)
+    )
+    order_checks.check(shards, inventory, report["S8"])
+    report["S8"].summary = (
+        f"{count(placed, 'order')} placed and {pending} pending on {shard_names}"
+        + ("" if inventory else "; no inventory to compare")
+    )
+    if pending:
+        report["S8"].notes.append(
+            f"{count(pending, 'order')} pending: the shard's next leader finishes"
+            " interrupted checkouts"
+        )
+
+    with report["S9"].reading("usernames"):
+        users, entries = shop_checks.check_usernames(shards, directory, report["S9"])
+        summary = f"{count(users, 'username')} on {shard_names}"
+        if directory is not None:
+            summary += f", {entries:,} in the directory"
+        report["S9"].summary = summary
