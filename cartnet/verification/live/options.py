@@ -65,8 +65,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
             "--seconds",
             _seconds,
             "S",
-            f"how many seconds the customers shop, 1 to {LIVE_SECONDS_MAX} "
-            "[default: 30]",
+            f"how long to shop, 1 to {LIVE_SECONDS_MAX} [default: 30]",
         ),
         (
             "--users",

@@ -17,6 +17,7 @@ Read in this order::
     options.py          the options of a run, drawn from its seed
     faults/             fault injection
     checks/             invariants and reference models
+    rare_paths.py       counts rare code paths by their log messages
     run.py              one run: inject faults, heal them, check the results
 
 The customers and the checks on their responses are in

@@ -22,6 +22,7 @@ from cartnet.verification.simulator.checks.resources import find_leak
 from cartnet.verification.simulator.cluster import SimulatedCluster
 from cartnet.verification.simulator.faults.nemesis import Nemesis
 from cartnet.verification.simulator.faults.rollout import Rollout
+from cartnet.verification.simulator.rare_paths import count_rare_paths
 from cartnet.verification.simulator.release import load
 from cartnet.verification.workload.findings import (
     GuaranteeViolation,
@@ -70,23 +71,6 @@ PREFERRED_SECONDS_MAX: Final = 90.0
 """Time allowed for the preferred replicas to regain leadership. Repeated leadership
 transfers back off for up to a minute.
 """
-
-
-RARE_LOG_MESSAGES: Final = (
-    "installed a snapshot",
-    "begins anew",
-    "an old copy",
-    "does not match its checksum",
-    "tables differ",
-    "its disk says",
-    "the new file of",
-    "leads no longer",
-    "stays pending for now",
-    "is not believed",
-    "a bad message: ",
-    "a line may have at most",
-)
-"""Log messages from rarely taken code paths. A long search should reach them all."""
 
 
 @dataclass
@@ -181,20 +165,18 @@ class Simulation:
             message, status = str(error), 128
         except Exception as error:
             message, status = Failure(error).getTraceback(), 127
-        for line in self.cluster.logs.lines:
-            for fragment in RARE_LOG_MESSAGES:
-                self.tally.reached[fragment] += fragment in line
+        self._count_rare_events()
         world = self.cluster.world
-        disks = [host.disk for host in world.hosts.values()]
-        self.tally.reached["a power cut lost unsynced writes"] += sum(
-            d.lost for d in disks
-        )
-        self.tally.reached["a power cut kept part of the unsynced writes"] += sum(
-            d.torn for d in disks
-        )
         return RunResult(
             self._seed, status, message, world.digest, world.clock.seconds(), self.tally
         )
+
+    def _count_rare_events(self) -> None:
+        count_rare_paths(self.cluster.logs.lines, self.tally)
+        reached = self.tally.reached
+        for host in self.cluster.world.hosts.values():
+            reached["a power cut lost unsynced writes"] += host.disk.lost
+            reached["a power cut kept part of the unsynced writes"] += host.disk.torn
 
     def _run_phases(self, minutes: float) -> None:
         try:
@@ -387,14 +369,11 @@ class Simulation:
         return None
 
     def _order_feed_lag(self) -> str | None:
-        bookkeeper = self.workload.order_reader
-        places = convergence.feed_length(self.cluster)
-        if bookkeeper is None or bookkeeper.offset == places:
+        reader = self.workload.order_reader
+        length = convergence.feed_length(self.cluster)
+        if reader is None or reader.offset == length:
             return None
-        return (
-            f"the reader is at offset {bookkeeper.offset}, but the feed ends at "
-            f"{places}"
-        )
+        return f"the reader is at offset {reader.offset}, but the feed ends at {length}"
 
     def _outdated_cart_page(self) -> str | None:
         """Describe the first cart page that differs from the stored cart, if any."""

@@ -275,7 +275,8 @@ class VerdictTests(SynchronousTestCase):
         unknown = self.run_.record(USER, "add_to_cart", item=A, quantity=2)
         self.assertEqual(
             str(unknown),
-            f"add_to_cart item={A} quantity=2 of {USER} with key {USER}-0: unknown [1..]",
+            f"add_to_cart item={A} quantity=2 of {USER} with key {USER}-0:"
+            " unknown [1..]",
         )
         refused = ApiError("empty_cart", "It is empty.")
         self.assertEqual(

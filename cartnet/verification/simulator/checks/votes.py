@@ -46,7 +46,7 @@ class VoteChecker:
     def _check_vote(self, voter: str, term: int, candidate: str) -> None:
         first = self._votes.setdefault((voter, term), candidate)
         self._tally.require(
-            "R7 S2 one vote per term, across all restarts and files",
+            "R7 S2 one vote per term, across all restarts",
             first == candidate,
             f"{voter} votes for {first} and {candidate} in term {term}",
         )

@@ -1,0 +1,52 @@
+"""Counts rarely taken code paths by the messages that replicas log on them.
+
+A long search should reach all of them. ``tests/verification/test_rare_paths.py`` fails
+if one of the messages is reworded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.findings import Tally
+
+
+class RarePath(NamedTuple):
+    """A code path, identified by a part of its log message.
+
+    :ivar name: the name under which the simulator's summary counts it.
+    :ivar text: the part of the message.
+    :ivar old_text: the corresponding part in release 0.5.0, if it differs.
+    """
+
+    name: str
+    text: str
+    old_text: str | None = None
+
+    def is_in(self, line: str) -> bool:
+        """Return whether a log line of either release contains the message."""
+        return self.text in line or (self.old_text or self.text) in line
+
+
+RARE_PATHS: Final = (
+    RarePath("a snapshot was installed", "installed a snapshot"),
+    RarePath("a file was rebuilt", "discards its database and rebuilds", "begins anew"),
+    RarePath("an old copy was detected", "an old copy"),
+    RarePath("a checksum did not match", "does not match its checksum"),
+    RarePath("tables differed from a digest", "tables differ"),
+    RarePath("a disk error stopped a replica", "stops: disk error", "its disk says"),
+    RarePath("a replica had a new file", "the new file of"),
+    RarePath("a leader stepped down", "leads no longer"),
+    RarePath("an order stayed pending", "stays pending for now"),
+    RarePath("a wrong clock was ignored", "this machine's clock is"),
+    RarePath("an invalid message was rejected", "a bad message: "),
+    RarePath("an oversized line was rejected", "a line may have at most"),
+)
+
+
+def count_rare_paths(lines: Sequence[str], tally: Tally) -> None:
+    """Add the number of log lines from each rare path to ``tally.reached``."""
+    for path in RARE_PATHS:
+        tally.reached[path.name] += sum(map(path.is_in, lines))

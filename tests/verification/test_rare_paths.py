@@ -1,0 +1,57 @@
+"""Tests that the log messages by which the simulator counts rare paths still exist."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator
+from pathlib import Path
+
+import cartnet
+from cartnet.verification.simulator.rare_paths import RARE_PATHS, count_rare_paths
+from cartnet.verification.workload.findings import Tally
+from tests.released import source
+
+
+def string_literals(*folders: Path) -> Iterator[str]:
+    """Yield the string literals in the folders' modules, except for docstrings."""
+    for path in (path for folder in folders for path in folder.rglob("*.py")):
+        nodes = list(ast.walk(ast.parse(path.read_text("utf-8"))))
+        docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+        for node in nodes:
+            if (
+                isinstance(node, ast.Constant)
+                and isinstance(node.value, str)
+                and node not in docstrings
+            ):
+                yield node.value
+
+
+def test_current_code_has_every_message() -> None:
+    package = Path(cartnet.__file__).parent
+    texts = "\n".join(
+        string_literals(package / "replication", package / "shop" / "checkout")
+    )
+
+    assert [path.name for path in RARE_PATHS if path.text not in texts] == []
+
+
+def test_old_release_has_every_message() -> None:
+    package = source("0.5.0") / "cartnet"
+    folders = [package / name for name in ("replica", "storage", "wire", "checkout")]
+    texts = "\n".join(string_literals(*folders))
+
+    missing = [p.name for p in RARE_PATHS if (p.old_text or p.text) not in texts]
+    assert missing == []
+
+
+def test_old_and_new_wording_are_counted_together() -> None:
+    tally = Tally()
+    lines = [
+        "this replica discards its database and rebuilds: damaged",
+        "this replica begins anew: damaged",
+        "leads",
+    ]
+
+    count_rare_paths(lines, tally)
+
+    assert +tally.reached == {"a file was rebuilt": 2}
