@@ -202,7 +202,7 @@ class ReportTests(SynchronousTestCase):
 
         self.raft.digests.dispute = None
         self.report.log_dispute(None)
-        self.assertIn("goes on", self.log_lines[0])
+        self.assertIn("the group resumes", self.log_lines[0])
         self.assertIsNone(self.report.status().stopped)
 
     def test_lag_is_noted_once(self) -> None:
