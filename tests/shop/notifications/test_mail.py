@@ -16,7 +16,7 @@ from cartnet.shop.notifications.mail_texts import (
 )
 from cartnet.shop.orders.results import Change, Contact, Order, Paid, ShownLine
 
-SHOP = ShopConfig("Ännies Laden", "https://shop.example", "Europe/Zurich")
+SHOP = ShopConfig("Ännies Laden", "https://shop.example", timezone="Europe/Zurich")
 ORDER = Order(
     "s1-3",
     "placed",
