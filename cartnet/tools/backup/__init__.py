@@ -1,20 +1,24 @@
 """Backup, restore, recovery, and copying between engines.
 
-Read in this order::
+The shared steps, in reading order::
 
-    archive.py         reads and writes that file
+    pipeline.py        read, reconcile, verify, write
+    shop_copy.py       working copies of the groups' tables, and their checks
+    archive.py         reads and writes a backup file
+    file_reader.py     reads a group's tables from replica files
+    file_writer.py     writes replica files for a new cluster
+    database.py        reads and writes a shop in PostgreSQL
+    pending_orders.py  finishes the checkouts and restocks in a copy
+    reconcile.py       makes the groups agree after data was lost
+
+The commands and their own checks::
+
     backup.py          cartnet backup
     coverage.py        checks that a backup has every shard
     verification.py    cartnet backup --verify
     restore.py         cartnet restore
     live_shop.py       keeps a restore from replacing a running shop
-    recover.py         cartnet recover
-    recover_files.py   inspects the files that a group has left
     copy.py            cartnet copy
-    group_copy.py      one group's tables in a working file
-    file_reader.py     reads a group's tables from replica files
-    file_writer.py     writes replica files for a new cluster
-    pending_orders.py  finishes the checkouts and returns in a copy
-    reconcile.py       makes the groups agree after data was lost
-    consistency.py     checks that copies of all groups form a shop
+    recover.py         cartnet recover
+    recover_files.py   inspects the surviving files of a group
 """

@@ -23,15 +23,14 @@ from cartnet.ops.errors import ToolError
 from cartnet.ops.replica_files import find_replica_files
 from cartnet.replication.client.discovery import Discovery
 from cartnet.replication.cluster.membership_view import MembershipView
-from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
-from cartnet.shop.machines.factory import machine_for
-from cartnet.tools.backup import file_reader
 from cartnet.tools.backup.archive import BackupWriter, create_archive
+from cartnet.tools.backup.file_reader import open_group
+from cartnet.tools.backup.shop_copy import TableStore, groups_in_copy_order, tables_of
 from cartnet.verification.report import count
 from cartnet.web.files.pictures import NAME
 
@@ -42,8 +41,8 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.client.group import GroupClient
-    from cartnet.replication.cluster.topology import Group, Topology
-    from cartnet.replication.objects.layout import Row, Table
+    from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.objects.layout import Table
     from cartnet.verification.report import Progress
 
 POLL_SECONDS: Final = 0.1
@@ -126,11 +125,6 @@ def _pictures(folder: Path) -> list[Path]:
     return sorted(path for path in folder.iterdir() if NAME.fullmatch(path.name))
 
 
-def groups_in_copy_order(topology: Topology) -> tuple[Group, ...]:
-    """Return the groups in the order in which they must be copied."""
-    return (*topology.shards, topology.inventory, topology.balancers)
-
-
 # --- From running replicas -----------------------------------------------------------
 
 
@@ -156,11 +150,11 @@ async def _copy_cluster(
             await _copy_group(
                 environment, clients[group.name], group, writer, progress, warn
             )
-        known = (
+        reports = (
             membership.latest_report(group.name)
             for group in configuration.topology.groups
         )
-        writer.epoch = max((seats.epoch for seats in known if seats), default=0)
+        writer.epoch = max((report.epoch for report in reports if report), default=0)
     finally:
         discovery.stop()
         for client in clients.values():
@@ -193,10 +187,10 @@ async def _copy_group(
     while True:
         progress(f"copying {group.name}")
         try:
-            taken = await _wait_for_copy(environment, client, copy)
+            info = await _wait_for_copy(environment, client, copy)
             writer.begin()
-            for part in range(taken.parts):
-                progress(f"copying {group.name}, {part + 1} of {taken.parts}")
+            for part in range(info.parts):
+                progress(f"copying {group.name}, {part + 1} of {info.parts}")
                 args = {"copy": copy, "part": part}
                 response = await client.call("read_copy", args, resend=True)
                 writer.write(_PART.decode(response).rows, group.kind)
@@ -218,7 +212,7 @@ async def _copy_group(
                 )
             await deferLater(environment.clock, POLL_SECONDS)
             continue
-        writer.end(group, taken.index, taken.version, taken.digest)
+        writer.end(group, info.index, info.version, info.digest)
         return
 
 
@@ -236,15 +230,13 @@ async def _wait_for_copy(
 # --- From PostgreSQL or from replica files -------------------------------------------
 
 
-def _copy_database(
-    target: str, configuration: Configuration, writer: BackupWriter
-) -> int:
+def _copy_database(url: str, configuration: Configuration, writer: BackupWriter) -> int:
     """Read all groups in one transaction, which gives a consistent snapshot."""
     # Imported late: the driver is installed only where PostgreSQL is used.
-    from cartnet.tools.backup.copy import shop_in
+    from cartnet.tools.backup.database import open_shop
 
     topology = configuration.topology
-    with shop_in(target, topology) as database:
+    with open_shop(url, topology) as database:
         _require_configured(database.shards(), configuration)
         for group in groups_in_copy_order(topology):
             _write(database.group(group.name), group, writer)
@@ -260,37 +252,26 @@ def _copy_files(
     """
     found, times = find_replica_files(configuration), set()
     for group in groups_in_copy_order(configuration.topology):
-        with TemporaryDirectory(prefix="cartnet-backup-") as folder:
-            path, index = file_reader.read(
-                configuration, group, found, Path(folder), progress
-            )
-            with file_reader.tables_in(path, group, index) as tables:
-                _write(tables, group, writer)
-                writer.epoch = max(writer.epoch, owner.epoch(owner.read(tables.cursor)))
-                times |= tables.column("SELECT log_time - ahead FROM machine")
+        with (
+            TemporaryDirectory(prefix="cartnet-backup-") as folder,
+            open_group(configuration, group, found, Path(folder), progress) as copy,
+        ):
+            _write(copy, group, writer)
+            writer.epoch = max(writer.epoch, owner.epoch(owner.read(copy.cursor)))
+            times |= copy.column("SELECT log_time - ahead FROM machine")
     return max(times)
 
 
-def _write(tables: Any, group: Group, writer: BackupWriter) -> None:
+def _write(tables: TableStore, group: Group, writer: BackupWriter) -> None:
     for table in tables_of(group):
         for batch in _batches(tables, table):
             writer.write([(table.name, batch)], group.kind)
     writer.end(group, tables.index, versions.NEWEST)
 
 
-def tables_of(group: Group) -> Iterator[Table]:
-    """Yield the definitions of a group's tables."""
-    for kind in machine_for(group.kind).kinds:
-        layout = LAYOUTS[kind]
-        yield layout.table
-        if layout.lines is not None:
-            yield layout.lines
-
-
-def _batches(tables: Any, table: Table) -> Iterator[list[list[Any]]]:
+def _batches(tables: TableStore, table: Table) -> Iterator[list[list[Any]]]:
     batch: list[list[Any]] = []
     with closing(tables.read(table)) as rows:
-        row: Row
         for row in rows:
             batch.append(list(row))
             if len(batch) == BATCH_ROWS:

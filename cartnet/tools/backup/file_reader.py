@@ -18,7 +18,7 @@ from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.database import choose_library
 from cartnet.shop.machines.factory import machine_for
-from cartnet.tools.backup.group_copy import GroupCopy
+from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy, groups_in_copy_order
 from cartnet.tools.databases import connect_read_only
 from cartnet.verification.offline.digests import latest_state
 from cartnet.verification.offline.files import (
@@ -39,56 +39,32 @@ if TYPE_CHECKING:
     from cartnet.verification.report import Progress
 
 
-def read(
+def read_files(
+    configuration: Configuration,
+    files: Mapping[str, Path],
+    progress: Progress,
+    shop: ShopCopy,
+) -> None:
+    """Add a copy of each group to ``shop``, from the replica files ``files``."""
+    for group in groups_in_copy_order(shop.topology):
+        shop.add(open_group(configuration, group, files, shop.folder, progress))
+
+
+@contextmanager
+def open_group(
     configuration: Configuration,
     group: Group,
     found: Mapping[str, Path],
     folder: Path,
     progress: Progress,
-) -> tuple[Path, int]:
-    """Copy a group's files, and return the up-to-date copy and its log index.
+) -> Iterator[GroupCopy]:
+    """Yield a working copy of a group, migrated to the newest format version.
 
     :param found: the paths of the existing files, by replica name.
-    :param folder: receives the copies. All but the returned one are deleted.
+    :param folder: a temporary folder for the copy.
     :raises ToolError: if there are too few files, or they are damaged.
     """
-    chapter = ReportSection()
-    copies = {name: folder / f"{name}.db" for name in group.names if name in found}
-    for name, copy in copies.items():
-        progress(f"copying {name}")
-        _copy(found[name], copy)
-    with open_copies(configuration, copies, chapter) as (all_files, _):
-        files = current_files(all_files, chapter)
-        counting, size = (
-            admitted_files(files),
-            len(voters(files) if files else group.names),
-        )
-        if len(counting) < majority(size):
-            raise ToolError(
-                f"{group.name}: {len(counting)} of {size} files are in"
-                f" {configuration.data}, and a majority is needed: collect them in one"
-                " folder, and tell it with --data" + _format_findings(chapter)
-            )
-        progress(f"applying the log of {group.name}")
-        _find_intact_file(counting, chapter)
-        state, index = latest_state(counting, chapter)
-        if (
-            not state.is_intact
-            or index < max((f.last[1], f.last[0]) for f in counting)[1]
-        ):
-            raise ToolError(
-                f"{group.name}: what its files hold cannot be put together"
-                + _format_findings(chapter)
-            )
-    for name, copy in copies.items():
-        if name != state.replica:
-            copy.unlink()
-    return copies[state.replica], index
-
-
-@contextmanager
-def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
-    """Open a copied file and migrate its tables to the newest format version."""
+    path, index = _copy_newest_file(configuration, group, found, folder, progress)
     dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
@@ -97,6 +73,44 @@ def tables_in(path: Path, group: Group, index: int) -> Iterator[GroupCopy]:
         apply.migrate(copy.objects, versions.NEWEST)
         copy.objects.flush()
         yield copy
+
+
+def _copy_newest_file(
+    configuration: Configuration,
+    group: Group,
+    found: Mapping[str, Path],
+    folder: Path,
+    progress: Progress,
+) -> tuple[Path, int]:
+    """Copy a group's files, keep the most up-to-date, and return it and its index."""
+    findings = ReportSection()
+    copies = {name: folder / f"{name}.db" for name in group.names if name in found}
+    for name, copy in copies.items():
+        progress(f"copying {name}")
+        _copy(found[name], copy)
+    with open_copies(configuration, copies, findings) as (all_files, _):
+        files = current_files(all_files, findings)
+        admitted = admitted_files(files)
+        size = len(voters(files) if files else group.names)
+        if len(admitted) < majority(size):
+            raise ToolError(
+                f"{group.name}: {len(admitted)} of {size} files are in"
+                f" {configuration.data}, and a majority is needed: collect them in one"
+                " folder, and tell it with --data" + _format_findings(findings)
+            )
+        progress(f"applying the log of {group.name}")
+        _find_intact_file(admitted, findings)
+        state, index = latest_state(admitted, findings)
+        _, last_index = max((file.last[1], file.last[0]) for file in admitted)
+        if not state.is_intact or index < last_index:
+            raise ToolError(
+                f"{group.name}: what its files hold cannot be put together"
+                + _format_findings(findings)
+            )
+    for name, copy in copies.items():
+        if name != state.replica:
+            copy.unlink()
+    return copies[state.replica], index
 
 
 def _copy(path: Path, copy: Path) -> None:
@@ -112,12 +126,12 @@ def _copy(path: Path, copy: Path) -> None:
         raise ToolError(f"{path} cannot be copied to {copy.parent}: {error}") from None
 
 
-def _find_intact_file(files: list[ReplicaFile], chapter: ReportSection) -> None:
+def _find_intact_file(files: list[ReplicaFile], findings: ReportSection) -> None:
     """Verify the files against their digests, newest first, until one is intact."""
     for file in sorted(files, key=lambda each: each.applied_index, reverse=True):
         file.is_intact = False
         with (
-            chapter.reading(f"{file.replica}: its tables"),
+            findings.reading(f"{file.replica}: its tables"),
             file.transaction(commit=True),
         ):
             create(file.cursor, machine_for(file.group.kind).kinds)
@@ -127,5 +141,5 @@ def _find_intact_file(files: list[ReplicaFile], chapter: ReportSection) -> None:
             return
 
 
-def _format_findings(chapter: ReportSection) -> str:
-    return "".join(f"\n{each}" for each in (*chapter.problems, *chapter.notes))
+def _format_findings(findings: ReportSection) -> str:
+    return "".join(f"\n{each}" for each in (*findings.problems, *findings.notes))

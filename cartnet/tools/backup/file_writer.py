@@ -5,6 +5,8 @@ from __future__ import annotations
 import importlib
 import shutil
 from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
@@ -25,12 +27,12 @@ from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
 from cartnet.shop.machines.factory import machine_for
-from cartnet.tools.backup.group_copy import GroupCopy
+from cartnet.tools.backup.pipeline import Destination
+from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
 from cartnet.verification.offline.files import PARTS
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
-    from pathlib import Path
+    from collections.abc import Callable, Iterator
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Group
@@ -56,29 +58,77 @@ def writing_to(folder: Path | str) -> Iterator[None]:
         ) from None
 
 
-def new_epoch(
+@contextmanager
+def file_destination(
+    configuration: Configuration,
+    progress: Progress,
+    token_bytes: Callable[[int], bytes],
+    prefix: str,
+    *,
+    now: int,
+    source_epoch: int = 0,
+) -> Iterator[Destination]:
+    """Yield a destination that creates the files of all replicas in the data folder.
+
+    The shop's groups must have been added with :func:`add_empty_group`.
+
+    :param token_bytes: the source of random bytes for the files' ids and the epoch.
+    :param prefix: the beginning of the temporary folder's name.
+    :param now: the current time in Unix seconds.
+    :param source_epoch: the greatest epoch recorded in the shop's source.
+    :raises ToolError: if a file already exists, or another process holds its lock.
+    """
+    data = configuration.data
+
+    def write(shop: ShopCopy) -> None:
+        shop.close()  # This commits the working files.
+        epoch = _new_epoch(data, source_epoch, now, token_bytes)
+        for group in shop.topology.groups:
+            progress(f"copying {group.name} for its replicas")
+            _copy_for_replicas(_working_file(shop, group), group, epoch, token_bytes)
+        _install_files(shop, data)
+
+    with (
+        writing_to(data),
+        _reserve_replica_files(configuration),
+        TemporaryDirectory(prefix=prefix, dir=data) as folder,
+    ):
+        yield Destination(Path(folder), write)
+
+
+def add_empty_group(
+    shop: ShopCopy, group: Group, version: int = versions.NEWEST
+) -> GroupCopy:
+    """Add a group to ``shop`` in a new replica file, for the caller to fill with rows.
+
+    The caller must set the copy's ``index``. The new log starts after that index.
+
+    :param version: the format version of the rows that will be inserted.
+    """
+    path, cluster = _working_file(shop, group), shop.topology.cluster
+    return shop.add(_create_group_file(path, cluster, group, version))
+
+
+def _working_file(shop: ShopCopy, group: Group) -> Path:
+    return shop.folder / f"{group.name}.made"
+
+
+def _new_epoch(
     data: Path, known: int, now: int, token_bytes: Callable[[int], bytes]
 ) -> int:
     """Return an epoch that fences all former replicas of a shop.
 
-    The epoch is the time in milliseconds, raised above every known epoch in case a
-    clock was wrong. Its last digits are random, so two restores almost never get the
-    same epoch.
-
-    :param data: a folder in which former replicas may have left join markers.
-    :param known: the greatest epoch recorded in the source of the files.
-    :param now: the current time in Unix seconds.
+    The epoch is the time in milliseconds. In case a clock was wrong, it is raised above
+    ``known`` and above the join markers in ``data``. Its last digits are random, so two
+    restores almost never get the same epoch.
     """
     former = max(known, join_marker.highest_epoch(data))
     return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
 
 
 @contextmanager
-def reserve_replica_files(configuration: Configuration) -> Iterator[None]:
-    """Lock the paths of all replica files for the duration of the block.
-
-    :raises ToolError: if a file already exists, or another process holds its lock.
-    """
+def _reserve_replica_files(configuration: Configuration) -> Iterator[None]:
+    """Lock the paths of all replica files, none of which may exist yet."""
     topology = configuration.topology
     with ExitStack() as stack:
         for name in topology.names:
@@ -98,15 +148,10 @@ def reserve_replica_files(configuration: Configuration) -> Iterator[None]:
 
 
 @contextmanager
-def create_group_file(
-    path: Path, cluster: str, group: Group, version: int = versions.NEWEST
+def _create_group_file(
+    path: Path, cluster: str, group: Group, version: int
 ) -> Iterator[GroupCopy]:
-    """Create the file of a group's first replica, for the block to fill with rows.
-
-    The block must set the copy's ``index``. The new log starts after that index.
-
-    :param version: the format version of the rows that will be inserted.
-    """
+    """Create the file of a group's first replica, and commit it after the block."""
     dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
@@ -132,17 +177,13 @@ def create_group_file(
 
 
 def _copy_for_replicas(
-    path: Path,
-    group: Group,
-    folder: Path,
-    epoch: int,
-    token_bytes: Callable[[int], bytes],
+    path: Path, group: Group, epoch: int, token_bytes: Callable[[int], bytes]
 ) -> None:
-    """Copy a group's file into ``folder`` once per replica, each with its own id."""
+    """Replace a working file with one copy per replica, each with its own id."""
     dbapi = importlib.import_module(choose_library()[0])
     file_ids = {name: token_bytes(FILE_ID_BYTES).hex() for name in group.names}
     for name, file_id in file_ids.items():
-        copy = folder / f"{name}.db"
+        copy = path.with_name(f"{name}.db")
         shutil.copyfile(path, copy)
         copy.chmod(0o600)
         with closing(dbapi.connect(copy, isolation_level=None)) as connection:
@@ -153,31 +194,18 @@ def _copy_for_replicas(
             owner.save_founders(cursor, file_ids)
             owner.save_epoch(cursor, epoch)
             cursor.execute("COMMIT")  # This syncs the whole file.
+    path.unlink()
 
 
-def install_files(
-    group_files: Mapping[Group, Path],
-    folder: Path,
-    configuration: Configuration,
-    epoch: int,
-    token_bytes: Callable[[int], bytes],
-    progress: Progress,
-) -> None:
-    """Copy each group's file for its replicas, and move all to the data folder.
-
-    If any file cannot be moved, those that were already moved are deleted.
-    """
-    for group, path in group_files.items():
-        progress(f"copying {group.name} for its replicas")
-        _copy_for_replicas(path, group, folder, epoch, token_bytes)
-        path.unlink()
-    files = [configuration.data / f"{name}.db" for name in configuration.topology.names]
+def _install_files(shop: ShopCopy, data: Path) -> None:
+    """Move the replicas' files into the data folder, or none if one move fails."""
+    files = [data / f"{name}.db" for name in shop.topology.names]
     with ExitStack() as undo:
         for file in files:
-            (folder / file.name).rename(file)
+            (shop.folder / file.name).rename(file)
             undo.callback(file.unlink)
         for file in files:
             # A former cluster's join marker does not apply to the new file.
             join_marker.marker_path(file).unlink(missing_ok=True)
-        sync_folder(configuration.data)
+        sync_folder(data)
         undo.pop_all()

@@ -42,21 +42,20 @@ from cartnet.shop.orders.tables import (
 )
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping
+    from collections.abc import Mapping
 
     from cartnet.config.shop import Terms
-    from cartnet.tools.backup.group_copy import GroupCopy
+    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
 
 
-def settle_orders(
-    shards: Iterable[GroupCopy], inventory: GroupCopy, terms: Terms
-) -> list[str]:
+def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:
     """Make the shards and the inventory agree on all orders and on the order feed.
 
     :param terms: the shop's terms of sale, for orders that are not yet decided.
     :return: the ids of the orders that only the inventory knew to be cancelled.
     """
-    ids = {shard_id_of(shard): shard for shard in shards}
+    inventory = shop.inventory
+    ids = {shard_id_of(shard): shard for shard in shop.shards}
     for shard_id, shard in ids.items():
         _undo_later_allocations(inventory, shard_id, shard.index)
     cancelled = []
@@ -70,8 +69,7 @@ def settle_orders(
     _truncate_feed(inventory, events)
     for shard_id, last in events.items():
         inventory.apply(AssignOffsets(shard_id, last))
-    for copy in (inventory, *ids.values()):
-        copy.objects.flush()
+    shop.flush()
     return cancelled
 
 
@@ -163,13 +161,14 @@ def _truncate_feed(inventory: GroupCopy, events: Mapping[str, int]) -> None:
             objects.put(replace(known, events=placed))
 
 
-def rebuild_counters(shards: Iterable[GroupCopy], inventory: GroupCopy) -> None:
+def rebuild_counters(shop: ShopCopy) -> None:
     """Set the order and event counters from the rows that exist.
 
     Replicas store these counters in their tables, but PostgreSQL does not.
     """
+    inventory = shop.inventory
     objects = inventory.objects
-    for shard in shards:
+    for shard in shop.shards:
         (order,) = shard.column("SELECT COALESCE(MAX(log_index), 0) FROM orders")
         (event,) = shard.column("SELECT COALESCE(MAX(number), 0) FROM order_events")
         last = shard.objects.get(ShardCountersRow, 1) or ShardCountersRow()

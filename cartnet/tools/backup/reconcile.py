@@ -18,9 +18,10 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.objects import group as groups
 from cartnet.replication.objects.group import GroupRow
+from cartnet.replication.storage.recovery import index_after_gap
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.commands import AssignShard
-from cartnet.shop.accounts.deletion import is_guest
+from cartnet.shop.accounts.deletion import is_guest, on_session_ended
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import directory_key
 from cartnet.shop.catalogue import rules as catalogue
@@ -28,22 +29,64 @@ from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.tables import AllocationLineRow, AllocationRow, RestockRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
-from cartnet.tools.backup.pending_orders import shard_id_of, undo_allocation
+from cartnet.tools.backup.pending_orders import (
+    rebuild_counters,
+    settle_orders,
+    shard_id_of,
+    undo_allocation,
+)
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
-    from cartnet.tools.backup.group_copy import GroupCopy
+    from cartnet.config.shop import Terms
+    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
 
 DAY_SECONDS: Final = 24 * 3600
 
 
-def rename_feed(inventory: GroupCopy, name: str) -> None:
-    """Rename the order feed, which invalidates all its cursors."""
-    groups.rename(inventory.objects, name)
+def after_restore(
+    shop: ShopCopy, terms: Terms, *, now: int, made_at: int, feed_name: str
+) -> list[str]:
+    """Reconcile a shop that was read from a backup, and return notes on its orders.
+
+    :param terms: the shop's terms of sale, for orders that are not yet decided.
+    :param now: the current time in Unix seconds.
+    :param made_at: the time of the backup in Unix seconds.
+    :param feed_name: a new name for the order feed, which invalidates its cursors.
+    """
+    inventory = shop.inventory
+    _reconcile_directory(shop.shards, shop.directory)
+    notes = _reconcile_orders(shop.shards, inventory)
+    rebuild_counters(shop)
+    _skip_order_numbers(inventory, now, made_at)
+    notes += [
+        f"order {order} is cancelled again: check whether it was already refunded"
+        for order in settle_orders(shop, terms)
+    ]
+    # A backup has no sessions, and guests cannot log in again.
+    for shard in shop.shards:
+        for guest in shard.objects.select(AccountRow, "username LIKE '~%'"):
+            on_session_ended(shard.objects, guest.username)
+    for copy in shop.groups.values():
+        copy.index = index_after_gap(copy.index, now)
+    groups.rename(inventory.objects, feed_name)
+    _bump_item_revisions(inventory)
+    shop.flush()
+    return notes
 
 
-def skip_feed_offsets(inventory: GroupCopy) -> None:
+def after_recovery(inventory: GroupCopy, now: int) -> None:
+    """Keep a recovered inventory from reusing lost offsets, numbers and revisions.
+
+    :param now: the current time in Unix seconds.
+    """
+    _skip_feed_offsets(inventory)
+    _skip_order_numbers(inventory, now)
+    _bump_item_revisions(inventory)
+
+
+def _skip_feed_offsets(inventory: GroupCopy) -> None:
     """Skip the feed offsets that lost log entries may have used.
 
     A recovery does not rename the feed, so its readers' cursors stay valid. A reader
@@ -63,7 +106,7 @@ def _group(inventory: GroupCopy) -> GroupRow:
     return group
 
 
-def skip_order_numbers(
+def _skip_order_numbers(
     inventory: GroupCopy, now: int, since: int | None = None
 ) -> None:
     """Skip the order numbers that lost orders may have used.
@@ -80,7 +123,7 @@ def skip_order_numbers(
     objects.put(replace(counts, numbers=counts.numbers + gap))
 
 
-def bump_item_revisions(inventory: GroupCopy) -> None:
+def _bump_item_revisions(inventory: GroupCopy) -> None:
     """Give every item a new revision, so that caches and watchers reload them all."""
     objects = inventory.objects
     for item in objects.select(ItemRow, "TRUE"):
@@ -88,7 +131,7 @@ def bump_item_revisions(inventory: GroupCopy) -> None:
     objects.flush()
 
 
-def reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
+def _reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
     """Add a directory entry for every account that lacks one."""
     for shard in shards:
         for account in shard.objects.select(AccountRow, "TRUE"):
@@ -98,7 +141,7 @@ def reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
                     homes.apply(AssignShard(name, shard.group.name))
 
 
-def reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
+def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
     """Make the stock allocations match the shards' orders exactly.
 
     Return one line of text for each order that was reconciled.

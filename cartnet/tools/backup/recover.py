@@ -27,13 +27,9 @@ from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
 from cartnet.server.roles import group_clients
 from cartnet.shop.machines.factory import machine_for
-from cartnet.tools.backup.group_copy import GroupCopy
-from cartnet.tools.backup.reconcile import (
-    bump_item_revisions,
-    skip_feed_offsets,
-    skip_order_numbers,
-)
+from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
+from cartnet.tools.backup.shop_copy import GroupCopy
 from cartnet.verification.offline.files import PARTS, copy_database
 from cartnet.verification.report import FINDING_CHARACTERS_MAX
 
@@ -310,9 +306,7 @@ def _take_over(
         )
         if group.kind == "inventory":
             inventory = GroupCopy(group, cursor, journal.last(cursor)[0])
-            skip_feed_offsets(inventory)
-            skip_order_numbers(inventory, now_ms // 1000)
-            bump_item_revisions(inventory)
+            after_recovery(inventory, now_ms // 1000)
             digest.save(cursor, inventory.objects)
         epoch = owner.epoch(owner.read(cursor))
         cursor.execute("COMMIT")

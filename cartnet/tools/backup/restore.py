@@ -9,9 +9,9 @@ former cluster's replicas.
 from __future__ import annotations
 
 import os
-from contextlib import ExitStack, contextmanager
+from contextlib import AbstractContextManager, ExitStack, contextmanager
+from functools import partial
 from pathlib import Path
-from tempfile import TemporaryDirectory, gettempdir
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
@@ -19,13 +19,15 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.objects import group as groups
 from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.folders import sync_folder
-from cartnet.replication.storage.recovery import index_after_gap
-from cartnet.shop.accounts import deletion
-from cartnet.shop.accounts.tables import AccountRow
-from cartnet.tools.backup import file_writer, reconcile
 from cartnet.tools.backup.archive import open_backup
-from cartnet.tools.backup.consistency import check_groups, check_stock, summary
-from cartnet.tools.backup.pending_orders import rebuild_counters, settle_orders
+from cartnet.tools.backup.file_writer import (
+    add_empty_group,
+    file_destination,
+    writing_to,
+)
+from cartnet.tools.backup.pipeline import Destination, transfer_shop
+from cartnet.tools.backup.reconcile import after_restore
+from cartnet.tools.backup.shop_copy import tables_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -33,28 +35,27 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.format import GroupPart
-    from cartnet.replication.cluster.topology import Group
     from cartnet.tools.backup.archive import BackupReader
-    from cartnet.tools.backup.group_copy import GroupCopy
+    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
     from cartnet.verification.report import Progress
 
-NO_SESSIONS: Final = """
+LOGGED_OUT_NOTE: Final = """
 Everybody is logged out. Guests cannot log in, so they see their orders only through the
 orders' private links."""
 
-CREDENTIALS: Final = """
+PASSWORD_FILE_NOTE: Final = """
 The operator's password is as it was, but its file is in no backup: put that back into
 the data folder, or run cartnet ctl reset-operator-password."""
 
-NO_CREDENTIALS: Final = """
+NO_CREDENTIALS_NOTE: Final = """
 Passwords are not in this backup: every customer has to ask for a new one, programs need
 new tokens, and the operator's password is made anew at the first start."""
 
-ACCESS: Final = """
+OLD_ACCESS_NOTE: Final = """
 API tokens, passwords and staff rights are as in the backup: remove again those that
 were removed since."""
 
-CLOCK_BEHIND: Final = """
+CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
 it and restore again: otherwise new orders may get the ids of lost ones."""
 
@@ -77,81 +78,73 @@ def restore(
         write fails. No restored data is left behind.
     """
     with open_backup(path) as backup:
-        _check_names(backup, configuration)
-        into = _into_files if configuration.engine is None else _into_database
-        lines = into(backup, configuration, progress, token_bytes, now)
-        report = "\n".join(lines) + NO_SESSIONS
-        if not backup.contents.credentials:
-            report += NO_CREDENTIALS
-        else:
-            report += ACCESS
-            if configuration.operator_password is None:
-                report += CREDENTIALS
-        if now < backup.contents.made_at - CLOCK_TOLERANCE_SECONDS:
-            report += CLOCK_BEHIND
-        return report
+        contents = backup.contents
+        _require_same_groups(backup, configuration)
+
+        def reconcile(shop: ShopCopy) -> list[str]:
+            progress("settling orders")
+            return after_restore(
+                shop,
+                configuration.shop.terms,
+                now=now,
+                made_at=contents.made_at,
+                feed_name=token_bytes(8).hex(),
+            )
+
+        read = partial(_read_backup, backup, now, progress)
+        with (
+            _destination(
+                configuration, progress, token_bytes, now, contents.epoch
+            ) as destination,
+            _pictures(backup, configuration.picture_folder),
+        ):
+            report = transfer_shop(configuration.topology, read, reconcile, destination)
+    report += LOGGED_OUT_NOTE
+    if not contents.credentials:
+        report += NO_CREDENTIALS_NOTE
+    else:
+        report += OLD_ACCESS_NOTE
+        if configuration.operator_password is None:
+            report += PASSWORD_FILE_NOTE
+    if now < contents.made_at - CLOCK_TOLERANCE_SECONDS:
+        report += CLOCK_BEHIND_NOTE
+    return report
 
 
-def _into_files(
-    backup: BackupReader,
+def _destination(
     configuration: Configuration,
     progress: Progress,
     token_bytes: Callable[[int], bytes],
     now: int,
-) -> list[str]:
-    """Make the files of all replicas; return the lines of the report."""
-    data = configuration.data
-    with (
-        file_writer.writing_to(data),
-        file_writer.reserve_replica_files(configuration),
-        _pictures(backup, configuration.picture_folder),
-        TemporaryDirectory(prefix="restoring-", dir=data) as temporary,
-    ):
-        folder = Path(temporary)
-        restored = _restored(backup, configuration, folder, progress, token_bytes, now)
-        with restored as (group_files, copies, notes):
-            done = summary(copies, configuration.topology)
-        epoch = file_writer.new_epoch(data, backup.contents.epoch, now, token_bytes)
-        file_writer.install_files(
-            group_files, folder, configuration, epoch, token_bytes, progress
+    epoch: int,
+) -> AbstractContextManager[Destination]:
+    """Return the data folder or the database, whichever is configured."""
+    if configuration.engine is None:
+        return file_destination(
+            configuration,
+            progress,
+            token_bytes,
+            "restoring-",
+            now=now,
+            source_epoch=epoch,
         )
-    return [done, *notes]
-
-
-def _into_database(
-    backup: BackupReader,
-    configuration: Configuration,
-    progress: Progress,
-    token_bytes: Callable[[int], bytes],
-    now: int,
-) -> list[str]:
-    """Fill an empty database; return the lines of the report."""
     try:
-        from cartnet.tools.backup.copy import send
+        from cartnet.tools.backup.database import database_destination
     except ImportError as error:
         raise ToolError(
-            f"[cluster] engine needs what is not installed ({error}): run"
+            f"[cluster] engine needs a package that is not installed ({error}): run"
             " pip install '.[postgresql]' in the checkout of cartnet"
         ) from None
-    assert configuration.engine is not None
-    with (
-        _pictures(backup, configuration.picture_folder),
-        file_writer.writing_to(gettempdir()),
-        TemporaryDirectory(prefix="cartnet-restore-") as temporary,
-        _restored(
-            backup, configuration, Path(temporary), progress, token_bytes, now
-        ) as (_, copies, notes),
-    ):
-        done = summary(copies, configuration.topology)
-        send(copies, configuration.topology, configuration.engine, progress)
-    return [done, *notes]
+    return database_destination(
+        configuration.engine, configuration.topology, progress, "cartnet-restore-"
+    )
 
 
 @contextmanager
 def _pictures(backup: BackupReader, folder: Path) -> Iterator[None]:
     """Write the pictures that a folder lacks, and remove them if the block fails."""
     with ExitStack() as undo:
-        with file_writer.writing_to(folder):
+        with writing_to(folder):
             for name in backup.contents.pictures:
                 data, path = backup.picture(name), folder / name
                 if path.exists() and path.read_bytes() == data:
@@ -170,74 +163,33 @@ def _pictures(backup: BackupReader, folder: Path) -> Iterator[None]:
         undo.pop_all()
 
 
-def _check_names(backup: BackupReader, configuration: Configuration) -> None:
+def _require_same_groups(backup: BackupReader, configuration: Configuration) -> None:
     in_backup = {each.name: each.kind for each in backup.contents.groups}
     configured = {each.name: each.kind for each in configuration.topology.groups}
     if in_backup != configured:
         raise ToolError(
             f"the backup has the groups {', '.join(sorted(in_backup))}, and"
-            f" {configuration.source} has {', '.join(sorted(configured))}: they have "
-            "to be"
-            " the same, with any number of replicas"
+            f" {configuration.source} has {', '.join(sorted(configured))}: they"
+            " have to be the same, with any number of replicas"
         )
 
 
-@contextmanager
-def _restored(
-    backup: BackupReader,
-    configuration: Configuration,
-    folder: Path,
-    progress: Progress,
-    token_bytes: Callable[[int], bytes],
-    now: int,
-) -> Iterator[tuple[dict[Group, Path], dict[str, GroupCopy], list[str]]]:
-    """Build one file per group in ``folder``. They are complete when the block ends.
-
-    Yields the paths, the open copies, and a line for each order that was reconciled.
-    """
-    topology = configuration.topology
-    parts = {each.name: each for each in backup.contents.groups}
-    group_files = {group: folder / f"{group.name}.made" for group in topology.groups}
-    with ExitStack() as stack:
-        copies: dict[str, GroupCopy] = {}
-        for group, path in group_files.items():
-            progress(f"restoring {group.name}")
-            part = parts[group.name]
-            copy = copies[group.name] = stack.enter_context(
-                file_writer.create_group_file(
-                    path, topology.cluster, group, part.version
-                )
-            )
-            _fill(copy, backup, part)
-            groups.advance(copy.objects, now)
-        check_groups(copies, topology)
-        progress("settling orders")
-        shards = [copies[shard.name] for shard in topology.shards]
-        inventory = copies[topology.inventory.name]
-        reconcile.reconcile_directory(shards, copies[topology.balancers.name])
-        notes = reconcile.reconcile_orders(shards, inventory)
-        rebuild_counters(shards, inventory)
-        reconcile.skip_order_numbers(inventory, now, backup.contents.made_at)
-        notes += [
-            f"order {order} is cancelled again: see whether it was paid back already"
-            for order in settle_orders(shards, inventory, configuration.shop.terms)
-        ]
-        for shard in shards:
-            for guest in shard.objects.select(AccountRow, "username LIKE '~%'"):
-                deletion.on_session_ended(shard.objects, guest.username)
-        for copy in copies.values():
-            copy.index = index_after_gap(copy.index, now)
-        reconcile.rename_feed(inventory, token_bytes(8).hex())
-        reconcile.bump_item_revisions(inventory)
-        for copy in copies.values():
-            copy.objects.flush()
-        check_stock(inventory)
-        yield group_files, copies, notes
+def _read_backup(
+    backup: BackupReader, now: int, progress: Progress, shop: ShopCopy
+) -> None:
+    """Add a copy of each group in the backup to ``shop``."""
+    parts = {part.name: part for part in backup.contents.groups}
+    for group in shop.topology.groups:
+        progress(f"restoring {group.name}")
+        part = parts[group.name]
+        copy = add_empty_group(shop, group, part.version)
+        _fill(copy, backup, part)
+        groups.advance(copy.objects, now)
 
 
 def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:
     cursor: Cursor = copy.cursor
-    known = {table.name for table in copy.tables}
+    known = {table.name for table in tables_of(copy.group)}
     for name in known:
         cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)
     for name, rows in backup.rows(part):

@@ -1,0 +1,58 @@
+"""The four steps that move a whole shop: read, reconcile, verify and write.
+
+Each command picks its own first two steps and its destination::
+
+    command      reads          reconciles with   writes
+    restore      a backup       after_restore     replica files or PostgreSQL
+    copy --to    replica files  settle_orders     PostgreSQL
+    copy --from  PostgreSQL     rebuild_counters  replica files
+
+Two commands use only some steps. ``backup`` streams each group from the same readers
+into an archive, and leaves reconciling to the restore. ``recover`` reconciles a single
+group inside its own file, because it must keep that file's log.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from cartnet.tools.backup.shop_copy import ShopCopy
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from pathlib import Path
+
+    from cartnet.replication.cluster.topology import Topology
+
+
+class Destination(NamedTuple):
+    """An empty place for a shop: the data folder or a database.
+
+    :ivar workspace: a temporary folder for the working copies.
+    :ivar write: stores the whole shop, or nothing if it fails.
+    """
+
+    workspace: Path
+    write: Callable[[ShopCopy], None]
+
+
+def transfer_shop(
+    topology: Topology,
+    read: Callable[[ShopCopy], None],
+    reconcile: Callable[[ShopCopy], list[str] | None],
+    destination: Destination,
+) -> str:
+    """Run the four steps, and return a summary followed by any notes.
+
+    :param read: adds a working copy of each group to an empty shop.
+    :param reconcile: makes the groups agree. It may return notes for the operator.
+    :raises ToolError: if a step fails. The destination is then still empty.
+    """
+    with ShopCopy(topology, destination.workspace) as shop:
+        read(shop)
+        shop.require_complete()
+        notes = reconcile(shop) or []
+        shop.require_stock_conserved()
+        summary = shop.summary()
+        destination.write(shop)
+    return "\n".join([summary, *notes])

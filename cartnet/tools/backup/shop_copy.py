@@ -1,0 +1,170 @@
+"""Working copies of a shop's tables, in one temporary SQLite file per group."""
+
+from __future__ import annotations
+
+from contextlib import AbstractContextManager, ExitStack
+from typing import TYPE_CHECKING, Any, Final, Protocol
+
+import msgspec
+
+from cartnet.ops.errors import ToolError
+from cartnet.replication.objects.commands import TimestampedCommand
+from cartnet.replication.objects.group import group_id
+from cartnet.replication.objects.layout import LAYOUTS
+from cartnet.replication.objects.tables import Tables
+from cartnet.shop.machines.factory import machine_for
+from cartnet.verification.report import ReportSection, count
+from cartnet.verification.shop_checks import ReplayedGroup, check_stock
+
+if TYPE_CHECKING:
+    from collections.abc import Generator, Iterable, Iterator
+    from pathlib import Path
+
+    from cartnet.replication.cluster.topology import Group, Topology
+    from cartnet.replication.objects.commands import Command
+    from cartnet.replication.objects.layout import Row, Table
+    from cartnet.replication.objects.machine import CommandResult
+
+BATCH_ROWS: Final = 512
+
+
+def groups_in_copy_order(topology: Topology) -> tuple[Group, ...]:
+    """Return the groups in the order in which a running shop must be read.
+
+    Each group then knows at least as much as those that were read before it.
+    """
+    return (*topology.shards, topology.inventory, topology.balancers)
+
+
+def tables_of(group: Group) -> Iterator[Table]:
+    """Yield the definitions of a group's tables."""
+    for kind in machine_for(group.kind).kinds:
+        layout = LAYOUTS[kind]
+        yield layout.table
+        if layout.lines is not None:
+            yield layout.lines
+
+
+class TableStore(Protocol):
+    """One group's tables, in a :class:`GroupCopy` or in PostgreSQL."""
+
+    @property
+    def index(self) -> int:
+        """An upper bound for the log indexes in the rows."""
+
+    def read(self, table: Table) -> Generator[Row]: ...
+
+    def write(self, table: Table, rows: Iterable[Row]) -> None: ...
+
+
+class GroupCopy:
+    """A working copy of a group's tables. Changes do not affect the source.
+
+    :ivar index: the highest log index that has been used so far.
+    """
+
+    def __init__(self, group: Group, cursor: Any, index: int) -> None:
+        self.group = group
+        self.cursor = cursor
+        self.objects = Tables(cursor)
+        self.index = index
+        self._machine = machine_for(group.kind)
+
+    def apply(self, command: Command) -> CommandResult:
+        """Apply a command as the next log entry, without advancing log time."""
+        self.index += 1
+        payload = msgspec.json.encode(TimestampedCommand(0, command))
+        return self._machine.apply(self.objects, self.index, payload)
+
+    def count(self, table: str, condition: str = "TRUE") -> int:
+        self.cursor.execute(f"SELECT COUNT(*) FROM {table} WHERE {condition}")  # noqa: S608 (no user input)
+        return int(self.cursor.fetchone()[0])
+
+    def column(self, query: str, *parameters: object) -> set[int]:
+        """Return the distinct values of a query that selects one integer column."""
+        self.objects.flush()
+        self.cursor.execute(query, parameters)
+        return {value for (value,) in self.cursor.fetchall()}
+
+    def read(self, table: Table) -> Generator[Row]:
+        """Yield all rows of a table, in no particular order."""
+        # Bypass the indexes: a damaged one may disagree with the table.
+        query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 (a name from the schema)
+        found = self.cursor.connection.execute(query)
+        while rows := found.fetchmany(BATCH_ROWS):
+            yield from rows
+
+    def write(self, table: Table, rows: Iterable[Row]) -> None:
+        """Replace the contents of a table with ``rows``."""
+        self.cursor.execute(f"DELETE FROM {table.name}")  # noqa: S608 (a name from the schema)
+        marks = ", ".join("?" * table.width)
+        self.cursor.executemany(f"INSERT INTO {table.name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
+
+
+class ShopCopy(ExitStack):
+    """Working copies of all groups. Closing it closes their files.
+
+    :ivar folder: the temporary folder that holds the files.
+    :ivar groups: the copies that were added so far, by group name.
+    """
+
+    def __init__(self, topology: Topology, folder: Path) -> None:
+        super().__init__()
+        self.topology = topology
+        self.folder = folder
+        self.groups: dict[str, GroupCopy] = {}
+
+    def add(self, opener: AbstractContextManager[GroupCopy]) -> GroupCopy:
+        """Open a group's copy, and keep it open until the shop is closed."""
+        copy = self.enter_context(opener)
+        self.groups[copy.group.name] = copy
+        return copy
+
+    @property
+    def shards(self) -> list[GroupCopy]:
+        return [self.groups[shard.name] for shard in self.topology.shards]
+
+    @property
+    def inventory(self) -> GroupCopy:
+        return self.groups[self.topology.inventory.name]
+
+    @property
+    def directory(self) -> GroupCopy:
+        return self.groups[self.topology.balancers.name]
+
+    def flush(self) -> None:
+        """Write all changed objects to the tables."""
+        for copy in self.groups.values():
+            copy.objects.flush()
+
+    def require_complete(self) -> None:
+        """Raise ToolError if a group is uninitialised or a user's shard is missing."""
+        for name, copy in self.groups.items():
+            if group_id(copy.objects) is None:
+                raise ToolError(f"{name} has never served: it holds no shop")
+        cursor = self.directory.cursor
+        cursor.execute("SELECT DISTINCT shard FROM homes ORDER BY shard")
+        missing = [shard for (shard,) in cursor.fetchall() if shard not in self.groups]
+        if missing:
+            raise ToolError(
+                f"users live on {', '.join(missing)}, which the configuration does not"
+                " name"
+            )
+
+    def require_stock_conserved(self) -> None:
+        """Raise ToolError unless the inventory accounts for every unit (S7)."""
+        inventory, findings = self.inventory, ReportSection()
+        name, cursor = inventory.group.name, inventory.cursor
+        check_stock(ReplayedGroup(name, cursor, inventory.index, True), findings)
+        if findings.problems:
+            lines = ["stock is not conserved (S7):", *findings.problems]
+            raise ToolError("\n".join(lines))
+
+    def summary(self) -> str:
+        """Return the numbers of users, items and orders as one line."""
+        users = sum(shard.count("accounts") for shard in self.shards)
+        items = self.inventory.count("items", "removed = 0")
+        orders = sum(shard.count("orders") for shard in self.shards)
+        return (
+            f"{count(users, 'user')}, {count(items, 'item')}, {count(orders, 'order')}"
+        )
