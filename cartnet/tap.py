@@ -43,23 +43,44 @@ class Options(usage.Options):
 
     synopsis = "[options]"
     longdesc = (
-        "Run the replicas of a cartnet cluster that belong on this host. Without"
-        " options: the whole cluster of ./cartnet.ini, else of the packaged demo."
+        "Run the replicas of a cartnet cluster that belong on this host. "
+        "Without options, run the whole cluster in ./cartnet.ini, or the "
+        "packaged demo if there is no such file."
     )
     optParameters = [  # noqa: N815, RUF012 # Twisted's own attribute
-        ["config", "c", None, "Configuration [default: ./cartnet.ini, else a demo]"],
-        ["host", None, None, "Which host of the configuration this process is"],
+        [
+            "config",
+            "c",
+            None,
+            "The configuration file [default: ./cartnet.ini, or the demo]",
+        ],
+        [
+            "host",
+            None,
+            None,
+            "This machine's host name or address in the configuration",
+        ],
         ["shard", None, None, "With --role shard: only this shard, such as s1"],
-        ["port", None, None, "With --peers: run the one replica at this port"],
-        ["peers", None, None, "The others of its group: HOST:PORT,HOST:PORT,..."],
-        ["db", None, None, "The database file of the one replica that starts here"],
+        [
+            "port",
+            None,
+            None,
+            "With --peers: run the single replica that listens on this port",
+        ],
+        [
+            "peers",
+            None,
+            None,
+            "With --port: the other members of its group, as HOST:PORT,HOST:PORT,...",
+        ],
+        ["db", None, None, "The database file, if this process runs a single replica"],
         ["admin", None, None, "The admin port's server endpoint string, or none"],
         ["console", None, None, "The console's server endpoint string, or none"],
         ["data", None, None, "Folder of the database files"],
         ["logs", None, None, "Folder of the log files"],
     ]
     optFlags = [  # noqa: N815, RUF012 # Twisted's own attribute
-        ["processes", None, "Run each replica in a process of its own"],
+        ["processes", None, "Run each replica in its own process"],
     ]
 
     plan: ProcessPlan
@@ -101,15 +122,15 @@ class Options(usage.Options):
     @override
     def parseArgs(self, *arguments: str) -> None:
         if arguments:
-            raise usage.UsageError(f"{arguments[0]!r} is no option")
+            raise usage.UsageError(f"unexpected argument {arguments[0]!r}")
 
     @override
     def postOptions(self) -> None:
         escape_unencodable_output()
         if not __debug__:
             exit_with_error(
-                "python -O takes out the checks that stop a faulty replica: start"
-                " without it, and without PYTHONOPTIMIZE"
+                "python -O disables the assertions that stop a faulty "
+                "replica: start without it, and without PYTHONOPTIMIZE"
             )
         configuration = load(None if self["config"] is None else Path(self["config"]))
         find = partial(find_local_hosts, wait=_wait_for_names)
@@ -149,8 +170,8 @@ class Options(usage.Options):
 
 def _wait_for_names(hosts: Sequence[str]) -> None:
     print_error(
-        f"cartnet: nobody says yet what addresses {', '.join(hosts)} have: waiting, as"
-        " they may be this machine's"
+        f"cartnet: waiting until {', '.join(hosts)} can be resolved, because "
+        "this machine may be among them"
     )
 
 

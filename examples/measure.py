@@ -225,7 +225,9 @@ async def measure_adds(connections: int, seconds: float) -> None:
     with temporary_cluster() as cluster:
         cluster.start_each()
         sessions = log_in(cluster.ports["lb"][0])
-        print(f"adds, a process a replica, {USERS} users, one request in flight each:")
+        print(
+            f"adds, one process per replica, {USERS} users, one request in flight each:"
+        )
         for where in ("s1r", "lb"):
             port = cluster.port(
                 wait_for(lambda where=where: cluster.leader(where), where)
@@ -290,6 +292,8 @@ async def main(_: Any, options: argparse.Namespace) -> None:
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description="Measure a cluster on this machine.")
     parser.add_argument("--connections", type=int, default=64)
-    parser.add_argument("--seconds", type=float, default=5, help="each run of adds")
+    parser.add_argument(
+        "--seconds", type=float, default=5, help="the duration of each run of adds"
+    )
     parser.add_argument("--kills", type=int, default=20)
     react(main, [parser.parse_args()])

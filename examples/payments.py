@@ -72,7 +72,10 @@ class Provider(BaseHTTPRequestHandler):
         address = html.escape(f"{self.shop.console}/#/orders/{quote(order['id'])}")
         back = f'<a href="{address}">Back to the shop</a>'
         if paid["status"] == "cancelled":
-            return f"<p>That was too late: you get your money back. {back}"
+            return (
+                "<p>The order was cancelled before the payment arrived, so it "
+                f"will be refunded. {back}"
+            )
         return f"<p>Thank you. The shop knows that it is paid. {back}"
 
     def _respond(self, render: Any) -> None:

@@ -189,7 +189,7 @@ async def measure(
     before = memory(pid)
     clients = [await connect(port) for _ in range(options.watchers)]
     await gatherResults([client.call("watch_inventory") for client in clients])
-    await until(lambda: all(c.revision for c in clients), "a first event for everybody")
+    await until(lambda: all(c.revision for c in clients), "every watcher's first event")
     print(
         f"{len(clients)} watchers, {options.changes} changes a second, {len(items)} "
         "items"
@@ -219,12 +219,12 @@ async def measure(
     sent, acknowledged = delays(watchers, changes)
     frames = sum(len(client.arrivals) for client in watchers) / len(watchers)
     print(f"{'changes acknowledged':32} {len(changes.done)} of {changes.count}")
-    print(f"{'frames for each watcher':32} {frames:.0f}, for the deaf one"
+    print(f"{'frames for each watcher':32} {frames:.0f}, for the slow one"
           f" {len(slow_watcher.arrivals)}")  # fmt: skip
     print(row("change sent to frame", sent))
     print(row("change acknowledged to frame", acknowledged))
     print(f"{'memory of the server, at the end':32} {memory(pid)}")
-    print(f"{'watchers that end as it is':32} {equal} of {len(clients)}")
+    print(f"{'watchers with the final state':32} {equal} of {len(clients)}")
     for client in (operator, *clients):
         client.sendClose(1000)
     await gatherResults([client.closed for client in (operator, *clients)])
@@ -243,12 +243,17 @@ async def main(_: Any, options: argparse.Namespace) -> None:
         secret = cluster.folder / "db" / "operator-password"
         password = wait_for(secret.exists, "password") and secret.read_text().strip()
         if not await measure(port, cluster.processes["all"].pid, password, options):
-            raise SystemExit("they do not all end as it is")
+            raise SystemExit("some changes did not reach every watcher")
 
 
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description="Measure live inventory.")
     parser.add_argument("--watchers", type=int, default=200)
-    parser.add_argument("--changes", type=int, default=20, help="a second, and items")
+    parser.add_argument(
+        "--changes",
+        type=int,
+        default=20,
+        help="changes per second, and the number of items",
+    )
     parser.add_argument("--seconds", type=float, default=30)
     react(main, [parser.parse_args()])

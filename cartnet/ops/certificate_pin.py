@@ -28,10 +28,10 @@ def start_pinned_tls(connection: socket.socket, endpoint: str) -> ssl.SSLSocket:
             expected = ssl.PEM_cert_to_DER_cert(first + ssl.PEM_FOOTER)
         except (OSError, ValueError):
             raise ToolError(
-                f"{file}: expected a certificate that can be read"
+                f"{file} cannot be read, or is not a PEM certificate"
             ) from None
         secured = context.wrap_socket(connection)
     if secured.getpeercert(binary_form=True) != expected:
         secured.close()
-        raise ToolError(f"the port shows another certificate than {file}")
+        raise ToolError(f"the server's certificate is not the one in {file}")
     return secured

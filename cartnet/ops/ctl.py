@@ -31,12 +31,12 @@ def run(
     """
     command = " ".join(words)
     if not command.isprintable():
-        raise ToolError("a command is one line of printable text")
+        raise ToolError("a command must be one line of printable text")
     listen = endpoint or configuration.admin_listen
     if listen is None:
         raise ToolError(
-            f"{configuration.source} has no admin port ([admin] listen);"
-            " --admin tells another endpoint"
+            f"{configuration.source} has no admin port ([admin] listen); use "
+            "--admin to name an endpoint"
         )
     with _connect(listen) as connection:
         admin = AdminConnection(connection, listen)
@@ -103,7 +103,7 @@ def _connect(listen: str) -> socket.socket:
             return connection
         if endpoint.kind not in ("tcp", "tcp6", "ssl") or not endpoint.port:
             raise ToolError(
-                f"ctl speaks to ssl:, tcp: and unix: endpoints, not to {listen}"
+                f"ctl supports only ssl:, tcp: and unix: endpoints, not {listen}"
             )
         host = _LOOPBACK_FOR_WILDCARD.get(endpoint.host, endpoint.host or "")
         if endpoint.kind == "tcp6" and endpoint.host is None:

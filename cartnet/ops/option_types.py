@@ -13,7 +13,7 @@ def integer_between(minimum: int, maximum: int) -> Callable[[str], int]:
     def parse(text: str) -> int:
         if not re.fullmatch("[0-9]{1,20}", text) or not minimum <= int(text) <= maximum:
             raise argparse.ArgumentTypeError(
-                f"{text!r} is no number from {minimum} to {maximum}"
+                f"{text!r} is not a whole number from {minimum} to {maximum}"
             )
         return int(text)
 

@@ -19,8 +19,8 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
     """
     if configuration.engine is not None:
         raise ToolError(
-            f"{configuration.source}: [cluster] engine has a database in place of the"
-            " replicas' files"
+            f"{configuration.source}: [cluster] engine selects a database, so "
+            "there are no replica files"
         )
     found: dict[str, Path] = {}
     for name in configuration.topology.names:
@@ -31,8 +31,8 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
             continue
         except OSError as error:
             raise ToolError(
-                f"{path} cannot be looked at: {error.strerror}; be the user that the"
-                " cluster runs as, or tell another folder with --data"
+                f"{path} cannot be accessed: {error.strerror}; run this as the "
+                "cluster's user, or name another folder with --data"
             ) from None
         found[name] = path
     if not found:

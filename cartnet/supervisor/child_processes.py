@@ -75,7 +75,7 @@ class ChildProtocol(ProcessProtocol):
         try:
             self._process.signalProcess(number)
         except ProcessExitedAlready:
-            self._logger.debug("{name} has ended already", name=self.name)
+            self._logger.debug("{name} has already exited", name=self.name)
 
     @override
     def childDataReceived(self, childFD: int, data: bytes) -> None:
@@ -106,7 +106,7 @@ class ChildProtocol(ProcessProtocol):
         cause = reason.getErrorMessage()
         if not self.exit_expected:
             self._logger.error(
-                "{name} ended by itself: {how}", name=self.name, how=cause
+                "{name} exited unexpectedly: {how}", name=self.name, how=cause
             )
         # Fire ``ended`` first, so that the slot is free when ``started`` fails.
         self.ended.callback(None)
@@ -299,7 +299,9 @@ class ChildProcessSupervisor:
         return child
 
     def _on_start_timeout(self, child: ChildProtocol) -> None:
-        self._logger.error("{name} does not start: it is killed", name=child.name)
+        self._logger.error(
+            "{name} did not start in time, and is being killed", name=child.name
+        )
         child.terminate()
 
     async def _kill_child(self, slot: _ChildSlot) -> None:

@@ -213,7 +213,7 @@ class Cluster:
         try:
             return msgspec.json.decode(response, type=Status)
         except msgspec.MsgspecError:
-            raise ApiError("timeout", f"{via} answered what is no status") from None
+            raise ApiError("timeout", f"{via} sent an invalid status") from None
 
     async def log_lines(self, name: str, lines: int) -> list[str]:
         """Read the last lines of a replica's log, through the process that runs it.
@@ -357,7 +357,7 @@ class Cluster:
             members = ", ".join(group.names)
             raise ApiError(
                 "bad_request",
-                f"{target} is no member of {group_name}; its members are {members}",
+                f"{target} is not a member of {group_name}; its members are {members}",
             )
         statuses = {each.name: each for each in await self.statuses(group.names)}
         if statuses[target].state != "alive":
@@ -377,7 +377,9 @@ class Cluster:
         deadline = self._clock.seconds() + TRANSFER_SECONDS_MAX
         while (leader := await self.leader(group)) != target:
             if self._clock.seconds() > deadline:
-                now = f"{leader} leads" if leader else "nobody leads at the moment"
+                now = (
+                    f"{leader} leads" if leader else "there is no leader at the moment"
+                )
                 raise ApiError("timeout", f"{target} did not take over in time; {now}")
             await deferLater(self._clock, TRANSFER_POLL_SECONDS)
 
@@ -429,7 +431,7 @@ class Cluster:
         deadline = self._clock.seconds() + SUPERVISE_SECONDS_MAX
         while ((await self._probe_status(name)).state == "alive") is not alive:
             if self._clock.seconds() > deadline:
-                word = "does not come back" if alive else "does not end"
+                word = "did not start in time" if alive else "did not stop in time"
                 raise ApiError("timeout", f"{name} {word}")
             await deferLater(self._clock, SUPERVISE_REPLY_SECONDS)
 

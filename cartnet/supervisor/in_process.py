@@ -184,7 +184,7 @@ class InProcessSupervisor:
             seconds = max(0, deadline - self._clock.seconds())
             await stopping.addTimeout(seconds, self._clock)
         except Exception:
-            self._logger.failure("{name} did not stop in order", name=name)
+            self._logger.failure("{name} did not shut down gracefully", name=name)
             if replica is not None:
                 maybeDeferred(replica.crash).addErrback(self._log_failure)
 
@@ -332,7 +332,7 @@ class InProcessSupervisor:
             case _ if (fault := _FAULTS.get(command)) is not None:
                 self.inject(fault, replica)
             case _:
-                raise ApiError("bad_request", f"supervise does not know {command}")
+                raise ApiError("bad_request", f"supervise has no command {command}")
         return {"replica": replica}
 
     def _run_after_reply(self, action: Callable[[], Deferred[None]]) -> None:
@@ -428,7 +428,9 @@ class InProcessSupervisor:
             slot.started.errback(Failure(ApiError("unavailable", reason)))
 
     def _log_failure(self, failure: Failure) -> None:
-        self._logger.failure("a replica did not end as it should", failure)
+        self._logger.failure(
+            "unexpected error while stopping or restarting a replica", failure
+        )
 
     def _notify_if_empty(self, reason: str | None = None) -> None:
         running = any(slot.replica is not None for slot in self._slots.values())

@@ -127,7 +127,9 @@ def require_hosted(name: str, names: Sequence[str]) -> None:
     """Raise ``not_found`` unless ``name`` is one of ``names``."""
     if name not in names:
         listed = ", ".join(names)
-        raise ApiError("not_found", f"no replica here is called {name}; here: {listed}")
+        raise ApiError(
+            "not_found", f"this process has no replica called {name}; it runs {listed}"
+        )
 
 
 def observe(deferred: Deferred[T]) -> Deferred[T]:

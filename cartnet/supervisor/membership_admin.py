@@ -72,8 +72,8 @@ class MembershipAdmin:
         if not is_loopback(host) and not self._plan.configuration.secret:
             raise ApiError(
                 "conflict",
-                f"other machines reach {address}: set [cluster] secret on every host"
-                " first",
+                f"other machines can reach {address}: set [cluster] secret on "
+                "every host first",
             )
         self._require_unused(host, port)
         await self._call_leader(group, "members")
@@ -99,14 +99,15 @@ class MembershipAdmin:
         if self._plan.configuration.engine is not None:
             raise ApiError(
                 "conflict",
-                "before a database balancers are no members of anything: change"
-                " [balancer] replicas, and start or stop them",
+                "with a database, balancers do not form a group: edit "
+                "[balancer] replicas, then start or stop them",
             )
         if self._plan.overridden_group is not None:
             raise ApiError(
                 "conflict",
-                "--port and --peers fix the members: start the replicas with --replica"
-                " and a configuration that lists their addresses in lexical order",
+                "members cannot be changed with --port and --peers: start the "
+                "replicas with --replica and a configuration that lists their "
+                "addresses in lexical order",
             )
 
     def _require_unused(self, host: str, port: int) -> None:
@@ -131,8 +132,9 @@ class MembershipAdmin:
             if name == free and not same:
                 raise ApiError(
                     "conflict",
-                    f"{free} is next, and was at {at} in {source} when this process"
-                    " started: add that one first, or correct the file and restart",
+                    f"{free} is next to be added, and {source} listed it at "
+                    f"{at} when this process started: add that address first, "
+                    "or correct the file and restart",
                 )
             if same and not membership.is_removed(name):
                 if name not in (*group.names, free):
@@ -148,8 +150,8 @@ class MembershipAdmin:
                 raise
             raise ApiError(
                 "conflict",
-                f"the leader of {group} is of an older release: upgrade all its"
-                " replicas first",
+                f"the leader of {group} runs an older release: upgrade all its "
+                "replicas first",
             ) from None
         self._membership.update(
             group, msgspec.json.decode(response, type=MembershipReport)
@@ -187,14 +189,15 @@ def _differences(configured: Group, members: MembershipReport) -> Iterator[str]:
     for member in configured.members:
         if slot_of(member.name) >= members.places:
             yield (
-                f"has {member.name}, which is not known as a member: it has no vote"
-                f" without cartnet ctl add-replica {configured.name} {member.address}"
+                f"lists {member.name}, which is not a known member: it cannot "
+                f"vote until you run cartnet ctl add-replica {configured.name} "
+                f"{member.address}"
             )
         elif member.name not in members.members:
-            yield f"has {member.name}, which was removed: write - in its place"
+            yield f"lists {member.name}, which was removed: write - in its place"
     for name in members.members:
         if name not in configured.names:
             yield (
-                f"lacks {name}, which is known as a member: write its address, or run"
+                f"lacks {name}, which is a member: add its address, or run"
                 f" cartnet ctl remove-replica {name}"
             )

@@ -36,7 +36,7 @@ def audited(
                 time.time(),
             )
         except OSError as error:
-            warn(f"no line in the audit log in {logs}: {error.strerror or error}")
+            warn(f"cannot write to the audit log in {logs}: {error.strerror or error}")
 
 
 def _user() -> str:

@@ -12,47 +12,58 @@ from cartnet.base.limits import STOCK_MAX
 from cartnet.ops.option_types import integer_between
 
 DESCRIPTION = """\
-Have a file of your shop's count as the catalogue, as a whole or not at all: CSV, a
-workbook of Excel or LibreOffice, or what another shop has exported.
+Import items into the catalogue from a CSV file, an Excel or LibreOffice workbook, or
+another shop's export. The import is atomic: it applies all rows or none.
 """
 
 
 def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument(
-        "--dry-run", action="store_true", help="change nothing, and say what would"
+        "--dry-run", action="store_true", help="show the changes without making them"
     )
     parser.add_argument(
         "--columns",
         metavar="NAMES",
-        help="which is which, where their names do not tell: name=Titel,price=VK;"
-        " stock= leaves one out",
+        help="map fields to the file's column names, such as name=Titel,price=VK; "
+        "an empty name, as in stock=, ignores that field",
     )
     parser.add_argument(
         "--stock",
         type=integer_between(0, STOCK_MAX),
         metavar="N",
-        help="of new items for which the file names none [default: 0]",
+        help="the stock of new items if the file gives none [default: 0]",
     )
     parser.add_argument(
         "--prices",
         choices=("whole", "cents"),
-        help="what whole numbers are: 50 is 50.00, or 0.50",
+        help="how to read a price without decimals: 50 means 50.00 (whole) or 0.50 "
+        "(cents)",
     )
     parser.add_argument(
         "--replace",
         action="store_true",
-        help="remove items that the file does not have",
+        help="remove the items that are not in the file",
     )
 
 
 def add_export_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
-        "file", nargs="?", type=Path, metavar="FILE", help="[default: standard output]"
+        "file",
+        nargs="?",
+        type=Path,
+        metavar="FILE",
+        help="the CSV file to write [default: standard output]",
     )
     parser.add_argument(
-        "--separator", choices=(",", ";"), default=",", help="of cells [default: ,]"
+        "--separator",
+        choices=(",", ";"),
+        default=",",
+        help="the cell separator [default: ,]",
     )
     parser.add_argument(
-        "--decimal", choices=(".", ","), default=".", help="of prices [default: .]"
+        "--decimal",
+        choices=(".", ","),
+        default=".",
+        help="the decimal separator in prices [default: .]",
     )

@@ -84,7 +84,10 @@ def _load_authority(
         (folder / f"{AUTHORITY}-key.pem").read_bytes(), None
     )
     if not isinstance(key, ec.EllipticCurvePrivateKey):
-        raise ValueError(f"{AUTHORITY}-key.pem is none of this tool's keys")
+        raise ValueError(
+            f"{AUTHORITY}-key.pem is not an elliptic curve key, as made by cartnet "
+            "certs"
+        )
     # The file holds two certificates while the authority is being rotated.
     for authority in read_certificates(folder / f"{AUTHORITY}.pem"):
         if authority.public_key() == key.public_key():

@@ -38,34 +38,40 @@ Copy every user, cart, order and item, with sessions, passwords and idempotency 
   cartnet copy --to postgresql://USER@HOST/DATABASE    from the replicas' files
   cartnet copy --from postgresql://USER@HOST/DATABASE  into new files for all replicas
 
-The configuration is the replicas'. Files of several machines have to be in one folder
-first: a majority of each group's is enough. Stop the shop before it moves: a copy lacks
-what customers do once it has begun. Nothing is overwritten, and each table is read back
-where it has arrived. If a copy fails, or is interrupted, run it again.
+In both directions, use the replicas' configuration. If the files are on several
+machines, first collect a majority of each group's files in one folder. Stop the shop
+before you move it, because changes made during the copy are not included. Nothing is
+overwritten, and each table is read back and verified. If a copy fails or is
+interrupted, run it again.
 """
 
 BACKUP_DESCRIPTION = """\
-Write users, carts, orders, items and what else the shop has into one file, while it
-goes on. Nobody's session is kept, and without --with-credentials no password either:
-after a restore everybody needs a new one then. With --data it reads the files of a
-stopped shop instead: a majority of each group's have to be in that folder.
+Write the shop's users, carts, orders, items and other data to one file, while the shop
+keeps running. Sessions are never included. Passwords are included only with
+--with-credentials; without them, every user needs a new password after a restore.
 
-With --verify it writes no backup. It tests the existing FILE by restoring it into a
-temporary folder (TMPDIR), which needs room for twice the shop's data.
+With --data, read the files of a stopped shop instead. That folder must hold a majority
+of each group's files.
+
+With --verify, write no backup, but test the existing FILE by restoring it into a
+temporary folder (TMPDIR). That needs room for twice the shop's data.
 """
 
 RESTORE_DESCRIPTION = """\
-Make the files of all replicas from a backup, in the data folder, which must have none;
-or fill an empty database, where [cluster] engine names one. The configuration may have
-other addresses and other numbers of replicas, but needs the groups of the backup. Copy
-the files to the hosts of their replicas before you start any. Stop all replicas of the
-former cluster first, removed ones too, or take another [cluster] name or secret.
+Create the files of all replicas from a backup, in a data folder that has no replica
+files yet. If [cluster] engine names a database, fill that empty database instead.
+
+The configuration must have the same groups as the backup, but may have other addresses
+and other numbers of replicas. Copy the files to their replicas' hosts before you start
+any replica. First stop all replicas of the former cluster, including removed ones, or
+use another [cluster] name or secret.
 """
 
 RECOVER_DESCRIPTION = """\
-For a group most of whose replicas are gone for good. Stop the others, and collect their
-files in one folder. This shows what each file knows and what would be lost, asks, and
-makes one replica the group's only voter. The others begin anew when they meet it.
+Recover a group that has permanently lost most of its replicas. Stop the surviving
+replicas first, and collect their files in one folder. This command describes each file
+and what would be lost, asks for confirmation, and makes one replica the group's only
+voter. The other replicas rebuild their files when they connect to it.
 """
 
 
@@ -96,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="cartnet",
-        description="Tools for a cartnet cluster; twistd cartnet runs one.",
+        description="Tools for a cartnet cluster. To run a cluster, use twistd cartnet.",
     )
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
     common, data, web = _shared_options()
@@ -105,39 +111,46 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "ctl",
         parents=[common, data, web],
-        help="one admin command, such as: list, kill s1r0",
+        help="run one admin command, such as: list, kill s1r0",
     )
-    tool.add_argument("--admin", metavar="ENDPOINT", help="where the admin port is")
+    tool.add_argument(
+        "--admin",
+        metavar="ENDPOINT",
+        help="the admin port's endpoint [default: as configured]",
+    )
     tool.add_argument("command", nargs=argparse.REMAINDER, metavar="COMMAND")
     tool.set_defaults(run=_ctl)
 
     tool = tools.add_parser(
-        "talk", parents=[common], help="the line protocol, typed by hand"
+        "talk", parents=[common], help="send line protocol requests interactively"
     )
     tool.add_argument(
         "address",
         nargs="?",
         metavar="HOST:PORT",
-        help="of a replica [default: the first balancer that answers]",
+        help="a replica's address [default: the first balancer that answers]",
     )
     tool.set_defaults(run=_talk)
 
     tool = tools.add_parser(
-        "databases", parents=[common, data], help="what is in every replica's file"
+        "databases",
+        parents=[common, data],
+        help="show the tables in each replica's file",
     )
     tool.add_argument(
         "--rows",
         type=integer_between(0, ROWS_MAX),
         default=3,
         metavar="N",
-        help="rows a table [default: 3]",
+        help="the number of rows to show per table [default: 3]",
     )
     tool.set_defaults(run=_databases)
 
     tool = tools.add_parser(
         "check",
         parents=[common, data],
-        help="are the guarantees kept by a stopped cluster's files, or a running one?",
+        help="check the guarantees in a stopped cluster's files, or on a running "
+        "cluster",
         description=CHECK_DESCRIPTION + live_options.DESCRIPTION,
         epilog=CHECK_EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -148,24 +161,26 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "copy",
         parents=[common, data],
-        help="a whole shop from the replicas' files into PostgreSQL, or back",
+        help="copy a whole shop from replica files to PostgreSQL, or back",
         description=COPY_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     way = tool.add_mutually_exclusive_group(required=True)
-    way.add_argument("--to", metavar="URL", help="an empty database")
+    way.add_argument(
+        "--to", metavar="URL", help="copy the replica files into this empty database"
+    )
     way.add_argument(
         "--from",
         dest="source",
         metavar="URL",
-        help="a shop's database; there must be no files yet",
+        help="copy this database into replica files, which must not exist yet",
     )
     tool.set_defaults(run=_copy)
 
     tool = tools.add_parser(
         "backup",
         parents=[common, data],
-        help="one file with all of a running shop",
+        help="back up the whole shop to one file",
         description=BACKUP_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -173,7 +188,8 @@ def _parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--with-credentials",
         action="store_true",
-        help="keep passwords (as hashes) and programs' tokens: guard the file then",
+        help="include password hashes and API tokens; the file must then be kept "
+        "secret",
     )
     tool.add_argument(
         "--running",
@@ -190,7 +206,7 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "restore",
         parents=[common, data],
-        help="a shop as a backup has it, in new files or an empty database",
+        help="restore a backup into new replica files or an empty database",
         description=RESTORE_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -200,29 +216,33 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "recover",
         parents=[common, data],
-        help="a group that has lost its majority goes on from one file",
+        help="restart a group that has lost its majority from one surviving file",
         description=RECOVER_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    tool.add_argument("group", metavar="GROUP", help="lb, s1, ..., it")
+    tool.add_argument(
+        "group", metavar="GROUP", help="the group to recover: lb, s1, ..., it"
+    )
     tool.add_argument(
         "--from",
         dest="source",
         metavar="NAME",
-        help="a replica, or a file [default: the sound one with the newest log]",
+        help="the replica or file to recover from [default: the intact file with "
+        "the newest log]",
     )
-    tool.add_argument("--yes", action="store_true", help="do not ask")
+    tool.add_argument("--yes", action="store_true", help="do not ask for confirmation")
     tool.set_defaults(run=_recover)
 
     tool = tools.add_parser(
-        "config", parents=[common], help="the configuration in force"
+        "config", parents=[common], help="print the effective configuration"
     )
     tool.set_defaults(run=_config)
 
     tool = tools.add_parser(
         "import-catalog",
         parents=[common, data, web],
-        help="items from a CSV file: id,name,price,stock, or another shop's export",
+        help="import items from a CSV file (id,name,price,stock), a spreadsheet or "
+        "another shop's export",
         description=catalogue_options.DESCRIPTION,
     )
     catalogue_options.add_import_options(tool)
@@ -231,18 +251,18 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "certs",
         parents=[common],
-        help="certificates for TLS between the cluster's processes",
-        description="Make an authority, and a certificate for each replica and for"
-        " consoles, where the folder has none yet. Give each host authority.pem, its"
-        " own replicas' files and the console's, and keep authority-key.pem where"
-        " nobody gets at it.",
+        help="create TLS certificates for the cluster's processes",
+        description="Create a certificate authority, a certificate for each replica and "
+        "one for the consoles. Existing files are kept. Give each host "
+        "authority.pem, the files of its own replicas and the console's "
+        "files. Keep authority-key.pem secret.",
     )
     tool.add_argument(
         "--days",
         type=integer_between(1, 3650),
         default=730,
         metavar="N",
-        help="for so long they hold [default: 730]",
+        help="the number of days for which new certificates are valid [default: 730]",
     )
     tool.add_argument("folder", type=Path, metavar="FOLDER")
     tool.set_defaults(run=_certs)
@@ -250,14 +270,14 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "export-catalog",
         parents=[common, data, web],
-        help="the catalogue as a CSV file, which can be imported again",
+        help="export the catalogue as a CSV file that can be imported again",
     )
     catalogue_options.add_export_options(tool)
     tool.set_defaults(run=_export_catalog)
 
     tool = tools.add_parser(
         "simulate",
-        help="a whole cluster in a simulated world, with faults",
+        help="simulate a whole cluster under injected faults",
         description=simulate_options.DESCRIPTION,
         epilog=simulate_options.EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -277,21 +297,25 @@ def _shared_options() -> tuple[
         "--config",
         type=Path,
         metavar="FILE",
-        help="the configuration [default: ./cartnet.ini, else the demo's]",
+        help="the configuration file [default: ./cartnet.ini, or the demo's]",
     )
     data = argparse.ArgumentParser(add_help=False)
     data.add_argument(
-        "--data", type=Path, metavar="DIR", help="where the databases are"
+        "--data",
+        type=Path,
+        metavar="DIR",
+        help="the folder of the database files [default: as configured]",
     )
     web = argparse.ArgumentParser(add_help=False)
     web.add_argument(
-        "--url", metavar="URL", help="speak to the console there, by HTTP, instead"
+        "--url", metavar="URL", help="connect over HTTP to the console at this address"
     )
     web.add_argument(
         "--password-file",
         type=Path,
         metavar="FILE",
-        help="the operator's password [default: as configured, or as in DIR]",
+        help="a file with the operator's password [default: the configured "
+        "password, or the file in the data folder]",
     )
     return common, data, web
 
@@ -336,8 +360,8 @@ def _certs(parsed: argparse.Namespace, configuration: Configuration) -> int:
     made = certificates.make(folder, topology.cluster, names, parsed.days)
     sys.stdout.write(
         f"made in {folder}: {' '.join(made) or 'nothing, all are there'}\n"
-        "in [cluster] of cartnet.ini, first with offered, everywhere, then with"
-        " required:\n"
+        "add this to [cluster] in cartnet.ini on every host, and once all have it,"
+        " change offered to required:\n"
         f"tls = offered\ntls_certificate = {folder}/{{replica}}.pem\n"
         f"tls_key = {folder}/{{replica}}-key.pem\n"
         f"tls_authority = {folder}/authority.pem\n"
@@ -388,8 +412,8 @@ def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
         from cartnet.tools.backup import copy as copying
     except ImportError as error:
         raise ToolError(
-            f"copy needs what is not installed ({error}): run"
-            " pip install '.[postgresql]' in the checkout of cartnet"
+            f"copy needs the PostgreSQL driver ({error}): run pip install "
+            "'.[postgresql]' in cartnet's source directory"
         ) from None
 
     try:
@@ -467,8 +491,8 @@ def _backup(parsed: argparse.Namespace, configuration: Configuration) -> int:
     sys.stdout.write(f"{path}: {written}\n")
     if not credentials:
         sys.stdout.write(
-            "Passwords are not in it: after a restore everybody needs a new one"
-            " (--with-credentials keeps them).\n"
+            "The backup has no passwords, so every user needs a new one after "
+            "a restore. Use --with-credentials to include them.\n"
         )
     return 0
 

@@ -35,10 +35,10 @@ class UsageError(ToolError):
 
 
 HEADINGS: Final = {
-    "faults": "faults, as often as they were begun",
+    "faults": "faults injected",
     "operations": "operations",
     "checks": "checks",
-    "reached": "rare moments, by what replicas log of them",
+    "reached": "rare situations reached, according to the replicas' logs",
 }
 """The heading in the report for each field of a :class:`Tally`."""
 
@@ -54,7 +54,7 @@ def run(parsed: argparse.Namespace) -> int:
             f"--upgrade-from {old_release}: there is no cartnet/__init__.py in it"
         )
     if parsed.trace and len(seeds) > 1:
-        raise UsageError("--trace is for one seed: --seed N --trace")
+        raise UsageError("--trace needs a single seed: --seed N --trace")
     if len(seeds) == 1:
         return _run_one(seeds[0], parsed.minutes, old_release, trace=parsed.trace)
     return _run_many(seeds, parsed.minutes, old_release, parsed.jobs)
@@ -122,7 +122,7 @@ def _run_many(
     if terminal is not None:
         terminal.write("\r\x1b[K")
     if not outcomes:
-        sys.stdout.write("interrupted before the first seed was through\n")
+        sys.stdout.write("interrupted before the first seed had finished\n")
         return INTERRUPTED
     outcomes.sort(key=lambda outcome: outcome.seed)
     summarize(

@@ -9,15 +9,15 @@ from typing import Final
 from cartnet.ops.option_types import integer_between
 
 DESCRIPTION: Final = """\
-Run a cluster's replicas, production code all of it, on simulated time, network and
-disks, while customers shop and faults of every kind strike; then heal all, and hold
-what is there, and what customers were told, against the guarantees. The seed draws the
-cluster, its customers and its faults: one seed is one history, on any machine, and its
-digest is the last line.
+Run a cluster's production code on a simulated clock, network and disks, while
+customers shop and faults of every kind are injected. Then heal all faults, and check
+the stored data and the customers' responses against the guarantees. The seed determines
+the cluster, its customers and its faults, so it gives the same history on any machine.
+The last line of the output is that history's digest.
 """
 EPILOG: Final = """\
-exit status: 0 all is well, 127 the product crashed, 128 something that must come to
-pass did not, 129 a guarantee was broken
+exit status: 0 all checks passed, 127 the product crashed, 128 a liveness check timed
+out, 129 a guarantee was broken
 """
 
 SEED_MAX: Final = 2**53 - 1
@@ -35,34 +35,34 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         type=integer_between(0, SEED_MAX),
         default=1,
         metavar="N",
-        help="which history [default: 1]",
+        help="the seed to run [default: 1]",
     )
     seed_options.add_argument(
-        "--seeds", metavar="A..B", help="all of these, one by one"
+        "--seeds", metavar="A..B", help="run each seed in this range"
     )
     parser.add_argument(
         "--minutes",
         type=_minutes,
         default=1.0,
         metavar="M",
-        help="virtual minutes of faults, before peace [default: 1]",
+        help="simulated minutes of faults, before all are healed [default: 1]",
     )
     parser.add_argument(
         "--jobs",
         type=integer_between(1, JOBS_MAX),
         default=1,
         metavar="J",
-        help="processes at work on --seeds [default: 1]",
+        help="the number of processes for --seeds [default: 1]",
     )
     parser.add_argument(
         "--upgrade-from",
         type=Path,
         metavar="FOLDER",
-        help="the source of another release: a third of all clusters begin with it, and"
-        " are upgraded meanwhile",
+        help="the source folder of an older release; a third of the clusters start on it"
+        " and are upgraded during the run",
     )
     parser.add_argument(
-        "--trace", action="store_true", help="a line for each event, as it happens"
+        "--trace", action="store_true", help="print a line for each event"
     )
 
 
@@ -73,6 +73,6 @@ def _minutes(text: str) -> float:
         minutes = 0.0
     if not 0 < minutes <= MINUTES_MAX:
         raise argparse.ArgumentTypeError(
-            f"{text!r} is no number above 0 and up to {MINUTES_MAX} (a day)"
+            f"{text!r} is not a number above 0 and up to {MINUTES_MAX} (a day)"
         )
     return minutes

@@ -28,7 +28,7 @@ NAMES: Final = (*LOADS, *events.ROWS, "failover")
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="python -m tests.benchmark",
-        description="Measure cartnet beside PostgreSQL and etcd, where these are.",
+        description="Benchmark cartnet against PostgreSQL and etcd, if they are installed.",
     )
     option = parser.add_argument
     option(
@@ -37,19 +37,27 @@ def parse() -> argparse.Namespace:
         choices=NAMES,
         default=NAMES,
         metavar="ROW",
-        help="of %(choices)s",
+        help="the rows to measure: %(choices)s",
     )
     option("--users", type=int, default=10_000)
     option("--items", type=int, default=1_000)
-    option("--lines", type=int, default=5, help="in each cart at first")
-    option("--rows", type=int, default=0, help="that nobody uses, besides")
-    option("--warm-up", type=float, default=4, help="seconds before each load counts")
-    option("--seconds", type=float, default=4, help="for which each load counts")
-    option("--repeats", type=int, default=3, help="turns, each with all systems")
-    option("--kills", type=int, default=30, help="of the leader, for failover")
+    option(
+        "--lines", type=int, default=5, help="the initial number of lines in each cart"
+    )
+    option("--rows", type=int, default=0, help="the number of extra, unused rows")
+    option(
+        "--warm-up", type=float, default=4, help="seconds of warm-up before each load"
+    )
+    option("--seconds", type=float, default=4, help="seconds to measure each load")
+    option("--repeats", type=int, default=3, help="the number of rounds")
+    option(
+        "--kills", type=int, default=30, help="the number of leader kills for failover"
+    )
     option("--alone", action="store_true", help="leave PostgreSQL and etcd out")
-    option("--on-postgresql", action="store_true", help="cartnet on PostgreSQL, too")
-    option("--against", type=Path, metavar="FOLDER", help="another checkout, too")
+    option(
+        "--on-postgresql", action="store_true", help="also run cartnet on PostgreSQL"
+    )
+    option("--against", type=Path, metavar="FOLDER", help="also run another checkout")
     options = parser.parse_args()
     if min(options.items, options.seconds, options.repeats, options.kills) <= 0:
         parser.error("--items, --seconds, --repeats and --kills must be more than 0")
@@ -95,7 +103,7 @@ def create_systems(options: argparse.Namespace, folders: ExitStack) -> Iterator[
 def measure(options: argparse.Namespace, systems: list[System], table: Table) -> None:
     timing = Timing(options.warm_up, options.seconds)
     for turn in range(options.repeats):
-        print(f"turn {turn + 1} of {options.repeats}", flush=True)
+        print(f"round {turn + 1} of {options.repeats}", flush=True)
         in_order = systems[::-1] if turn % 2 else systems
         rates.run_round(rates.chosen(options.only), in_order, timing, table)
         for name, (title, event) in events.ROWS.items():
@@ -114,9 +122,9 @@ def main() -> None:
         f"{platform.platform()}, Python {platform.python_version()},"
         f" {len(os.sched_getaffinity(0))} cores, load {os.getloadavg()[0]:.1f}\n"
         f"{options.users:,} users, {options.items:,} items, carts of {options.lines}"
-        f" lines, {options.rows:,} rows besides\n"
+        f" lines, {options.rows:,} extra rows\n"
         f"repeats: {options.repeats}; each load on fresh data once the processes are"
-        " calm, between two recounts;"
+        " idle, between two scrubs;"
         f" {options.warm_up:g} s of warm-up, then {options.seconds:g} s",
         flush=True,
     )

@@ -202,12 +202,16 @@ def report(
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="python -m tests.benchmark.hops",
-        description="Follow an add and a checkout from socket to disk and back.",
+        description="Trace an add and a checkout from socket to disk and back.",
     )
     other = parser.add_mutually_exclusive_group()
-    other.add_argument("--released", action="store_true", help="in release 0.1.0")
-    other.add_argument("--source", type=Path, metavar="FOLDER", help="in that checkout")
-    parser.add_argument("--files", action="store_true", help="list them, with calls")
+    other.add_argument("--released", action="store_true", help="trace release 0.1.0")
+    other.add_argument(
+        "--source", type=Path, metavar="FOLDER", help="trace another checkout"
+    )
+    parser.add_argument(
+        "--files", action="store_true", help="list the files and their call counts"
+    )
     options = parser.parse_args()
     if options.released:
         from tests import released
@@ -215,7 +219,7 @@ def main() -> None:
         options.source = released.source()
     if options.source:
         if not (options.source / "cartnet" / "tap.py").is_file():
-            parser.error(f"{options.source} is no checkout of cartnet")
+            parser.error(f"{options.source} is not a checkout of cartnet")
         command = [sys.executable, "-P", __file__, *["--files"] * options.files]
         environment = {**os.environ, "PYTHONPATH": str(options.source)}
         raise SystemExit(subprocess.call(command, env=environment))

@@ -177,7 +177,10 @@ class AdminCommandRunner:
         leader = await self._cluster.leader(group)
         if leader is None:
             if not self._cluster.topology.group(group).members:
-                raise ApiError("conflict", f"nobody leads {group}: a database has it")
+                raise ApiError(
+                    "conflict",
+                    f"{group} has no leader, because it is stored in a database",
+                )
             raise ApiError("unavailable", f"{group} has no leader at the moment")
         return _text_reply(leader)
 
@@ -209,7 +212,9 @@ class AdminCommandRunner:
         )
         password = msgspec.json.decode(response)["password"]
         if password is None:
-            return _text_reply("the operator's password is the configured one again")
+            return _text_reply(
+                "the operator's password was reset to the one in the configuration"
+            )
         return Reply((f"the operator's new password: {password}",), password)
 
 
@@ -256,6 +261,6 @@ def _membership_reply(summary: str, changed: MembershipChange, next_step: str) -
 def _bad_stock(quantity: str) -> ApiError:
     return ApiError(
         "bad_request",
-        f"a stock is a whole number from 0 to {STOCK_MAX},"
-        f" not {one_line(quantity, 40)}",
+        f"the stock must be a whole number from 0 to {STOCK_MAX}, not "
+        f"{one_line(quantity, 40)}",
     )

@@ -104,7 +104,7 @@ class AdminProtocol(Protocol):
         self._reset_idle_timer()
         text = self._telnet.feed(data)
         if not self._has_received_text and not is_text(text):
-            self._reject("TLS or the like")
+            self._reject("binary data, such as TLS")
             return
         self._has_received_text |= bool(text)
         try:
@@ -123,7 +123,9 @@ class AdminProtocol(Protocol):
     def _reject(self, protocol_name: str) -> None:
         """Close the connection unanswered, so that web pages cannot send commands."""
         if self._factory.log_limit.allow():
-            self._logger.warn("{what} on the admin port: closed", what=protocol_name)
+            self._logger.warn(
+                "closed an admin connection that sent {what}", what=protocol_name
+            )
         self._close()
 
     # --- Commands --------------------------------------------------------------------
@@ -305,7 +307,7 @@ class AdminFactory(ServerFactory):
     def buildProtocol(self, addr: object) -> AdminProtocol | None:
         if self.connections_count >= ADMIN_CONNECTIONS_MAX:
             if self.log_limit.allow():
-                self._logger.warn("too many admin connections: one more is closed")
+                self._logger.warn("rejected an admin connection: too many are open")
             return None
         self.connections_count += 1
         if isinstance(addr, IPv4Address | IPv6Address):

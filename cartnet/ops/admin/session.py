@@ -181,14 +181,14 @@ class AdminSession:
             return await done
         except DeferredTimeoutError:
             raise ApiError(
-                "timeout", "no answer in time: it may or may not have been done"
+                "timeout", "the command timed out: it may or may not have taken effect"
             ) from None
         except ApiError:
             raise
         except Exception:
             self._logger.failure("admin {who}: a command failed", who=self._peer)
             raise ApiError(
-                "internal", "that failed for a reason that the log has"
+                "internal", "the command failed with an internal error: see the log"
             ) from None
 
     async def _run(self, words: list[str]) -> tuple[Reply, ConnectionAction]:
@@ -214,7 +214,7 @@ class AdminSession:
         if not confirmation and not self._is_local:
             raise ApiError(
                 "bad_request",
-                "this stops all replicas of this process; to go ahead: "
+                "this stops all replicas of this process; to confirm, type: "
                 f"exit {self._cluster_name}",
             )
         return Reply(("stopping",), "stopping")
@@ -233,5 +233,5 @@ def _audit_text(words: list[str]) -> str:
     if words[:1] == ["password"]:
         return "password (not logged)"
     if not _is_command(words):
-        return "no command (not logged)"
+        return "unknown command (not logged)"
     return one_line(" ".join(words), 200)

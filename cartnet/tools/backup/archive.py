@@ -93,7 +93,10 @@ class BackupWriter:
         :raises ToolError: if the rows received do not match ``expected``.
         """
         if expected is not None and digest.to_hex(self._received_digest) != expected:
-            raise ToolError(f"{group.name} has not arrived as it was sent: try again")
+            raise ToolError(
+                f"the rows received from {group.name} do not match its digest: try "
+                "again"
+            )
         self.coverage.end_group(group.name)
         kept = digest.to_hex(self._written_digest)
         files = tuple(self._files)
@@ -150,7 +153,7 @@ def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
     part = path.with_name(f".{path.name}.part")
     try:
         if path.exists():
-            raise ToolError(f"{path} is there already, and nothing is overwritten")
+            raise ToolError(f"{path} already exists, and nothing is overwritten")
         flags = os.O_RDWR | os.O_CREAT | os.O_TRUNC
         with open(os.open(part, flags, 0o600), "w+b") as file:
             with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1) as archive:
@@ -217,8 +220,8 @@ class BackupReader:
 
     def _damaged(self, name: str) -> ToolError:
         if name == CONTENTS:
-            return ToolError(f"{self._path} is no backup of cartnet's, or damaged")
-        return ToolError(f"{self._path} is damaged: {name} is not as it was written")
+            return ToolError(f"{self._path} is damaged, or is not a cartnet backup")
+        return ToolError(f"{self._path} is damaged: {name} does not match its checksum")
 
 
 @contextmanager
@@ -231,6 +234,6 @@ def open_backup(path: Path) -> Iterator[BackupReader]:
         with zipfile.ZipFile(path) as archive:
             yield BackupReader(path, archive)
     except zipfile.BadZipFile as error:
-        raise ToolError(f"{path} is no backup, or damaged: {error}") from None
+        raise ToolError(f"{path} is damaged, or is not a backup: {error}") from None
     except OSError as error:
         raise ToolError(f"cannot read {path}: {error.strerror or error}") from None

@@ -143,8 +143,9 @@ async def _copy_cluster(
     try:
         if not await _is_any_replica_up(clients.values()):
             raise ToolError(
-                f"no replica of {configuration.source} answers: is the cluster running,"
-                " with this secret? --data DIR backs up the files of a stopped one"
+                f"no replica of {configuration.source} answers: is the cluster "
+                "running, and does it use this secret? To back up a stopped "
+                "cluster's files, use --data DIR"
             )
         for group in groups_in_copy_order(configuration.topology):
             await _copy_group(
@@ -198,7 +199,8 @@ async def _copy_group(
         except ApiError as error:
             if error.code == "bad_request":
                 raise ToolError(
-                    f"{group.name} is of an older release, which makes no backups"
+                    f"{group.name} runs an older release, which does not "
+                    "support backups"
                 ) from None
             if environment.clock.seconds() > deadline:
                 raise ToolError(

@@ -176,8 +176,9 @@ def _copy_tables(
                 pass
         if arrived != sent:
             raise ToolError(
-                f"{name} has not arrived as it was sent: {count(sent.rows, 'row')} were"
-                f" sent, {arrived.rows:,} are there, and their digests differ"
+                f"{name} has not arrived as it was sent: sent "
+                f"{count(sent.rows, 'row')}, read back {arrived.rows:,}, and "
+                "their digests differ"
             )
         total += sent.total
     return total

@@ -94,9 +94,9 @@ def _copy_newest_file(
         size = len(voters(files) if files else group.names)
         if len(admitted) < majority(size):
             raise ToolError(
-                f"{group.name}: {len(admitted)} of {size} files are in"
-                f" {configuration.data}, and a majority is needed: collect them in one"
-                " folder, and tell it with --data" + _format_findings(findings)
+                f"{group.name}: {len(admitted)} of {size} files are in "
+                f"{configuration.data}, and a majority is needed: collect them "
+                "in one folder, and name it with --data" + _format_findings(findings)
             )
         progress(f"applying the log of {group.name}")
         _find_intact_file(admitted, findings)
@@ -104,8 +104,8 @@ def _copy_newest_file(
         _, last_index = max((file.last[1], file.last[0]) for file in admitted)
         if not state.is_intact or index < last_index:
             raise ToolError(
-                f"{group.name}: what its files hold cannot be put together"
-                + _format_findings(findings)
+                f"{group.name}: its files are too damaged to rebuild its "
+                "latest state" + _format_findings(findings)
             )
     for name, copy in copies.items():
         if name != state.replica:

@@ -136,8 +136,8 @@ def _reserve_replica_files(configuration: Configuration) -> Iterator[None]:
             for part in PARTS:
                 if (existing := path.with_name(path.name + part)).exists():
                     raise ToolError(
-                        f"{existing} is there already, and nothing is overwritten: tell"
-                        " another folder with --data"
+                        f"{existing} already exists, and nothing is "
+                        "overwritten: name another folder with --data"
                     )
             file_owner = Owner.of(topology.cluster, topology.group_of(name), name)
             try:

@@ -85,7 +85,7 @@ def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
     order = allocation.group_id, allocation.order_index
     inventory.apply(Restock(*order))
     returned = inventory.objects.get(RestockRow, order)
-    assert returned is not None, "it has been taken back"
+    assert returned is not None, "the allocation was just restocked"
     inventory.objects.remove(returned)
     inventory.objects.remove(allocation)
 
@@ -191,5 +191,5 @@ def rebuild_counters(shop: ShopCopy) -> None:
 
 def shard_id_of(shard: GroupCopy) -> str:
     known = group_id(shard.objects)
-    assert known is not None, "it has formed"
+    assert known is not None, "the shard is initialised"
     return known

@@ -102,7 +102,7 @@ def _skip_feed_offsets(inventory: GroupCopy) -> None:
 
 def _group(inventory: GroupCopy) -> GroupRow:
     group = inventory.objects.get(GroupRow, 1)
-    assert group is not None, "it is there from the start"
+    assert group is not None, "every group has this row from the start"
     return group
 
 
@@ -158,7 +158,7 @@ def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list
         )
         for index in sorted(allocated - shard.column("SELECT log_index FROM orders")):
             allocation = inventory.objects.get(AllocationRow, (shard_id, index))
-            assert allocation is not None, "it has just been found"
+            assert allocation is not None, "the query just returned this allocation"
             undo_allocation(inventory, allocation)
             lines.append(
                 f"{_describe(allocation)} is lost: its items are back in stock"
@@ -166,7 +166,7 @@ def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list
         placed = "SELECT log_index FROM orders WHERE placed_at IS NOT NULL"
         for index in sorted(shard.column(placed) - allocated):
             order = shard.objects.get(OrderRow, index)
-            assert order is not None, "it has just been found"
+            assert order is not None, "the query just returned this order"
             unallocated.append((shard_id, order))
     return lines + [_reallocate(inventory, *each) for each in unallocated]
 
@@ -208,12 +208,12 @@ def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         return f"{_describe(allocation)} is cancelled: its items stay in stock"
     return (
-        f"{_describe(allocation)} stands: its items are taken from stock again{short}"
+        f"{_describe(allocation)} is kept: its items are taken from stock again{short}"
     )
 
 
 def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
-    assert order.placed_at is not None, "it is placed"
+    assert order.placed_at is not None, "only placed orders are reallocated"
     assert order.total is not None
     lines = tuple(
         AllocationLineRow(

@@ -47,7 +47,9 @@ def stopped_group(configuration: Configuration, name: str) -> Group:
     :raises ToolError: if there is no such group of replicas, or it needs no recovery.
     """
     if configuration.engine is not None:
-        raise ToolError("[cluster] engine has a database in place of replicas' files")
+        raise ToolError(
+            "[cluster] engine selects a database, so there are no replica files"
+        )
     groups = {group.name: group for group in configuration.topology.groups}
     if name not in groups:
         raise ToolError(
@@ -109,8 +111,9 @@ def run(
             ]
             for file in former:
                 yield (
-                    f"{file.path.name} is left out unless --from names it: it knows"
-                    " none of the group's present files, as after a restore."
+                    f"{file.path.name} is left out unless --from names it: it "
+                    "belongs to an earlier cluster, for example from before a "
+                    "restore."
                 )
             present = [file for file in files if file not in former]
             chosen = _choose(present, source)
@@ -118,19 +121,19 @@ def run(
             if not confirm():
                 raise ToolError("nothing was changed")
             if kept := _recover(group, present, chosen, now_ms):
-                yield f"{chosen.live_path} as it was is kept in {kept}"
+                yield f"the original {chosen.live_path} is kept in {kept}"
     except (OSError, importlib.import_module(choose_library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
     yield (
-        f"recovered: start {chosen.replica} with {chosen.live_path}, then the others "
-        "that"
-        " are left; take those that are gone for good out with cartnet ctl"
-        " remove-replica"
+        f"recovered: start {chosen.replica} with {chosen.live_path}, then the "
+        "other surviving replicas; remove the permanently lost ones with "
+        "cartnet ctl remove-replica"
     )
     yield (
-        "But first run cartnet check on the files of all groups: it names the orders"
-        " and users that only one group knows now. Settle those before the shop opens:"
-        " see `Settling what was lost` in docs/members.md"
+        "But first run cartnet check on the files of all groups: it lists the "
+        "orders and users that now exist in only one group. Resolve those "
+        "before the shop opens: see `Settling what was lost` in "
+        "docs/members.md"
     )
 
 
@@ -171,16 +174,19 @@ def _choose(files: Sequence[SurvivingFile], source: str | None) -> SurvivingFile
         if source in (None, candidate.replica, candidate.path.name)
     ]
     if not named:
-        raise ToolError(f"--from {source}: expected one of these files, or its replica")
+        raise ToolError(
+            f"--from {source}: expected one of the files above, or its replica's name"
+        )
     usable = [file for file in named if not file.problem]
     if not usable:
         advice = (
             "restore a backup, or see `Repairing a stopped group` in docs/operations.md"
             if all(file.problem for file in files)
-            else "name a sound file, or leave --from out"
+            else "name an intact file, or leave --from out"
         )
         raise ToolError(
-            f"the group cannot go on from {source or 'any of these'}: {advice}"
+            "the group cannot be recovered from "
+            f"{source or 'any of these files'}: {advice}"
         )
     return max(usable, key=lambda file: (file.recency, file.path == file.live_path))
 
@@ -189,14 +195,15 @@ def _describe_losses(
     group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile
 ) -> Iterator[str]:
     yield (
-        f"{group.name} would go on from {chosen.path.name}, with {chosen.replica} as"
-        f" its only voter. All of that log counts then, up to entry {chosen.last}."
+        f"{group.name} would be recovered from {chosen.path.name}, with "
+        f"{chosen.replica} as its only voter. That whole log would be "
+        f"committed, up to entry {chosen.last}."
     )
     for file in files:
         if file.recency > chosen.recency:
             yield (
-                f"{file.path.name} is newer, up to entry {file.last}: what only it"
-                " holds is lost."
+                f"{file.path.name} is newer, up to entry {file.last}: writes "
+                "that only it holds will be lost."
             )
     usable = [file for file in files if not file.problem and file.epoch == chosen.epoch]
     available = {file.replica for file in usable if file.path == file.live_path}
@@ -205,12 +212,19 @@ def _describe_losses(
         for candidate in chosen.voters
         if candidate not in {*available, chosen.replica}
     ]:
-        yield f"What only {', '.join(absent)} held is lost, even if acknowledged."
+        yield (
+            f"Writes that only {', '.join(absent)} held will be lost, even if they "
+            "were acknowledged."
+        )
     if len(available & {*chosen.voters}) >= majority(len(chosen.voters)):
-        yield "A majority's files are sound: start them instead, and nothing is lost."
+        yield (
+            "A majority of the files is intact: start them instead, and nothing "
+            "is lost."
+        )
     yield (
-        "Other members set their files aside once they meet a recovered one. Until then"
-        " an old majority can serve whoever reaches it, and all that it does is lost."
+        "The other members quarantine their files when they connect to a "
+        "recovered one. Warning: if the old majority is only partitioned, it "
+        "keeps accepting writes until then, and those writes are lost."
     )
 
 
@@ -236,7 +250,7 @@ def _members(
     The members are those in the chosen file, plus any that were added after it.
     """
     own = chosen.roster
-    assert own is not None, "it is fit"
+    assert own is not None, "a usable file has a configuration"
     rosters = [file.roster for file in files if file.roster is not None]
     known = {name: at for each in rosters for name, at in each.members.items() if at}
     known |= {member.name: member.address for member in group.members}

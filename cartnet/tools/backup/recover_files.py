@@ -86,8 +86,8 @@ def lock_surviving_files(
                 files += [SurvivingFile(name, path) for path in paths]
         if not files:
             raise ToolError(
-                f"no replica of {group.name} has a file in {data}: be the user that the"
-                " cluster runs as, or tell another folder with --data"
+                f"no replica of {group.name} has a file in {data}: run this as "
+                "the cluster's user, or name another folder with --data"
             )
         for file in files:
             _inspect(file, configuration, progress)
@@ -101,7 +101,7 @@ def _acquire_lock(path: Path) -> FileLock:
         lock.acquire("cartnet recover")
     except LockHeldError as holder:
         raise ToolError(
-            f"{path} is in use ({one_line(str(holder))}): stop that one first"
+            f"{path} is in use ({one_line(str(holder))}): stop that process first"
         ) from None
     return lock
 

@@ -44,16 +44,16 @@ Everybody is logged out. Guests cannot log in, so they see their orders only thr
 orders' private links."""
 
 PASSWORD_FILE_NOTE: Final = """
-The operator's password is as it was, but its file is in no backup: put that back into
-the data folder, or run cartnet ctl reset-operator-password."""
+The operator's password is unchanged, but its file is not in the backup: put that file
+back into the data folder, or run cartnet ctl reset-operator-password."""
 
 NO_CREDENTIALS_NOTE: Final = """
-Passwords are not in this backup: every customer has to ask for a new one, programs need
-new tokens, and the operator's password is made anew at the first start."""
+Passwords are not in this backup: every customer has to ask for a new one, API clients
+need new tokens, and a new operator password is generated at the first start."""
 
 OLD_ACCESS_NOTE: Final = """
-API tokens, passwords and staff rights are as in the backup: remove again those that
-were removed since."""
+API tokens, passwords and staff rights are as in the backup: revoke again any that were
+revoked after it was made."""
 
 CLOCK_BEHIND_NOTE: Final = """
 Warning: the backup is dated later than this host's clock. If this clock is wrong, set
@@ -132,8 +132,8 @@ def _destination(
         from cartnet.tools.backup.database import database_destination
     except ImportError as error:
         raise ToolError(
-            f"[cluster] engine needs a package that is not installed ({error}): run"
-            " pip install '.[postgresql]' in the checkout of cartnet"
+            f"[cluster] engine needs the PostgreSQL driver ({error}): run pip "
+            "install '.[postgresql]' in cartnet's source directory"
         ) from None
     return database_destination(
         configuration.engine, configuration.topology, progress, "cartnet-restore-"
