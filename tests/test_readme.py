@@ -10,7 +10,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 import cartnet
 from cartnet.replication.rpc.requests import decode_request
-from cartnet.shop.api.definitions import decode_arguments
+from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
 
 TOP = Path(__file__).resolve().parent.parent
 
@@ -45,7 +45,7 @@ class ReadmeTests(SynchronousTestCase):
         """Every example request in the documentation is valid."""
         for path in self.documents():
             for line in fenced(path.read_text("utf-8"), "json"):
-                request = decode_request(line.encode())
+                request = decode_request(line.encode(), CALL_TABLE)
                 decode_arguments(request.call, msgspec.Raw(request.args), trusted=False)
 
     def test_links(self) -> None:

@@ -36,8 +36,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.transaction import Transaction
     from cartnet.replication.cluster import topology
     from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.machine import Machine
-    from cartnet.shop.machines.results import CommandResult
+    from cartnet.replication.objects.machine import CommandResult, Machine
 
 
 # This locks the counter's row until the commit, so feed offsets commit in order.

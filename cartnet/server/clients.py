@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
+from cartnet.shop.api.definitions import CALL_TABLE
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Environment
@@ -26,6 +27,7 @@ def group_clients(
     return {
         group.name: GroupClient(
             group,
+            CALL_TABLE,
             environment,
             configuration.topology.cluster,
             configuration.secrets,

@@ -25,6 +25,7 @@ from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.handlers import make_handlers
 from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.machines.factory import machine_for
 from cartnet.supervisor.health import ProcessHealth
@@ -38,8 +39,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
     from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.replication.replica.replica import Replica
+    from cartnet.replication.rpc.arguments import Supervise
     from cartnet.server.postgres_groups import DatabaseGroups
-    from cartnet.shop.api.arguments import Supervise
     from cartnet.supervisor.interfaces import HostedReplica
 
 
@@ -194,6 +195,7 @@ class ReplicaFactory:
             config,
             environment,
             storage,
+            CALL_TABLE,
             make_calls,
             partial(self._supervise, name),
             self._scrub_lock,

@@ -13,6 +13,7 @@ from cartnet.base import versions
 from cartnet.replication.cluster.topology import Kind
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply as applying
 from cartnet.shop.accounts.commands import (
@@ -23,7 +24,6 @@ from cartnet.shop.accounts.commands import (
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.machines.factory import machine_for
-from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
 

@@ -36,8 +36,8 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Disk, Network
     from cartnet.replication.cluster.topology import Group, Kind
     from cartnet.replication.objects.commands import Command
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.replica.interfaces import RequestHandler
-    from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
 

@@ -21,7 +21,7 @@ from typing import Any
 
 from cartnet.base.errors import ApiError
 from cartnet.config.configuration import load
-from cartnet.server.roles import group_clients, with_tls
+from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.system_environment import system_environment
 from cartnet.tools.certificates import make
 from tests.system.clusters import ProcessCluster

@@ -14,7 +14,7 @@ from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.listener import Listener, listen_on
 from cartnet.replication.replica.status import Heartbeat, Status
 from cartnet.replication.rpc.handshake import Identity
-from cartnet.shop.api.definitions import decode_arguments
+from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -27,8 +27,8 @@ if TYPE_CHECKING:
     from cartnet.postgres.store import DatabaseStore
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.replica.interfaces import Caller, RequestHandler
+    from cartnet.replication.rpc.arguments import Supervise
     from cartnet.replication.rpc.requests import Request
-    from cartnet.shop.api.arguments import Supervise
     from cartnet.supervisor.interfaces import HostedReplica
 
 
@@ -83,7 +83,9 @@ class Gateway:
         )
         self._started_at = environment.clock.seconds()
         self._port: IListeningPort | None = None
-        self._listener = Listener(self, environment, logger, request_timeout, self.gate)
+        self._listener = Listener(
+            self, CALL_TABLE, environment, logger, request_timeout, self.gate
+        )
 
     # --- lifecycle -------------------------------------------------------------------
 

@@ -22,8 +22,6 @@ from cartnet.replication.client.outcome import CallOutcome, RetryAction
 from cartnet.replication.client.watch import FeedRequest, Watch
 from cartnet.replication.rpc.replies import Reply
 from cartnet.replication.rpc.requests import encode_request
-from cartnet.shop.api.arguments import downgrade_arguments
-from cartnet.shop.api.definitions import READS
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -33,6 +31,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.watch import Arguments
     from cartnet.replication.cluster.membership_view import MembershipView
     from cartnet.replication.cluster.topology import Group
+    from cartnet.replication.rpc.call_table import CallTable
     from cartnet.replication.rpc.handshake import Purpose
 
 CALLS_PER_GROUP_MAX: Final = 8_192
@@ -72,6 +71,7 @@ class GroupClient:
     def __init__(
         self,
         group: Group,
+        calls: CallTable,
         environment: Environment,
         cluster: str,
         secrets: tuple[bytes, ...],
@@ -81,6 +81,7 @@ class GroupClient:
         book: MembershipView | None = None,
     ) -> None:
         self.group = group
+        self._calls = calls
         self._clock = environment.clock
         self._random = environment.random
         self._request_timeout = request_timeout
@@ -146,7 +147,7 @@ class GroupClient:
         line = encode_request(
             request_id,
             pending.call,
-            downgrade_arguments(link.peer_version, pending.args),
+            self._calls.downgrade_arguments(link.peer_version, pending.args),
             session=pending.session,
             key=pending.key,
             stale=pending.stale,
@@ -178,7 +179,7 @@ class GroupClient:
             self.group.name,
             resend=pending.resend,
             keyed=pending.key is not None,
-            reads=pending.call in READS,
+            reads=pending.call in self._calls.reads,
         )
         backoff_seconds = RETRY_SECONDS_MIN
         self._in_flight_count += 1
@@ -295,6 +296,7 @@ class GroupClient:
         """
         watch = Watch(
             self._members,
+            self._calls,
             self._clock,
             self._random,
             FeedRequest(call, resume, session),

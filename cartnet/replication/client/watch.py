@@ -17,7 +17,6 @@ from cartnet.base.limits import (
     RETRY_SECONDS_MIN,
 )
 from cartnet.replication.rpc.requests import encode_request
-from cartnet.shop.api.arguments import downgrade_arguments
 
 if TYPE_CHECKING:
     from random import Random
@@ -27,6 +26,7 @@ if TYPE_CHECKING:
     from cartnet.base.errors import ApiError
     from cartnet.replication.client.link import Link
     from cartnet.replication.client.member_links import MemberLinks
+    from cartnet.replication.rpc.call_table import CallTable
     from cartnet.replication.rpc.replies import Reply
 
 Arguments = msgspec.Struct | dict[str, Any] | msgspec.Raw | None
@@ -57,6 +57,7 @@ class Watch:
     def __init__(
         self,
         members: MemberLinks,
+        calls: CallTable,
         clock: IReactorTime,
         random: Random,
         feed: FeedRequest,
@@ -65,6 +66,7 @@ class Watch:
         on_end: Callable[[ApiError], None],
     ) -> None:
         self._members = members
+        self._calls = calls
         self._clock = clock
         self._feed = feed
         self._on_event = on_event
@@ -101,7 +103,7 @@ class Watch:
         self._request_id = request_id = next(self._members.ids)
         link.feeds[request_id] = self._on_reply
         feed = self._feed
-        args = downgrade_arguments(link.peer_version, feed.resume())
+        args = self._calls.downgrade_arguments(link.peer_version, feed.resume())
         link.send_line(
             encode_request(request_id, feed.call, args, session=feed.session)
         )

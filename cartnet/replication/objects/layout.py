@@ -228,6 +228,8 @@ class Layout:
     :ivar always: whether the table starts with one row of default values.
     :ivar kept: whether an object stays cached after it is flushed. A predicate decides
         per object, and gets None for a deleted one.
+    :ivar caches_absence: whether a read that finds no object is cached too. That is
+        safe only if clients cannot invent keys, because they could fill the cache.
     :ivar line: the struct type of the object's lines, which are stored in ``lines``.
     """
 
@@ -236,6 +238,7 @@ class Layout:
     key: Callable[[Any], Any]
     always: bool
     kept: bool | Callable[[Any], bool]
+    caches_absence: bool
     line: Any = None
     lines: Table | None = None
     ordered_by: str = ""
@@ -286,6 +289,7 @@ def stored(
     indexes: tuple[str, ...] = (),
     always: bool = False,
     kept: bool | Callable[[Any], bool] = False,
+    caches_absence: bool = False,
 ) -> Callable[[type[S]], type[S]]:
     """Return a class decorator that maps a struct to the table ``name``.
 
@@ -310,7 +314,15 @@ def stored(
             line_table = Table(lines, (*head, *rest), line_key, line_key)
             TABLES[lines] = line_table
         LAYOUTS[kind] = Layout(
-            kind, table, attrgetter(*key), always, kept, line, line_table, ordered_by
+            kind,
+            table,
+            attrgetter(*key),
+            always,
+            kept,
+            caches_absence,
+            line,
+            line_table,
+            ordered_by,
         )
         return kind
 

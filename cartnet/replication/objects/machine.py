@@ -8,18 +8,20 @@ an invariant is broken, and stops the replica.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, Protocol
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Protocol, TypeAlias
 
-from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import group_id
-from cartnet.shop.machines.results import CommandResult
+import msgspec
 
 if TYPE_CHECKING:
-    import msgspec
-
+    from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
 
-__all__ = ["CommandRejected", "CommandResult", "Machine", "group_id"]
+CommandResult: TypeAlias = msgspec.Struct
+"""The result of a command: a ``CommandRejected``, or a struct of the application."""
+
+ReadAhead: TypeAlias = Callable[["Tables"], bool]
+"""Loads one batch of objects into the cache, and returns whether more remain."""
 
 
 class Machine(Protocol):
@@ -38,3 +40,6 @@ class Machine(Protocol):
         :class:`~cartnet.replication.objects.commands.TimestampedCommand`. The caller
         must pass increasing indexes and apply each entry only once.
         """
+
+    def plan_read_ahead(self, cursor: Cursor) -> ReadAhead | None:
+        """Return a function that warms the cache after a start, or None for no work."""

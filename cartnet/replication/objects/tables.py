@@ -15,7 +15,6 @@ import msgspec
 from cartnet.base.limits import OBJECTS_CACHED_MAX
 from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table, interned
 from cartnet.replication.objects.rows import ObjectChanges, table_diffs
-from cartnet.shop.carts.tables import CartRow
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable, Iterator
@@ -51,8 +50,7 @@ class Tables:
     :ivar digest_delta: the change to the digest from flushes that is not saved yet.
     :ivar notes: values that a state machine derives from its tables. They are cleared
         with the cache. Set them with :meth:`note`.
-    :ivar keys_used: the notes of :mod:`~cartnet.shop.machines.idempotency`, by
-        username.
+    :ivar keys_used: notes on each user's idempotency keys, by username.
     :ivar extra_size: the approximate number of cached lines and notes.
     :ivar generation: the number of times that the cache has been cleared.
     """
@@ -216,15 +214,13 @@ class Tables:
         """
         room = OBJECTS_CACHED_MAX // 2 - _count(self._cache)
         for kind, objects in reader._cache.items():
-            known = self._cache[kind]
-            if LAYOUTS[kind].kept is not True:
+            known, layout = self._cache[kind], LAYOUTS[kind]
+            if layout.kept is not True:
                 continue
             for key, found in objects.items():
                 if self.extra_size >= room:
                     return
-                # Cache absence only for carts: any client can invent session and item
-                # ids, but not users.
-                if key not in known and (found is not None or kind is CartRow):
+                if key not in known and (found is not None or layout.caches_absence):
                     known[key] = found
                     room -= 1
                     self.extra_size += len(getattr(found, "lines", ()))

@@ -40,6 +40,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment, Network
     from cartnet.replication.replica.interfaces import Caller, Responder
+    from cartnet.replication.rpc.call_table import CallTable
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
 
@@ -83,6 +84,7 @@ class Listener:
     def __init__(
         self,
         responder: Responder,
+        calls: CallTable,
         environment: Environment,
         logger: Logger,
         request_timeout: float,
@@ -97,6 +99,7 @@ class Listener:
         )
         self.gate.on_heal(self._on_healed)
         self.responder = responder
+        self.calls = calls
         self.clock = environment.clock
         self.token_bytes = environment.token_bytes
         self.edge = environment.server_tls

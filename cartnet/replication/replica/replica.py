@@ -31,12 +31,11 @@ from cartnet.replication.replica.startup import ReplicaComponents, build_compone
 from cartnet.replication.replica.status import Heartbeat as Pulse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
+from cartnet.replication.rpc.arguments import AddReplica, ReadCopy, RemoveReplica
 from cartnet.replication.rpc.handshake import PeerNotReady
 from cartnet.replication.storage.digest import is_damage
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.syncs import SyncFailed
-from cartnet.shop.api.arguments import AddReplica, ReadCopy, RemoveReplica
-from cartnet.shop.api.definitions import decode_arguments
 
 if TYPE_CHECKING:
     from twisted.internet.defer import DeferredLock
@@ -51,11 +50,12 @@ if TYPE_CHECKING:
     from cartnet.replication.raft.raft import Raft
     from cartnet.replication.replica.config import ReplicaConfig
     from cartnet.replication.replica.interfaces import Caller, RequestHandler
+    from cartnet.replication.rpc.arguments import Arguments, Supervise, TakeCopy
+    from cartnet.replication.rpc.call_table import CallTable
     from cartnet.replication.rpc.handshake import Identity
     from cartnet.replication.rpc.requests import Request
     from cartnet.replication.storage.storage import RecoveredState, Storage
     from cartnet.replication.storage.transaction import AppliedAdmission
-    from cartnet.shop.api.arguments import Arguments, Supervise, TakeCopy
 
 REPORT_TICKS: Final = 20
 """The interval at which a replica checks whether to log changes in its peers' state."""
@@ -92,6 +92,7 @@ class Replica:
         config: ReplicaConfig,
         environment: Environment,
         storage: Storage,
+        calls: CallTable,
         make_handler: HandlerFactory,
         supervise: Callable[[Supervise], Deferred[object]],
         scrub_lock: DeferredLock,
@@ -120,6 +121,7 @@ class Replica:
         )
         self._environment = environment
         self._storage = storage
+        self._decode_arguments = calls.decode_arguments
         self._backup_source = BackupSource(storage, environment.clock)
         self._supervise = supervise
         self._scrub_lock = scrub_lock
@@ -138,7 +140,7 @@ class Replica:
         )
         self._handler = make_handler(self, self.on_failure)
         self._listener = Listener(
-            self, environment, logger, config.request_timeout, self.gate
+            self, calls, environment, logger, config.request_timeout, self.gate
         )
 
     # --- life cycle -----------------------------------------------------------------
@@ -489,7 +491,9 @@ class Replica:
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         match request.call:
             case "status" | "heartbeat":
-                decode_arguments(request.call, request.args, trusted=caller.trusted)
+                self._decode_arguments(
+                    request.call, request.args, trusted=caller.trusted
+                )
                 build_response = (
                     self.status if request.call == "status" else self._heartbeat
                 )
@@ -497,16 +501,22 @@ class Replica:
             case "supervise":
                 if not caller.trusted:
                     raise ApiError("forbidden", "only for members of the cluster")
-                arguments = decode_arguments("supervise", request.args, trusted=True)
+                arguments = self._decode_arguments(
+                    "supervise", request.args, trusted=True
+                )
                 return self._supervise(cast("Supervise", arguments))
             case "take_copy" | "read_copy":
                 if not caller.trusted:
                     raise ApiError("forbidden", "only for members of the cluster")
-                decoded = decode_arguments(request.call, request.args, trusted=True)
+                decoded = self._decode_arguments(
+                    request.call, request.args, trusted=True
+                )
                 return self._handle_copy_call(cast("TakeCopy", decoded))
             case "members" | "add_replica" | "remove_replica":
                 return self._handle_membership_call(
-                    decode_arguments(request.call, request.args, trusted=caller.trusted)
+                    self._decode_arguments(
+                        request.call, request.args, trusted=caller.trusted
+                    )
                 )
             case _:
                 self._require_running()

@@ -16,7 +16,6 @@ from cartnet.base.limits import LINE_BYTES_MAX, PENDING_RESPONSE_BYTES_MAX
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
 from cartnet.replication.rpc.replies import encode_error, encode_event, encode_ok
 from cartnet.replication.rpc.requests import InvalidRequest, Request, decode_request
-from cartnet.shop.api.definitions import LARGE, decode_arguments
 
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.replication.replica.interfaces import Caller
+    from cartnet.replication.rpc.call_table import CallTable
 
 
 class _Session(msgspec.Struct):
@@ -67,6 +67,9 @@ class RequestService(Protocol):
     :ivar request_seconds_max: a request with no result after this long gets
         ``timeout``.
     """
+
+    @property
+    def calls(self) -> CallTable: ...
 
     @property
     def clock(self) -> IReactorTime: ...
@@ -183,6 +186,7 @@ class RequestDispatcher:
         self.session = session
         self._service = service
         self._connection = connection
+        self._calls = service.calls
         self._limits = limits
         self._peer_version = peer_version
         self._expected_reply_bytes = 0
@@ -205,7 +209,7 @@ class RequestDispatcher:
     def handle_line(self, line: bytes) -> None:
         """Handle one request line."""
         try:
-            request = decode_request(line)
+            request = decode_request(line, self._calls)
         except InvalidRequest as bad:
             self._connection.write(encode_error(bad.id, bad.error))
             return
@@ -214,7 +218,9 @@ class RequestDispatcher:
                 id_shown = quote_value(request.id)
                 raise ApiError("bad_request", f"id {id_shown} is still in flight")
             if request.call == "ping":
-                decode_arguments("ping", request.args, trusted=self._connection.trusted)
+                self._calls.decode_arguments(
+                    "ping", request.args, trusted=self._connection.trusted
+                )
                 self._connection.write(encode_ok(request.id, {}))
             elif request.call == "cancel":
                 self._cancel(request)
@@ -277,7 +283,7 @@ class RequestDispatcher:
         if request.session is None and self.session is not None:
             request = msgspec.structs.replace(request, session=self.session)
         reply_bytes = 0
-        if request.call in LARGE:
+        if request.call in self._calls.large:
             reply_bytes = self._largest_reply.get(request.call, LINE_BYTES_MAX)
         pending = _InFlight(request, service.clock.seconds(), reply_bytes)
         self.in_flight[request.id] = pending
@@ -320,7 +326,7 @@ class RequestDispatcher:
         line = encode_ok(request.id, value)
         if len(line) > LINE_BYTES_MAX:
             raise ApiError("too_large", "the response would be too large")
-        if request.call in LARGE:
+        if request.call in self._calls.large:
             largest = self._largest_reply.get(request.call, 0)
             self._largest_reply[request.call] = max(largest, len(line))
         # A trusted connection carries many users' requests, so it keeps no session.
@@ -363,7 +369,7 @@ class RequestDispatcher:
             self._connection.abort()
 
     def _cancel(self, request: Request) -> None:
-        arguments: Any = decode_arguments(
+        arguments: Any = self._calls.decode_arguments(
             "cancel", request.args, trusted=self._connection.trusted
         )
         watch = self.watches.pop(arguments.id, None)

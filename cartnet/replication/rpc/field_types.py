@@ -41,6 +41,9 @@ Key = Annotated[
         description=f"1 to {KEY_CHARACTERS_MAX} printable ASCII characters",
     ),
 ]
+Index = Annotated[
+    int, Meta(ge=0, le=INTEGER_MAX, description=f"an integer from 0 to {INTEGER_MAX}")
+]
 Hash = Annotated[str, Meta(pattern=r"\A[0-9a-f]{64}\Z", description="a SHA-256 in hex")]
 ReplicaName = Annotated[
     str,

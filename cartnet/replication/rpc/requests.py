@@ -15,6 +15,7 @@ from cartnet.base.limits import (
     REQUEST_ID_CHARACTERS_MAX,
     SESSION_CHARACTERS_MAX,
 )
+from cartnet.replication.rpc.call_table import CallTable
 from cartnet.replication.rpc.field_types import CallName, Key, RequestId
 from cartnet.replication.rpc.framing import encode_line
 from cartnet.replication.rpc.strict_json import (
@@ -25,7 +26,6 @@ from cartnet.replication.rpc.strict_json import (
     has_invalid_characters,
     parse_strictly,
 )
-from cartnet.shop.api.definitions import CALLS, READS
 
 NO_ARGUMENTS: Final = msgspec.Raw(b"{}")
 
@@ -37,7 +37,7 @@ class Request(
 
     :ivar id: chosen by the caller, and unique among the connection's requests in
         flight.
-    :ivar args: a JSON value, for :func:`~cartnet.shop.api.arguments.decode_arguments`.
+    :ivar args: a JSON value, for ``CallTable.decode_arguments``.
     :ivar session: a session token, or None to use the connection's last login.
     :ivar key: the caller's idempotency key, or None.
     :ivar stale: whether a read may be answered without consulting a majority.
@@ -70,7 +70,7 @@ class InvalidRequest(Exception):
         self.error = ApiError("bad_request", message)
 
 
-def decode_request(line: bytes) -> Request:
+def decode_request(line: bytes, calls: CallTable) -> Request:
     """Decode a request line, leaving its arguments undecoded.
 
     :raises BadLine: the line is invalid. The error has its id, if that is usable.
@@ -84,9 +84,9 @@ def decode_request(line: bytes) -> Request:
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             pass
         else:
-            if _is_certainly_valid(request, line):
+            if _is_certainly_valid(request, line, calls):
                 return request
-    return _decode_strictly(line)
+    return _decode_strictly(line, calls)
 
 
 def encode_request(
@@ -111,7 +111,7 @@ def encode_request(
     return encode_line(fields)
 
 
-def _is_certainly_valid(request: Request, line: bytes) -> bool:
+def _is_certainly_valid(request: Request, line: bytes, calls: CallTable) -> bool:
     """Return True if cheap checks show that a decoded request is certainly valid."""
     request_id, call, args, session, key, stale = _values(request)
     fields = 2
@@ -131,7 +131,7 @@ def _is_certainly_valid(request: Request, line: bytes) -> bool:
             return False
     if stale:
         fields += 1
-        if call not in READS:
+        if call not in calls.reads:
             return False
     # One colon per field means that no key is repeated.
     if colons != fields or not 0 < len(call) <= CALL_CHARACTERS_MAX:
@@ -141,7 +141,7 @@ def _is_certainly_valid(request: Request, line: bytes) -> bool:
     return bool(-INTEGER_MAX <= request_id <= INTEGER_MAX)
 
 
-def _decode_strictly(line: bytes) -> Request:
+def _decode_strictly(line: bytes, calls: CallTable) -> Request:
     try:
         parsed = parse_strictly(line)
     except NotJson as error:
@@ -151,7 +151,7 @@ def _decode_strictly(line: bytes) -> Request:
             None, f"a request must be an object, not {quote_value(parsed.value)}"
         )
     request_id = _usable_id(parsed)
-    problem = parsed.fault or _find_problem(parsed.value)
+    problem = parsed.fault or _find_problem(parsed.value, calls)
     if problem is not None:
         raise InvalidRequest(request_id, problem)
     given = dict(parsed.value)
@@ -177,7 +177,7 @@ def _matches_type(value: object, annotation: Any) -> bool:
     return True
 
 
-def _find_problem(given: dict[str, Any]) -> str | None:
+def _find_problem(given: dict[str, Any], calls: CallTable) -> str | None:
     for name in ("id", "call"):
         if name not in given:
             return f"{name} is missing: a request has an id and a call"
@@ -206,7 +206,7 @@ def _find_problem(given: dict[str, Any]) -> str | None:
         )
     if not isinstance(given.get("stale", False), bool):
         return f"stale must be true or false, not {quote_value(given['stale'])}"
-    if given.get("stale") and given["call"] not in READS:
-        reads = sorted(each for each in READS if CALLS[each].access != "replica")
+    if given.get("stale") and given["call"] not in calls.reads:
+        reads = sorted(calls.reads - calls.internal)
         return f"stale is allowed only for reads: {', '.join(reads)}"
     return None

@@ -10,7 +10,6 @@ Read in this order::
     schema.py             detects damage to the table definitions
     snapshot.py           takes a snapshot of the tables
     incoming_snapshot.py  stages and installs a snapshot from the leader
-    read_ahead.py         warms the object cache after a start
     owner.py              the meta table: owner, storage ids and format version
     claims.py             locks a database and checks its owner at start-up
     lock.py               the lock file that allows one process per database

@@ -17,11 +17,10 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base import versions
-from cartnet.replication.objects.layout import HASH_BYTES, hash_row
+from cartnet.replication.objects.layout import HASH_BYTES, TABLES, hash_row
 from cartnet.replication.storage import journal
 from cartnet.replication.storage.schema import machine_tables
 from cartnet.replication.storage.table_scan import chunks
-from cartnet.shop.machines.state import TABLES
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor

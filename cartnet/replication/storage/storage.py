@@ -40,7 +40,6 @@ from cartnet.replication.storage.digest import ScrubResult, StateDamaged
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.journal import Damaged
 from cartnet.replication.storage.owner import Owner, StartError
-from cartnet.replication.storage.read_ahead import newest_sessions, read_some
 from cartnet.replication.storage.recovery import read_configurations
 from cartnet.replication.storage.transaction import (
     AppendJob,
@@ -57,11 +56,10 @@ from cartnet.replication.storage.transaction import (
     apply,
     perform,
 )
-from cartnet.shop.carts.tables import CartRow
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor, Disk, Worker
-    from cartnet.replication.objects.machine import Machine
+    from cartnet.replication.objects.machine import Machine, ReadAhead
     from cartnet.replication.raft.messages import (
         ClusterConfiguration,
         Entry,
@@ -186,7 +184,7 @@ class Storage:
         self._logged_index = 0
         self._captured_flush: tuple[Flush, Deferred[WriteResult]] | None = None
         self._marker_epoch: int | None = None
-        self._sessions_to_load: list[str] = []
+        self._read_ahead: ReadAhead | None = None
         self._incoming = incoming_snapshot.IncomingSnapshot()
         self._writer: Worker | None = None
         self._reader: Worker | None = None
@@ -361,13 +359,15 @@ class Storage:
     @property
     def may_read_ahead(self) -> bool:
         """Whether :meth:`read_ahead` has work left and the cache is free."""
-        return bool(self._sessions_to_load) and not self._cache_writes
+        return self._read_ahead is not None and not self._cache_writes
 
     def read_ahead(self) -> Deferred[None]:
-        """Load the next batch of recent sessions into the cache."""
-        return self._write_tables(
-            partial(read_some, sessions=self._sessions_to_load), sync=False
-        )
+        """Load the next batch of the objects that the machine expects to need."""
+        return self._write_tables(self._load_batch, sync=False)
+
+    def _load_batch(self, writer: WriterState) -> None:
+        if self._read_ahead is not None and not self._read_ahead(writer.tables):
+            self._read_ahead = None
 
     def read_cached(self, query: Callable[[Tables], T]) -> T:
         """Run a query synchronously on the object cache.
@@ -606,8 +606,7 @@ class Storage:
             cursor, bytes_max=self._startup_scrub_bytes, check=self._raise_if_stopped
         )
         schema.save_definitions(cursor)
-        if CartRow in self._machine.kinds:
-            self._sessions_to_load = newest_sessions(cursor)
+        self._read_ahead = self._machine.plan_read_ahead(cursor)
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
         writer.version = group.version(tables)

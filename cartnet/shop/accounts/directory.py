@@ -18,13 +18,15 @@ from cartnet.replication.objects.commands import (
     TimestampedCommand,
 )
 from cartnet.replication.objects.group import GroupRow
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.machines.registry import DirectoryCommand
-from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.results import NoResult
 
 if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
 
 _DECODER = msgspec.json.Decoder(TimestampedCommand[DirectoryCommand])
@@ -49,6 +51,9 @@ class Directory:
     """The state machine of the balancers' group."""
 
     kinds = (GroupRow, ShardAssignmentRow)
+
+    def plan_read_ahead(self, cursor: Cursor) -> None:
+        """Load nothing in advance."""
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

@@ -30,9 +30,9 @@ from cartnet.shop.accounts.tables import ResetTokenRow
 from cartnet.shop.machines.results import NoResult
 
 if TYPE_CHECKING:
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.results import AccountDetails
-    from cartnet.shop.machines.results import CommandResult
 
 RESET_SECONDS_MAX: Final = 3600
 """The lifetime of a password reset link."""

@@ -8,20 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from types import GenericAlias
-from typing import Annotated, Any, ClassVar, Final, get_args
+from typing import Annotated, Any, Final, get_args
 
 import msgspec
 from msgspec import Meta
 
 from cartnet.base.escapes import quote_value
 from cartnet.base.limits import CART_LINES_MAX, LOG_LINES_DEFAULT, STAGED_ITEMS_MAX
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import (
-    CommandName,
     Hash,
+    Index,
     LogLines,
-    ReplicaAddress,
     ReplicaName,
-    RequestId,
 )
 from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
 from cartnet.shop.accounts.usernames import canonical_username
@@ -40,7 +39,6 @@ from cartnet.shop.api.field_types import (
     GroupId,
     GroupName,
     Host,
-    Index,
     ItemId,
     ItemName,
     Label,
@@ -89,22 +87,10 @@ HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
 
 __all__ = [
     "OPERATOR",
-    "Arguments",
     "canonical_username",
     "describe_type",
     "downgrade_arguments",
 ]
-
-
-class Arguments(
-    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
-):
-    """Base class of every call's arguments.
-
-    :cvar command_type: The command that is built from the fields of the same names.
-    """
-
-    command_type: ClassVar[type[commands.KeyedCommand] | None] = None
 
 
 class NoArguments(Arguments, frozen=True):
@@ -271,10 +257,6 @@ class ListItemsArgs(Arguments, frozen=True):
 
     after: ItemId | None = None
     by: SingleLine | None = None
-
-
-class Cancel(Arguments, frozen=True):
-    id: RequestId
 
 
 # --- Arguments derived from commands ---------------------------------------------
@@ -485,42 +467,6 @@ class ListEventsArgs(Arguments, frozen=True):
     after: Index
     through: Index
     with_access_keys: Flag = False
-
-
-class TakeCopy(Arguments, frozen=True):
-    """Starts a copy of the group's tables, or polls whether that copy is ready."""
-
-    copy: Hash
-
-
-class ReadCopy(TakeCopy, frozen=True):
-    part: Index
-
-
-class RemoveReplica(Arguments, frozen=True):
-    """Removes the replica ``name`` from the group."""
-
-    name: ReplicaName
-
-
-class AddReplica(Arguments, frozen=True):
-    """Adds a replica to the group. ``name`` must be the group's next unused name."""
-
-    name: ReplicaName
-    address: ReplicaAddress
-
-
-class Supervise(Arguments, frozen=True):
-    """A command for the supervisor of the process that runs this replica.
-
-    :ivar target: For ``transfer``, the replica that is to become leader.
-    :ivar lines: For ``log``, the number of lines to return.
-    """
-
-    command: CommandName
-    replica: ReplicaName | None = None
-    target: ReplicaName | None = None
-    lines: LogLines = LOG_LINES_DEFAULT
 
 
 # --- Calls that only the console serves ------------------------------------------

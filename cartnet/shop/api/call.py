@@ -9,6 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError, Code
 from cartnet.base.escapes import quote_value
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.strict_json import (
     BACKSLASH,
     COLON,
@@ -19,7 +20,6 @@ from cartnet.shop.accounts.staff_rules import Right
 from cartnet.shop.api.arguments import (
     TRUSTED_FIELDS,
     AllocateStockArgs,
-    Arguments,
     describe_type,
     fields_of,
 )
@@ -81,7 +81,7 @@ class Call:
     right: Right | None = None
 
     def __post_init__(self) -> None:
-        self.command = self.arguments.command_type
+        self.command: type[KeyedCommand] | None = self.arguments.command_type
         hints = get_type_hints(self.arguments, include_extras=True)
         fields = msgspec.structs.fields(self.arguments)
         self._field_types = {each.name: hints[each.name] for each in fields}

@@ -12,6 +12,16 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
+from cartnet.replication.rpc.arguments import (
+    AddReplica,
+    Arguments,
+    Cancel,
+    ReadCopy,
+    RemoveReplica,
+    Supervise,
+    TakeCopy,
+)
+from cartnet.replication.rpc.call_table import CallTable
 from cartnet.shop.accounts.results import (
     Account,
     GuestSession,
@@ -25,7 +35,6 @@ from cartnet.shop.accounts.results import (
     Whoami,
 )
 from cartnet.shop.api import arguments, responses
-from cartnet.shop.api.arguments import Arguments
 from cartnet.shop.api.call import Call, Via, by_name
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart
 from cartnet.shop.carts.results import PricedCart
@@ -241,7 +250,7 @@ SHOPPING: Final = by_name(
     ),
     Call(
         "cancel",
-        arguments.Cancel,
+        Cancel,
         "anyone",
         "End the watch with this `id`; nothing follows on it",
         errors=("not_found",),
@@ -635,19 +644,17 @@ INTERNAL: Final = by_name(
     ),
     Call("watch_cart", arguments.NoArguments, "replica"),
     Call("conservation", arguments.NoArguments, "replica", is_read=True),
-    Call("supervise", arguments.Supervise, "replica"),
+    Call("supervise", Supervise, "replica"),
     Call("members", arguments.NoArguments, "replica", is_read=True),
-    Call("add_replica", arguments.AddReplica, "replica"),
-    Call("remove_replica", arguments.RemoveReplica, "replica"),
-    Call("take_copy", arguments.TakeCopy, "replica"),
-    Call("read_copy", arguments.ReadCopy, "replica"),
+    Call("add_replica", AddReplica, "replica"),
+    Call("remove_replica", RemoveReplica, "replica"),
+    Call("take_copy", TakeCopy, "replica"),
+    Call("read_copy", ReadCopy, "replica"),
 )
 
 CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | INTERNAL
 """The calls of the line protocol."""
 
-READS: Final = frozenset(name for name, call in CALLS.items() if call.is_read)
-LARGE: Final = frozenset(name for name, call in CALLS.items() if call.is_large)
 STAFF_WRITES: Final = frozenset(
     name
     for name, call in CALLS.items()
@@ -674,3 +681,15 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
     if found.access == "replica" and not trusted:
         raise ApiError("forbidden", f"{call} is for the cluster's own replicas")
     return found.decode(bytes(raw), trusted=trusted)
+
+
+CALL_TABLE: Final = CallTable(
+    reads=frozenset(name for name, call in CALLS.items() if call.is_read),
+    internal=frozenset(
+        name for name, call in CALLS.items() if call.access == "replica"
+    ),
+    large=frozenset(name for name, call in CALLS.items() if call.is_large),
+    decode_arguments=decode_arguments,
+    downgrade_arguments=arguments.downgrade_arguments,
+)
+"""The shop's calls, as they are handed to the replication kit."""

@@ -28,12 +28,12 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.replication.objects.commands import Command
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.machines.commands import KeyedCommand
-    from cartnet.shop.machines.results import CommandResult
 
 T = TypeVar("T")
 

@@ -166,7 +166,6 @@ Total = Annotated[
     int, Meta(ge=0, le=INTEGER_MAX, description=f"an integer from 0 to {INTEGER_MAX}")
 ]
 Revision = Total
-Index = Total
 OrdersLimit = Annotated[
     int,
     Meta(

@@ -53,13 +53,13 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.passwords import Passwords
     from cartnet.shop.checkout.saga import SagaOutcome
-    from cartnet.shop.machines.results import CommandResult
 
 
 ANY_ITEM: Final = "A"

@@ -19,7 +19,14 @@ class CartLineRow(msgspec.Struct, frozen=True, gc=False):
     quantity: int
 
 
-@stored("carts", "username", lines="cart_lines", ordered_by="added_index", kept=True)
+@stored(
+    "carts",
+    "username",
+    lines="cart_lines",
+    ordered_by="added_index",
+    kept=True,
+    caches_absence=True,
+)
 class CartRow(msgspec.Struct, frozen=True, gc=False):
     """A user's cart.
 

@@ -16,8 +16,7 @@ from twisted.internet.defer import (
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
-from cartnet.replication.objects.group import time_at
-from cartnet.replication.objects.machine import group_id
+from cartnet.replication.objects.group import group_id, time_at
 from cartnet.shop.checkout.commands import (
     AllocateStock,
     Decision,

@@ -34,7 +34,7 @@ from cartnet.shop.orders.results import Order
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
-    from cartnet.shop.machines.results import CommandResult
+    from cartnet.replication.objects.machine import CommandResult
 
 
 @dataclass(frozen=True)

@@ -21,6 +21,7 @@ from cartnet.replication.objects.commands import (
     RecordClockSkew,
     TimestampedCommand,
 )
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import (
@@ -52,7 +53,7 @@ from cartnet.shop.checkout import allocation
 from cartnet.shop.checkout.commands import AllocateStock, Restock
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.registry import InventoryCommand
-from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.state import INVENTORY_TABLES
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
@@ -68,6 +69,7 @@ from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 
 if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
 
 __all__ = [
@@ -93,6 +95,9 @@ class InventoryMachine:
     """The state machine of the inventory group."""
 
     kinds = INVENTORY_TABLES
+
+    def plan_read_ahead(self, cursor: Cursor) -> None:
+        """Load nothing in advance."""
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

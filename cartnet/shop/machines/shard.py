@@ -18,6 +18,7 @@ from cartnet.replication.objects.commands import (
     RecordClockSkew,
     TimestampedCommand,
 )
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts import deletion, shard_rules
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.carts import rules as carts
@@ -45,10 +46,10 @@ from cartnet.shop.checkout.rejections import (
     price_changed,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.machines import idempotency
+from cartnet.shop.machines import idempotency, read_ahead
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.registry import ShardCommand
-from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.state import SHARD_TABLES
 from cartnet.shop.orders import contacts, fulfilment
 from cartnet.shop.orders import rules as orders
@@ -67,6 +68,8 @@ from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 
 if TYPE_CHECKING:
+    from cartnet.base.environment import Cursor
+    from cartnet.replication.objects.machine import ReadAhead
     from cartnet.replication.objects.tables import Tables
 
 
@@ -94,6 +97,9 @@ class ShardMachine:
     """The state machine of a shard group."""
 
     kinds = SHARD_TABLES
+
+    def plan_read_ahead(self, cursor: Cursor) -> ReadAhead | None:
+        return read_ahead.plan(cursor)
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

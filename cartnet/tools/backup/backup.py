@@ -26,7 +26,7 @@ from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.replica.backup_source import CopyInfo, CopyStatus
 from cartnet.replication.storage import owner
 from cartnet.server import command_reactor
-from cartnet.server.roles import group_clients
+from cartnet.server.clients import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.file_reader import open_group

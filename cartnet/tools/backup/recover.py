@@ -25,7 +25,7 @@ from cartnet.replication.storage.database import choose_library
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.recovery import force_single_voter
 from cartnet.server import command_reactor
-from cartnet.server.roles import group_clients
+from cartnet.server.clients import group_clients
 from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files

@@ -10,7 +10,7 @@ from twisted.internet.endpoints import connectProtocol
 from twisted.internet.protocol import Protocol
 
 from cartnet.replication.client.discovery import Discovery
-from cartnet.server.roles import group_clients
+from cartnet.server.clients import group_clients
 
 if TYPE_CHECKING:
     from collections.abc import Iterable

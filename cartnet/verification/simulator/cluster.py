@@ -27,7 +27,8 @@ from cartnet.replication.raft.messages import ClusterConfiguration
 from cartnet.replication.rpc.requests import Request
 from cartnet.replication.storage.owner import StartError
 from cartnet.replication.storage.schema import OWN_TABLES
-from cartnet.server.roles import ReplicaFactory, group_clients
+from cartnet.server.clients import group_clients
+from cartnet.server.replicas import ReplicaFactory
 from cartnet.shop.accounts.passwords import SALT_BYTES
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD

@@ -19,7 +19,7 @@ from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MIN,
     USERNAME_CHARACTERS_MAX,
 )
-from cartnet.shop.api.arguments import Arguments
+from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.carts.results import PricedCart, PricedLine
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.checkout.commands import Shortage

@@ -23,6 +23,7 @@ from cartnet.base.limits import (
 )
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.replication.replica.rejection_log import RejectionLog
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.web.http.cookies import is_cross_origin, session_from_cookies
 from cartnet.web.http.errors import HttpStatusError, body_of, headers_of, status_of
 from cartnet.web.http.requests import header
@@ -85,6 +86,7 @@ class WebSocketServer:
         """
         self.clock = environment.clock
         self.logger = logger
+        self.calls = CALL_TABLE
         self.request_seconds_max = request_timeout + RESPONSE_BACKSTOP_SECONDS
         self.unread_bytes = 0
         self.resource: IResource = _UpgradeResource(self)

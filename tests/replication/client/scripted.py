@@ -16,6 +16,7 @@ from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Group, Member
 from cartnet.replication.rpc.framing import LineSplitter
 from cartnet.replication.rpc.handshake import Handshake, HandshakeError, Identity
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.world import World
 
@@ -187,7 +188,13 @@ class ScriptedGroup:
     def client(self, request_timeout: float = 3.0) -> GroupClient:
         environment = self.world.host("client").environment
         return GroupClient(
-            self.group, environment, CLUSTER, SECRETS, "client", request_timeout
+            self.group,
+            CALL_TABLE,
+            environment,
+            CLUSTER,
+            SECRETS,
+            "client",
+            request_timeout,
         )
 
     def lead(self, leader: int | None) -> None:

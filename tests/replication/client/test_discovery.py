@@ -11,6 +11,7 @@ from cartnet.replication.client.discovery import MEMBERS_POLL_SECONDS, Discovery
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.cluster.topology import Topology
+from cartnet.shop.api.definitions import CALL_TABLE
 from tests.replication.client.scripted import (
     CLUSTER,
     SECRETS,
@@ -32,7 +33,14 @@ class DiscoveryTests(SynchronousTestCase):
         self.book = MembershipView(Topology(CLUSTER, (configured,)))
         environment = self.group.world.host("client").environment
         self.client = GroupClient(
-            configured, environment, CLUSTER, SECRETS, "client", 3.0, book=self.book
+            configured,
+            CALL_TABLE,
+            environment,
+            CLUSTER,
+            SECRETS,
+            "client",
+            3.0,
+            book=self.book,
         )
         self.addCleanup(self.client.stop)
         self.index = 0

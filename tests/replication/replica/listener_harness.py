@@ -30,6 +30,7 @@ from cartnet.replication.rpc.handshake import (
     peer_mismatch,
 )
 from cartnet.replication.rpc.requests import Request, encode_request
+from cartnet.shop.api.definitions import CALL_TABLE
 
 REQUEST_TIMEOUT = 3.0
 SECRETS = (b"a long random string",)
@@ -246,7 +247,11 @@ class ListenerHarness:
             seams(self.clock), is_low_on_descriptors=lambda: self.crowded
         )
         self.listener = Listener(
-            self.responder, environment, logger(self.events), REQUEST_TIMEOUT
+            self.responder,
+            CALL_TABLE,
+            environment,
+            logger(self.events),
+            REQUEST_TIMEOUT,
         )
 
     def connect(self, host: str = "192.0.2.1") -> FakeConnection:

@@ -24,6 +24,7 @@ from cartnet.replication.replica.gated_environment import GatedClock, GatedNetwo
 from cartnet.replication.replica.interfaces import Sink, WatchResult
 from cartnet.replication.replica.listener import Listener
 from cartnet.server.system_environment import SocketNetwork
+from cartnet.shop.api.definitions import CALL_TABLE
 from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
     FakeConnection,
@@ -372,7 +373,7 @@ class InboundConnectionTests(SynchronousTestCase):
         # A real replica would give its listener a gated environment.
         environment = seams(self.clock)
         self.harness.listener = Listener(
-            self.responder, environment, log, REQUEST_TIMEOUT, self.gate
+            self.responder, CALL_TABLE, environment, log, REQUEST_TIMEOUT, self.gate
         )
         self.responder.answers["whoami"] = lambda _: {"user": "ann"}
 

@@ -15,7 +15,8 @@ from cartnet.replication.replica.listener import Listener
 from cartnet.replication.replica.peer_sessions import HELLO_RETRY_SECONDS
 from cartnet.replication.replica.peers import Peers
 from cartnet.replication.rpc.handshake import Identity
-from cartnet.server.roles import ReplicaFactory
+from cartnet.server.replicas import ReplicaFactory
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.verification.simulator.cluster import SMALL_CONFIGURATION, SimulatedCluster
 from tests.replication.replica.listener_harness import REQUEST_TIMEOUT
 
@@ -106,7 +107,7 @@ class FakeFounder:
         member = self._group.member("s1r0")
         environment = cluster.world.host(member.name, member.address).environment
         listener = Listener(
-            cast("Responder", self), environment, Logger(), REQUEST_TIMEOUT
+            cast("Responder", self), CALL_TABLE, environment, Logger(), REQUEST_TIMEOUT
         )
         environment.network.server(member.address).listen(listener.factory)
         self.peers = Peers(self, self._group, "s1r0", environment, Logger())

@@ -18,6 +18,7 @@ from cartnet.replication.rpc.dialer import OutboundConnection, dial
 from cartnet.replication.rpc.handshake import Handshake, HandshakeError
 from cartnet.replication.rpc.replies import decode_reply
 from cartnet.replication.rpc.requests import encode_request
+from cartnet.shop.api.definitions import CALL_TABLE
 from tests.replication.replica.listener_harness import (
     SECRETS,
     FakeResponder,
@@ -198,7 +199,7 @@ class SocketTests(TestCase):
         host = FakeResponder()
         host.answers["whoami"] = lambda request: {"user": "ann"}
         clock: Any = reactor
-        listener = Listener(host, seams(clock), logger([]), 3.0)
+        listener = Listener(host, CALL_TABLE, seams(clock), logger([]), 3.0)
         endpoint = await self.listen(listener.factory)
         lines: list[bytes] = []
         line: Deferred[None] = Deferred()
@@ -217,7 +218,7 @@ class SocketTests(TestCase):
         """A client that half-closes after its requests still gets every reply."""
         host = FakeResponder()
         clock: Any = reactor
-        listener = Listener(host, seams(clock), logger([]), 3.0)
+        listener = Listener(host, CALL_TABLE, seams(clock), logger([]), 3.0)
         endpoint = await self.listen(listener.factory)
         received: list[bytes] = []
         gone: Deferred[None] = Deferred()

@@ -17,7 +17,7 @@ from cartnet.replication.rpc.requests import (
     encode_request,
 )
 from cartnet.replication.rpc.strict_json import JSON_DEPTH_MAX, parse_strictly
-from cartnet.shop.api.definitions import decode_arguments
+from cartnet.shop.api.definitions import CALL_TABLE, decode_arguments
 from tests.replication.rpc.garbage import lines_like
 
 text = st.text(st.characters(exclude_categories=["Cs"], exclude_characters="\0"))
@@ -53,7 +53,7 @@ def parsed(request: Request) -> dict[str, Any]:
 def outcome(line: bytes) -> tuple[Any, ...]:
     """Return a line's validated fields and arguments, or its id and error code."""
     try:
-        request = decode_request(line)
+        request = decode_request(line, CALL_TABLE)
     except InvalidRequest as bad:
         return (bad.id, bad.error.code)
     try:
@@ -91,7 +91,7 @@ class RequestTests(SynchronousTestCase):
 
         self.assertNotIn(b"\n", line)
         self.assertEqual(
-            parsed(decode_request(line)),
+            parsed(decode_request(line, CALL_TABLE)),
             {
                 "id": request_id,
                 "call": call,
@@ -109,7 +109,9 @@ class RequestTests(SynchronousTestCase):
             b' {"call" : "ping", "args" : {} , "id" : 1}\t',
             b'{"id":1,"call":"ping","session":null,"key":null,"stale":false}',
         ]:
-            self.assertEqual(parsed(decode_request(line)), parsed(Request(1, "ping")))
+            self.assertEqual(
+                parsed(decode_request(line, CALL_TABLE)), parsed(Request(1, "ping"))
+            )
 
 
 class BadLineTests(SynchronousTestCase):
@@ -119,7 +121,7 @@ class BadLineTests(SynchronousTestCase):
         self, line: bytes, request_id: int | str | None, expected: str
     ) -> None:
         with self.assertRaises(InvalidRequest) as raised:
-            decode_request(line)
+            decode_request(line, CALL_TABLE)
         self.assertEqual(raised.exception.id, request_id, line[:80])
         self.assertEqual(raised.exception.error.code, "bad_request")
         self.assertIn(expected, raised.exception.error.message)
@@ -195,7 +197,7 @@ class BadLineTests(SynchronousTestCase):
         ]:  # fmt: skip
             line = b'{"id": ' + given_id + b', "call": "ping"}'
             with self.assertRaises(InvalidRequest) as raised:
-                decode_request(line)
+                decode_request(line, CALL_TABLE)
             self.assertIsNone(raised.exception.id, line)
         self.assert_bad(b'{"call": "ping"}', None, "id is missing")
 
@@ -205,14 +207,14 @@ class BadLineTests(SynchronousTestCase):
         line = b'{"id": 7, "args": ' + b"[" * inner + b"]" * inner + b"}"
         self.assert_bad(line, 7, "call is missing")
         brackets = b'{"id": 7, "call": "ping", "key": "' + b"[{" * 30 + b'"}'
-        self.assertEqual(decode_request(brackets).key, "[{" * 30)
+        self.assertEqual(decode_request(brackets, CALL_TABLE).key, "[{" * 30)
 
     def test_input_is_quoted_briefly(self) -> None:
         """An error quotes only a little of the input, in printable ASCII."""
         for name in ["\x1b[31m\r\x7f\x85", "x" * 100_000, "\u202e\ud83d\ude00"]:
             line = json.dumps({"id": 7, "call": "ping", name: 1}).encode()
             with self.assertRaises(InvalidRequest) as raised:
-                decode_request(line)
+                decode_request(line, CALL_TABLE)
             message = raised.exception.error.message
             self.assertTrue(message.isascii())
             self.assertTrue(message.isprintable())
@@ -247,7 +249,7 @@ class GarbageTests(SynchronousTestCase):
     @given(st.binary(max_size=200))
     def test_bytes_never_break_it(self, line: bytes) -> None:
         """Random bytes raise only the expected exception."""
-        self.assertRaises(InvalidRequest, decode_request, line)
+        self.assertRaises(InvalidRequest, decode_request, line, CALL_TABLE)
 
 
 class StrictParserTests(SynchronousTestCase):
@@ -278,4 +280,4 @@ class StrictParserTests(SynchronousTestCase):
             b"{" + b'"a":1,' * size + b'"a":1}',
             b'{"id":' + b"9" * size + b"}",
         ]:
-            self.assertRaises(InvalidRequest, decode_request, line)
+            self.assertRaises(InvalidRequest, decode_request, line, CALL_TABLE)

@@ -48,6 +48,9 @@ class Till:
 
     kinds = (GroupRow, Contents)
 
+    def plan_read_ahead(self, cursor: Cursor) -> None:
+        """Load nothing in advance."""
+
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes
     ) -> CommandResult:

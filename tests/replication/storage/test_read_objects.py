@@ -9,7 +9,6 @@ from cartnet.base.limits import KEYS_PER_USER_MAX
 from cartnet.replication.objects import tables
 from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.tables import NotInMemory
-from cartnet.replication.storage.read_ahead import newest_sessions, read_some
 from cartnet.replication.storage.storage import Write
 from cartnet.replication.storage.transaction import WriterState
 from cartnet.shop.accounts import rules as accounts
@@ -85,11 +84,10 @@ def test_read_ahead_in_small_steps():
     writer = WriterState().begin(shard.replica.cursor)
     accounts.advance(writer.tables, shard.time)
     add = encode(TimestampedCommand(shard.time, AddToCart(sessions[0], "new", "A", 1)))
-    unread = newest_sessions(writer.cursor)
+    load_batch = shard.replica.machine.plan_read_ahead(writer.cursor)
 
-    read_some(writer, unread)
-    assert unread == sessions[:1]
-    read_some(writer, unread)
+    assert load_batch(writer.tables)
+    assert not load_batch(writer.tables)
     assert (
         writer.objects.run_in_memory(shard.replica.machine.apply, 9_999, add).version
         == 1

@@ -5,8 +5,12 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
-from cartnet.replication.objects.group import clock_skew, time_at, to_wall_time
-from cartnet.replication.objects.machine import group_id
+from cartnet.replication.objects.group import (
+    clock_skew,
+    group_id,
+    time_at,
+    to_wall_time,
+)
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.results import ShardAssigned

@@ -17,6 +17,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
@@ -42,7 +43,6 @@ from cartnet.shop.checkout.commands import (
     Shortage,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import MarkOrder
 from cartnet.shop.orders.results import Contact

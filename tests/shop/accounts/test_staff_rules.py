@@ -5,6 +5,7 @@ from __future__ import annotations
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.accounts.commands import (
     CreateToken,
@@ -20,7 +21,6 @@ from cartnet.shop.accounts.staff_rules import STAFF_MAX, TOKENS_MAX
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.machines import inventory as shop
-from cartnet.shop.machines.results import CommandResult
 from tests.shop.feeding import inventory
 
 DAY = 24 * 3_600

@@ -10,6 +10,7 @@ from cartnet.base import versions
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.rpc.requests import Request, decode_request
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.verification.simulator.world import World
@@ -40,7 +41,7 @@ def request_for(
 ) -> Request:
     """Build a request by encoding and decoding it, as if it came from the network."""
     line = {"id": 1, "call": call, "args": args or {}, **fields}
-    return decode_request(msgspec.json.encode(line))
+    return decode_request(msgspec.json.encode(line), CALL_TABLE)
 
 
 class FakeCaller:
@@ -66,7 +67,13 @@ class BalancerFixture:
         self.environment = world.host("balancer").environment
         self.clients = {
             group.group.name: GroupClient(
-                group.group, self.environment, CLUSTER, SECRETS, "lb0", REQUEST_TIMEOUT
+                group.group,
+                CALL_TABLE,
+                self.environment,
+                CLUSTER,
+                SECRETS,
+                "lb0",
+                REQUEST_TIMEOUT,
             )
             for group in groups
         }

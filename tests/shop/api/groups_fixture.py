@@ -17,6 +17,7 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.config import shop as topology
 from cartnet.replication.rpc.requests import decode_request, encode_request
 from cartnet.shop.accounts.passwords import Passwords
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.shard_handlers import ShardHandlers
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams
@@ -165,7 +166,7 @@ class ShopFixture:
         """
         plain = dict(args or {})
         line = encode_request(next(self._ids), call, plain, **fields)
-        result = self.calls[replica].call(decode_request(line), caller)
+        result = self.calls[replica].call(decode_request(line, CALL_TABLE), caller)
         return result.addCallback(_plain)
 
     def call(self, *args: Any, **options: Any) -> Deferred[msgspec.Raw]:

@@ -14,6 +14,7 @@ from cartnet.base.limits import (
     QUANTITY_MAX,
     STOCK_MAX,
 )
+from cartnet.replication.rpc.arguments import Supervise
 from cartnet.shop.api import arguments
 from cartnet.shop.api.definitions import CALLS, decode_arguments
 from cartnet.shop.checkout.commands import RequestedLine
@@ -70,7 +71,7 @@ class GoodArgumentsTests(SynchronousTestCase):
             ("set_stock", CALLS["set_stock"].arguments("A", 0)),
             ("take", arguments.AllocateStockArgs("g", 7, lines, 6)),
             ("take", arguments.AllocateStockArgs("g", 7, lines, 6, 350)),
-            ("supervise", arguments.Supervise("kill", "s1r0")),
+            ("supervise", Supervise("kill", "s1r0")),
             ("add_to_cart", CALLS["add_to_cart"].arguments("A", 1, unchecked=True)),
         ]:
             raw = msgspec.json.encode(args)

@@ -7,6 +7,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import Command, InitGroup, TimestampedCommand
 from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
     ChangeStock,
@@ -26,7 +27,6 @@ from cartnet.shop.checkout.commands import (
     Shortage,
 )
 from cartnet.shop.machines import inventory
-from cartnet.shop.machines.results import CommandResult
 from tests.shop.accounting import assert_conserved
 from tests.shop.feeding import START, Replica
 from tests.shop.feeding import inventory as inventory_group

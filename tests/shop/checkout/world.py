@@ -29,10 +29,10 @@ from tests.shop.memory import MemoryGroup, quiet
 if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
+    from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.replication.replica.interfaces import RequestHandler
     from cartnet.shop.carts.results import Cart
-    from cartnet.shop.machines.results import CommandResult
 
 REQUEST_TIMEOUT = 3.0
 INITIAL_STOCK = 100

@@ -6,6 +6,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX, QUANTITY_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart, SetQuantity
@@ -23,7 +24,6 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.machines import shard
 from cartnet.shop.machines.idempotency import CONFLICT, KEYS_EXPIRED_AT_ONCE_MAX
-from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM
 from cartnet.shop.orders.results import Order
 from tests.shop.feeding import shard as shard_group

@@ -13,6 +13,7 @@ from cartnet.base.limits import (
     STOCK_MAX,
 )
 from cartnet.replication.objects.commands import Command, CommandRejected, InitGroup
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.catalogue.commands import (
     ChangeItem,
@@ -33,7 +34,6 @@ from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from cartnet.shop.machines import inventory
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.machines.inventory import ITEM_UNKNOWN
-from cartnet.shop.machines.results import CommandResult
 from tests.shop.feeding import inventory as inventory_group
 
 

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects.commands import Command, CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.catalogue.commands import (
     ChangeStock,
     PutItem,
@@ -39,7 +40,6 @@ from cartnet.shop.checkout.commands import (
     Shortage,
 )
 from cartnet.shop.machines import inventory
-from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples

@@ -16,6 +16,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.limits import KEY_SECONDS_MAX, SESSION_SECONDS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import OpenSession
 from cartnet.shop.accounts.rules import UNAUTHENTICATED
 from cartnet.shop.carts import rules as carts
@@ -41,7 +42,7 @@ from cartnet.shop.checkout.rejections import (
 )
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines.idempotency import CONFLICT
-from cartnet.shop.machines.results import CommandResult, NoResult
+from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, ShownLine

@@ -6,9 +6,9 @@ from typing import Any
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.checkout.commands import FinishCheckout, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.machines.results import CommandResult
 from cartnet.shop.orders import events as order_events
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search

@@ -29,6 +29,7 @@ from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.rpc.handshake import Handshake
 from cartnet.replication.rpc.tls.cluster import Credentials, SecureNetwork
 from cartnet.server.system_environment import SocketNetwork, system_environment
+from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.tools import certificates
 from tests.replication.replica.listener_harness import (
     SECRETS,
@@ -94,7 +95,9 @@ class ReplicaPortCase(TestCase):
         """Open the port of s1r0 in a TLS mode, or without TLS if ``mode`` is None."""
         credentials = None if mode is None else self.credentials("s1r0", mode)
         environment = replace(system_environment(reactor), server_tls=credentials)
-        listener = Listener(FakeResponder(), environment, logger(self.lines), 3.0)
+        listener = Listener(
+            FakeResponder(), CALL_TABLE, environment, logger(self.lines), 3.0
+        )
         port = await self.listen(listener.factory)
         relay = await self.listen(Factory.forProtocol(lambda: Relay(port, self.seen)))
         self.addCleanup(listener.abort)

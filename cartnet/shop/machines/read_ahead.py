@@ -5,6 +5,7 @@ A cache miss costs a transaction, and delays all later entries.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import TYPE_CHECKING, Final
 
 from cartnet.base.limits import OBJECTS_CACHED_MAX
@@ -14,7 +15,8 @@ from cartnet.shop.machines import idempotency
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
-    from cartnet.replication.storage.transaction import WriterState
+    from cartnet.replication.objects.machine import ReadAhead
+    from cartnet.replication.objects.tables import Tables
 
 SESSIONS_READ_AHEAD_MAX: Final = 20_000
 """The number of recent sessions that are loaded, with their carts, after a start."""
@@ -25,24 +27,23 @@ idle.
 """
 
 
-def newest_sessions(cursor: Cursor) -> list[str]:
-    """Return the sessions to load, newest last."""
+def plan(cursor: Cursor) -> ReadAhead | None:
+    """Return a function that loads the newest sessions, or None if there are none."""
     cursor.execute(
         "SELECT session FROM sessions ORDER BY ends_at DESC LIMIT ?",
         (SESSIONS_READ_AHEAD_MAX,),
     )
-    return [session for (session,) in reversed(cursor.fetchall())]
+    sessions = [session for (session,) in reversed(cursor.fetchall())]
+    return partial(_load_batch, sessions) if sessions else None
 
 
-def read_some(writer: WriterState, sessions: list[str]) -> None:
+def _load_batch(sessions: list[str], tables: Tables) -> bool:
     """Pop some sessions off the list, and load their carts and idempotency keys."""
-    tables, rows = writer.tables, 0
+    rows = 0
     while sessions and rows < ROWS_READ_AHEAD_MAX:
         rows += 1
         if (session := tables.get(SessionRow, sessions.pop())) is not None:
             rows += 1 + len(carts.find(tables, session.username).lines)
             rows += idempotency.read_ahead(tables, session.username)
-    if (
-        tables.extra_size > OBJECTS_CACHED_MAX // 2
-    ):  # Leave half the cache for live traffic.
-        sessions.clear()
+    # Leave half the cache for live traffic.
+    return bool(sessions) and tables.extra_size <= OBJECTS_CACHED_MAX // 2

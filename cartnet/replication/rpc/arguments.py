@@ -1,0 +1,69 @@
+"""The base class of call arguments, and the arguments of the kit's own calls."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+import msgspec
+
+from cartnet.base.limits import LOG_LINES_DEFAULT
+from cartnet.replication.rpc.field_types import (
+    CommandName,
+    Hash,
+    Index,
+    LogLines,
+    ReplicaAddress,
+    ReplicaName,
+    RequestId,
+)
+
+
+class Arguments(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
+):
+    """Base class of every call's arguments.
+
+    :cvar command_type: The command that is built from the fields of the same names.
+    """
+
+    command_type: ClassVar[type[Any] | None] = None
+
+
+class Cancel(Arguments, frozen=True):
+    id: RequestId
+
+
+class TakeCopy(Arguments, frozen=True):
+    """Starts a copy of the group's tables, or polls whether that copy is ready."""
+
+    copy: Hash
+
+
+class ReadCopy(TakeCopy, frozen=True):
+    part: Index
+
+
+class RemoveReplica(Arguments, frozen=True):
+    """Removes the replica ``name`` from the group."""
+
+    name: ReplicaName
+
+
+class AddReplica(Arguments, frozen=True):
+    """Adds a replica to the group. ``name`` must be the group's next unused name."""
+
+    name: ReplicaName
+    address: ReplicaAddress
+
+
+class Supervise(Arguments, frozen=True):
+    """A command for the supervisor of the process that runs this replica.
+
+    :ivar target: For ``transfer``, the replica that is to become leader.
+    :ivar lines: For ``log``, the number of lines to return.
+    """
+
+    command: CommandName
+    replica: ReplicaName | None = None
+    target: ReplicaName | None = None
+    lines: LogLines = LOG_LINES_DEFAULT

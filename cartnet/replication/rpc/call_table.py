@@ -1,0 +1,39 @@
+"""The application's description of its calls, as the replication kit needs it."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    import msgspec
+
+    from cartnet.replication.rpc.arguments import Arguments
+
+
+class ArgumentDecoder(Protocol):
+    def __call__(self, call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments:
+        """Decode and validate a call's arguments, or raise ``ApiError``.
+
+        :param trusted: whether the caller has proved the cluster secret.
+        """
+
+
+@dataclass(frozen=True)
+class CallTable:
+    """The calls that an application serves, including the kit's own.
+
+    :ivar reads: the calls that change nothing, and may therefore be ``stale``.
+    :ivar internal: the calls that only the cluster's own processes may make.
+    :ivar large: the calls whose reply may fill a whole line.
+    :ivar downgrade_arguments: takes a peer's format version and a call's arguments, and
+        omits the optional ones that this version does not know.
+    """
+
+    reads: frozenset[str]
+    internal: frozenset[str]
+    large: frozenset[str]
+    decode_arguments: ArgumentDecoder
+    downgrade_arguments: Callable[[int, Any], Any]
