@@ -6,6 +6,7 @@ Read in this order::
 
     ini_text.py        decodes the file and detects common typing mistakes
     sections.py        splits the file into sections and validates values
+    settings.py        declares a setting as an annotated dataclass field
     configuration.py   the whole configuration
     shop.py            the [shop] section
     notifications.py   the [mail] and [webhook:NAME] sections

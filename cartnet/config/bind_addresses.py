@@ -35,21 +35,19 @@ class Binding:
         return " ".join([self.interface, *(f"{a}:{b}" for a, b in self.ports)])
 
 
-def parse_binding(cluster: Section) -> Binding | None:
-    """Parse ``[cluster] listen``, or return None if it is not set.
+def parse_binding(section: Section, key: str) -> Binding:
+    """Parse an IP address, followed by any ``OUTER:INNER`` port mappings.
 
     :raises cartnet.config.sections.ConfigurationError: if the value is invalid.
     """
-    if not cluster.has("listen"):
-        return None
     try:
-        interface, *words = cluster.lines("listen").split()
+        interface, *words = section.lines(key).split()
         pairs = [word.split(":") for word in words]
         ports = tuple((_port(outer), _port(inner)) for outer, inner in pairs)
         return Binding(str(ip_address(interface.strip("[]"))), ports)
     except ValueError:
-        cluster.reject(
-            "listen",
+        section.reject(
+            key,
             "expected an IP address, then OUTER:INNER for each port that differs, such"
             " as 0.0.0.0 18005:8005",
         )

@@ -1,7 +1,8 @@
 """Loads and validates ``cartnet.ini``.
 
-The dataclasses below hold the defaults. Groups have no default: the file must list
-every group's replicas. An invalid file is rejected with a one-line error.
+The fields of the dataclasses below declare the settings and their defaults (see
+:mod:`cartnet.config.settings`). Groups have no default: the file must list every
+group's replicas. An invalid file is rejected with a one-line error.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ import re
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_network
 from pathlib import Path
-from typing import Final, Literal, cast
+from typing import Annotated, Any, Final, Literal, cast
 
 from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MAX,
@@ -19,7 +20,7 @@ from cartnet.base.limits import (
 )
 from cartnet.base.resources import resource
 from cartnet.config.bind_addresses import Binding, parse_binding
-from cartnet.config.ini_text import decode
+from cartnet.config.ini_text import decode, with_line_feeds
 from cartnet.config.notifications import (
     Mail,
     Webhook,
@@ -31,7 +32,24 @@ from cartnet.config.sections import (
     SECRET_PLACEHOLDER,
     ConfigurationError,
     Section,
-    parse_sections,
+    printable,
+    read_ini,
+)
+from cartnet.config.settings import (
+    ENDPOINT,
+    FLAG,
+    PATH,
+    SECRET,
+    TEXT,
+    Setting,
+    choice,
+    format_words,
+    integer,
+    list_keys,
+    mask_secret,
+    mask_url_password,
+    parse_fields,
+    seconds,
 )
 from cartnet.config.shop import ShopConfig, parse_shop
 from cartnet.replication.cluster.address import is_loopback, normalise_address, split
@@ -60,6 +78,73 @@ _TLS_KEYS: Final = ("tls_certificate", "tls_key", "tls_authority")
 
 Prefer = Literal["lexical", "none"]
 
+_SHARD_SECTION: Final = re.compile(r"shard:s[1-9][0-9]{0,5}")
+_WEBHOOK_SECTION: Final = re.compile(r"webhook:[A-Za-z0-9._-]{1,64}")
+_GROUP_KEYS: Final = ("replicas",)
+
+
+def _cluster_name(section: Section, key: str) -> str:
+    expected = "expected 1 to 64 of the characters A-Z a-z 0-9 . _ -"
+    return section.matching(key, r"[A-Za-z0-9._-]{1,64}", expected)
+
+
+def _engine(section: Section, key: str) -> str | None:
+    # Validate the URI here, because libpq's error would quote the password.
+    uri = section.optional_text(key)
+    pattern = r"postgres(ql)?://([^%\s]|%[0-9A-Fa-f]{2})+"
+    if uri and (not re.fullmatch(pattern, uri) or SECRET_PLACEHOLDER in uri):
+        section.reject(key, "expected postgresql://USER@HOST:PORT/DATABASE")
+    return uri
+
+
+def _tls(section: Section, key: str) -> Tls | None:
+    mode = section.choice(key, ("off", "offered", "required"))
+    if mode == "off":
+        return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
+    for file_key in _TLS_KEYS:
+        if section.optional_text(file_key) is None:
+            needed = ", ".join(_TLS_KEYS)
+            section.reject(file_key, f"expected a PEM file; TLS needs {needed}")
+    paths = map(section.path, _TLS_KEYS)
+    return Tls(cast(Literal["offered", "required"], mode), *paths)
+
+
+def _bearer_token(section: Section, key: str) -> str:
+    section.secret(key)
+    expected = "expected printable ASCII characters without spaces"
+    return section.matching(key, r"[!-~]+", expected)
+
+
+def _proxies(section: Section, key: str) -> tuple[str, ...]:
+    networks = section.words(key)
+    for network in networks:
+        try:
+            ip_network(network)
+        except ValueError:
+            section.reject(key, "expected addresses or networks, such as 10.0.0.0/8")
+    return networks
+
+
+def _operator_password(section: Section, key: str) -> str:
+    password = section.secret(key)
+    shortest, longest = PASSWORD_CHARACTERS_MIN, PASSWORD_CHARACTERS_MAX
+    if not shortest <= len(password) <= longest:
+        section.reject(key, f"expected {shortest} to {longest} characters")
+    return password
+
+
+_NAME: Final = Setting(_cluster_name, lambda topology: topology.cluster)
+"""Parses only the cluster's name. :func:`parse` adds the groups to make a topology."""
+
+_SECRET_BYTES: Final = Setting(
+    lambda section, key: section.secret(key).encode(), mask_secret
+)
+_ENGINE: Final = Setting(_engine, mask_url_password)
+_TLS: Final = Setting(_tls, lambda tls: tls.mode if tls else "off")
+_TOKEN: Final = Setting(_bearer_token, mask_secret)
+_PROXIES: Final = Setting(_proxies, format_words)
+_PASSWORD: Final = Setting(_operator_password, mask_secret)
+
 
 @dataclass(frozen=True)
 class Timing:
@@ -71,10 +156,10 @@ class Timing:
     :ivar log_kept: the number of applied entries that compaction leaves in the log.
     """
 
-    heartbeat: float = 0.1
-    election_timeout: float = 0.6
-    request_timeout: float = 3.0
-    log_kept: int = 10_000
+    heartbeat: Annotated[float, seconds(TICK_SECONDS, TIMING_SECONDS_MAX)] = 0.1
+    election_timeout: Annotated[float, seconds(0, TIMING_SECONDS_MAX)] = 0.6
+    request_timeout: Annotated[float, seconds(0, TIMING_SECONDS_MAX)] = 3.0
+    log_kept: Annotated[int, integer(1, LOG_KEPT_MAX)] = 10_000
 
 
 @dataclass(frozen=True)
@@ -97,9 +182,9 @@ class Tls:
 class Backups:
     """The ``[backup]`` section: the folder, interval and number of backups kept."""
 
-    folder: Path
-    hours: int
-    keep: int
+    folder: Annotated[Path, PATH]
+    hours: Annotated[int, integer(1, 8_760)] = 24
+    keep: Annotated[int, integer(1, 999)] = 7
 
 
 @dataclass(frozen=True)
@@ -119,7 +204,8 @@ class Configuration:
         ``/metrics``.
     :ivar proxies: the addresses and networks of trusted reverse proxies.
     :ivar pictures: the folder of item pictures, which several consoles may share.
-    :ivar tls_files: the configured certificate, key and authority, even if TLS is off.
+    :ivar tls: the TLS settings, or None if TLS is off. The three ``tls_`` fields keep
+        the file names as written, even then.
     :ivar engine: a PostgreSQL connection URI, or None to store data in replicas.
     :ivar shop: the ``[shop]`` section.
     :ivar webhooks: the webhooks that receive order events.
@@ -130,29 +216,47 @@ class Configuration:
     :ivar warnings: one line for each setting that is valid but probably a mistake.
     """
 
-    topology: Topology
-    data: Path = Path("db")
-    logs: Path = Path("logs")
-    prefer: Prefer = "lexical"
-    secret: bytes = field(default=b"", repr=False)
-    other_secret: bytes | None = field(default=None, repr=False)
+    topology: Annotated[Topology, _NAME.at("cluster", "name")]
+    data: Annotated[Path, PATH.at("cluster")] = Path("db")
+    logs: Annotated[Path, PATH.at("cluster")] = Path("logs")
+    prefer: Annotated[Prefer, choice("lexical", "none").at("cluster")] = "lexical"
+    secret: Annotated[bytes, _SECRET_BYTES.at("cluster")] = field(
+        default=b"", repr=False
+    )
+    other_secret: Annotated[bytes | None, _SECRET_BYTES.at("cluster")] = field(
+        default=None, repr=False
+    )
+    engine: Annotated[str | None, _ENGINE.at("cluster")] = field(
+        default=None, repr=False
+    )
+    tls: Annotated[Tls | None, _TLS.at("cluster")] = None
+    tls_certificate: Annotated[str | None, TEXT.at("cluster")] = None
+    tls_key: Annotated[str | None, TEXT.at("cluster")] = None
+    tls_authority: Annotated[str | None, TEXT.at("cluster")] = None
+    listen: Annotated[Binding | None, Setting(parse_binding).at("cluster")] = None
+
+    console_listen: Annotated[str | None, ENDPOINT.at("console", "listen")] = None
+    metrics_token: Annotated[str | None, _TOKEN.at("console")] = field(
+        default=None, repr=False
+    )
+    proxies: Annotated[tuple[str, ...], _PROXIES.at("console")] = ()
+    pictures: Annotated[Path | None, PATH.at("console")] = None
+
+    admin_listen: Annotated[str | None, ENDPOINT.at("admin", "listen")] = None
+    admin_password: Annotated[str | None, SECRET.at("admin", "password")] = field(
+        default=None, repr=False
+    )
+    chaos: Annotated[bool, FLAG.at("admin")] = False
+
+    operator_password: Annotated[str | None, _PASSWORD.at("operator", "password")] = (
+        field(default=None, repr=False)
+    )
+
     timing: Timing = Timing()
-    admin_listen: str | None = None
-    admin_password: str | None = field(default=None, repr=False)
-    chaos: bool = False
-    console_listen: str | None = None
-    metrics_token: str | None = field(default=None, repr=False)
-    proxies: tuple[str, ...] = ()
-    pictures: Path | None = None
-    operator_password: str | None = field(default=None, repr=False)
-    tls: Tls | None = None
-    tls_files: tuple[str | None, ...] = (None, None, None)
-    engine: str | None = field(default=None, repr=False)
     shop: ShopConfig = field(default_factory=ShopConfig)
     webhooks: tuple[Webhook, ...] = ()
     mail: Mail | None = None
     backups: Backups | None = None
-    listen: Binding | None = None
     source: str = FILE_NAME
     warnings: tuple[str, ...] = field(default=(), compare=False)
 
@@ -182,6 +286,21 @@ class Configuration:
     def operator_password_file(self) -> Path:
         """The file for the operator's generated password, if none is configured."""
         return self.data / "operator-password"
+
+
+KEYS: Final = {
+    "cluster": list_keys(Configuration, "cluster"),
+    "timing": list_keys(Timing, "timing"),
+    "balancer": _GROUP_KEYS,
+    "inventory": _GROUP_KEYS,
+    "console": list_keys(Configuration, "console"),
+    "admin": list_keys(Configuration, "admin"),
+    "operator": list_keys(Configuration, "operator"),
+    "shop": list_keys(ShopConfig, "shop"),
+    "backup": list_keys(Backups, "backup"),
+    "mail": list_keys(Mail, "mail"),
+}
+"""The valid keys of each section that has a fixed name."""
 
 
 def load(path: Path | None = None) -> Configuration:
@@ -233,49 +352,51 @@ def parse(text: str, source: str) -> Configuration:
 
     :raises ConfigurationError: with the file, section, key, value and expected form.
     """
-    sections = parse_sections(text, source)
-    cluster = sections["cluster"]
-    admin = sections["admin"]
-    secret, other = cluster.secret("secret"), cluster.secret("other_secret")
-    timing = _timing(sections["timing"])
-    engine = _engine(cluster)
+    sections = _split_sections(text, source)
+    fields: dict[str, Any] = {}
+    for section in sections.values():
+        fields |= parse_fields(Configuration, section)
+    groups = _postgres_groups(sections) if fields.get("engine") else _groups(sections)
+    fields["topology"] = Topology(fields.get("topology", "demo"), groups)
+    backups = parse_fields(Backups, sections["backup"])
     configuration = Configuration(
-        topology=Topology(
-            cluster.identifier("name", "demo"),
-            _groups(sections) if engine is None else _postgres_groups(sections),
-        ),
-        data=cluster.path("data", "db"),
-        logs=cluster.path("logs", "logs"),
-        prefer=cast(Prefer, cluster.choice("prefer", "lexical", ("lexical", "none"))),
-        secret=(secret or "").encode(),
-        other_secret=None if other is None else other.encode(),
-        timing=timing,
-        admin_listen=admin.listen("listen"),
-        admin_password=admin.secret("password"),
-        chaos=admin.flag("chaos", default=False),
-        console_listen=sections["console"].listen("listen"),
-        metrics_token=sections["console"].token("metrics_token"),
-        proxies=_proxies(sections["console"]),
-        pictures=_pictures(sections["console"]),
-        operator_password=sections["operator"].secret(
-            "password", PASSWORD_CHARACTERS_MIN, PASSWORD_CHARACTERS_MAX
-        ),
-        tls=_tls(cluster),
-        tls_files=tuple(
-            cluster.text(key, "-") if cluster.has(key) else None for key in _TLS_KEYS
-        ),
-        engine=engine,
+        **fields,
+        timing=_timing(sections["timing"]),
         shop=parse_shop(sections["shop"]),
         webhooks=parse_webhooks(sections),
         mail=parse_mail(sections["mail"]),
-        backups=_backups(sections["backup"]),
-        listen=parse_binding(cluster),
+        backups=Backups(**backups) if "folder" in backups else None,
         source=source,
     )
     check_address_conflicts(configuration)
     check_exposure(configuration)
     warnings = (line for section in sections.values() for line in section.warnings)
     return replace(configuration, warnings=tuple(warnings))
+
+
+def _split_sections(text: str, source: str) -> dict[str, Section]:
+    """Split an ini file into sections. Those in :data:`KEYS` are always present.
+
+    :raises ConfigurationError: for invalid syntax or an unknown section or key.
+    """
+    sections = {name: Section(source, name, {}) for name in KEYS}
+    for name, values in read_ini(with_line_feeds(text), source).items():
+        if name in KEYS:
+            keys = KEYS[name]
+        elif _SHARD_SECTION.fullmatch(name):
+            keys = _GROUP_KEYS
+        elif _WEBHOOK_SECTION.fullmatch(name):
+            keys = list_keys(Webhook, name)
+        else:
+            expected = ", ".join(f"[{each}]" for each in KEYS)
+            raise ConfigurationError(
+                f"{source}: [{printable(name)}]: unknown section; expected {expected},"
+                " [webhook:NAME], or [shard:s1], [shard:s2], ..."
+            )
+        sections[name] = Section(source, name, values)
+        sections[name].reject_unknown_keys(keys)
+        sections[name].warn_of_mistakes(keys)
+    return sections
 
 
 def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
@@ -298,20 +419,6 @@ def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
     )
 
 
-_ENGINE: Final = re.compile(r"postgres(ql)?://([^%\s]|%[0-9A-Fa-f]{2})+")
-"""Reject malformed URIs early, because libpq's error would quote the password."""
-
-
-def _engine(cluster: Section) -> str | None:
-    """Return the PostgreSQL connection URI, or None if it is not set."""
-    target = cluster.text("engine", "-")
-    if target == "-":
-        return None
-    if not _ENGINE.fullmatch(target) or SECRET_PLACEHOLDER in target:
-        cluster.reject("engine", "expected postgresql://USER@HOST:PORT/DATABASE")
-    return target
-
-
 def _postgres_groups(sections: dict[str, Section]) -> tuple[Group, ...]:
     """Return the groups for PostgreSQL, where only the balancers have members."""
     shards = [name for name in sections if name.startswith("shard:")] or ["shard:s1"]
@@ -325,14 +432,7 @@ def _postgres_groups(sections: dict[str, Section]) -> tuple[Group, ...]:
 
 
 def _timing(section: Section) -> Timing:
-    default = Timing()
-    most = TIMING_SECONDS_MAX
-    timing = Timing(
-        section.seconds("heartbeat", default.heartbeat, TICK_SECONDS, most),
-        section.seconds("election_timeout", default.election_timeout, 0, most),
-        section.seconds("request_timeout", default.request_timeout, 0, most),
-        section.integer("log_kept", default.log_kept, 1, LOG_KEPT_MAX),
-    )
+    timing = Timing(**parse_fields(Timing, section))
     if timing.heartbeat >= timing.election_timeout / 2:
         section.reject(
             "election_timeout",
@@ -350,48 +450,6 @@ def _timing(section: Section) -> Timing:
     return timing
 
 
-def _backups(section: Section) -> Backups | None:
-    hours, keep = (
-        section.integer("hours", 24, 1, 8_760),
-        section.integer("keep", 7, 1, 999),
-    )
-    if not section.has("folder"):
-        return None
-    return Backups(section.path("folder", "-"), hours, keep)
-
-
-def _proxies(console: Section) -> tuple[str, ...]:
-    named = tuple(console.text("proxies", "-").replace(",", " ").split())
-    if named == ("-",):
-        return ()
-    for each in named:
-        try:
-            ip_network(each)
-        except ValueError:
-            console.reject(
-                "proxies", "expected addresses or networks, such as 10.0.0.0/8"
-            )
-    return named
-
-
-def _pictures(console: Section) -> Path | None:
-    return console.path("pictures", "-") if console.has("pictures") else None
-
-
-def _tls(cluster: Section) -> Tls | None:
-    values = [cluster.text(key, "-") for key in _TLS_KEYS]
-    mode = cluster.choice("tls", "off", ("off", "offered", "required"))
-    if mode == "off":
-        return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
-    for key, value in zip(_TLS_KEYS, values, strict=True):
-        if value == "-":
-            cluster.reject(
-                key, f"expected a PEM file; {', '.join(_TLS_KEYS)} go together"
-            )
-    paths = (cluster.path(key, "-") for key in _TLS_KEYS)
-    return Tls(cast(Literal["offered", "required"], mode), *paths)
-
-
 def check_address_conflicts(configuration: Configuration) -> None:
     """Check that no two listeners use the same ``host:port``.
 
@@ -403,8 +461,8 @@ def check_address_conflicts(configuration: Configuration) -> None:
         holder = taken.setdefault(normalise_address(host, port), listener)
         if holder is not listener:
             raise ConfigurationError(
-                f"{configuration.source}: {listener}: the same place as {holder};"
-                " expected a host:port of its own for each"
+                f"{configuration.source}: {listener}: has the same address as {holder};"
+                " each needs its own host:port"
             )
 
     for group in configuration.topology.groups:

@@ -5,15 +5,23 @@ from __future__ import annotations
 import base64
 import binascii
 import re
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Final, Literal, cast
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Annotated, Final, Literal
 
-from cartnet.replication.cluster.address import is_loopback
+from cartnet.config.sections import SECRET_PLACEHOLDER, Section
+from cartnet.config.settings import (
+    SECRET,
+    Setting,
+    choice,
+    integer,
+    mask_secret,
+    mask_url_password,
+    parse_fields,
+)
+from cartnet.replication.cluster.address import PORT_MAX, is_loopback
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
-
-    from cartnet.config.sections import Section
 
 WEBHOOK_SECRET_BYTES_MIN: Final = 24
 """The shortest webhook signing secret, after Base64 decoding."""
@@ -27,11 +35,39 @@ OWNER: Final = "mail to the owner"
 MailTls = Literal["starttls", "tls", "none"]
 
 _PORTS: Final[dict[str, int]] = {"starttls": 587, "tls": 465, "none": 25}
-_ADDRESS: Final = re.compile(r"[!-?A-~]+@[!-?A-~]+")
-_HOST: Final = re.compile(
-    r"[A-Za-z0-9._-]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*"
-)
+_HOST: Final = r"[A-Za-z0-9._-]+|[0-9a-fA-F:]*:[0-9a-fA-F:.]*:[0-9a-fA-F:.]*"
 """A host name, IPv4 address or IPv6 address, without a port."""
+
+_TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
+
+
+def _mask_credentials(url: str) -> str | None:
+    """Mask a URL's password, or its user name if that is a token on its own."""
+    return mask_url_password(_TOKEN_AS_USER.sub(SECRET_PLACEHOLDER, url, count=1))
+
+
+def _signing_key(section: Section, key: str) -> bytes:
+    encoded = section.secret(key).removeprefix("whsec_")
+    try:
+        decoded = base64.b64decode(encoded, validate=True)
+    except binascii.Error:
+        decoded = b""
+    if len(decoded) < WEBHOOK_SECRET_BYTES_MIN:
+        section.reject(
+            key,
+            f"expected at least {WEBHOOK_SECRET_BYTES_MIN} random bytes in Base64, as"
+            " from `openssl rand -base64 32`, with an optional prefix whsec_",
+        )
+    return decoded
+
+
+def _host(section: Section, key: str) -> str:
+    return section.matching(key, _HOST, "expected a host; set its port with port =")
+
+
+def _email_address(section: Section, key: str) -> str:
+    expected = "expected an e-mail address such as shop@example.org"
+    return section.matching(key, r"[!-?A-~]+@[!-?A-~]+", expected)
 
 
 @dataclass(frozen=True)
@@ -39,25 +75,30 @@ class Webhook:
     """A URL that receives every order event in a signed POST request."""
 
     name: str
-    url: str = field(repr=False)
-    secret: bytes = field(repr=False)
+    url: Annotated[str, Setting(Section.url, _mask_credentials, is_required=True)] = (
+        field(repr=False)
+    )
+    secret: Annotated[bytes, Setting(_signing_key, mask_secret, is_required=True)] = (
+        field(repr=False)
+    )
 
 
 @dataclass(frozen=True)
 class Mail:
     """The ``[mail]`` section: the SMTP server and the shop's addresses.
 
-    :ivar sender: the ``FakeConnection`` address.
+    :ivar port: the server's port. In a file, the default depends on ``tls``.
+    :ivar sender: the address that mail is sent from.
     :ivar owner: the address that is notified of each new order, or None.
     """
 
-    server: str
-    port: int
-    tls: MailTls
-    user: str | None
-    password: str | None = field(repr=False)
-    sender: str
-    owner: str | None
+    server: Annotated[str, Setting(_host)]
+    port: Annotated[int, integer(1, PORT_MAX)] = _PORTS["starttls"]
+    tls: Annotated[MailTls, choice(*_PORTS)] = "starttls"
+    user: Annotated[str | None, Setting(Section.optional_text)] = None
+    password: Annotated[str | None, SECRET] = field(default=None, repr=False)
+    sender: Annotated[str, Setting(_email_address, key="from", is_required=True)] = ""
+    owner: Annotated[str | None, Setting(_email_address)] = None
 
 
 def list_subscribers(
@@ -75,27 +116,10 @@ def parse_webhooks(sections: Mapping[str, Section]) -> tuple[Webhook, ...]:
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
     return tuple(
-        _webhook(name.removeprefix(PREFIX), sections[name])
+        Webhook(name.removeprefix(PREFIX), **parse_fields(Webhook, sections[name]))
         for name in sorted(sections)
         if name.startswith(PREFIX)
     )
-
-
-def _webhook(name: str, section: Section) -> Webhook:
-    url, secret = section.url("url"), section.secret("secret")
-    if url is None:
-        section.reject("url", "expected https://... or http://...")
-    try:
-        key = base64.b64decode((secret or "").removeprefix("whsec_"), validate=True)
-    except binascii.Error:
-        key = b""
-    if len(key) < WEBHOOK_SECRET_BYTES_MIN:
-        section.reject(
-            "secret",
-            f"expected {WEBHOOK_SECRET_BYTES_MIN} random bytes or more in Base64, such"
-            " as `openssl rand -base64 32` gives; whsec_ may stand before them",
-        )
-    return Webhook(name, url, key)
 
 
 def parse_mail(section: Section) -> Mail | None:
@@ -103,32 +127,13 @@ def parse_mail(section: Section) -> Mail | None:
 
     :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
     """
-    server = section.text("server", "-")
-    if server == "-":
+    if section.optional_text("server") is None:
         if section.has("from") or section.has("owner"):
-            section.reject("server", "expected the host that takes the mail")
+            section.reject("server", "expected the host of an SMTP server")
         return None
-    if not _HOST.fullmatch(server):
-        section.reject("server", "expected a host; its port is the key port")
-    tls = section.choice("tls", "starttls", tuple(_PORTS))
-    user, password = section.text("user", "-"), section.secret("password")
-    if (user == "-") != (password is None):
-        section.reject("password", "expected with user, and not without it")
-    if password is not None and tls == "none" and not is_loopback(server):
+    mail = Mail(**parse_fields(Mail, section))
+    if (mail.user is None) != (mail.password is None):
+        section.reject("password", "expected both user and password, or neither")
+    if mail.password and mail.tls == "none" and not is_loopback(mail.server):
         section.warn("password", "it is sent unencrypted, because tls = none")
-    return Mail(
-        server,
-        section.integer("port", _PORTS[tls], 1, 65_535),
-        cast(MailTls, tls),
-        None if user == "-" else user,
-        password,
-        _address(section, "from"),
-        _address(section, "owner") if section.has("owner") else None,
-    )
-
-
-def _address(section: Section, key: str) -> str:
-    address = section.text(key, "-")
-    if not _ADDRESS.fullmatch(address):
-        section.reject(key, "expected an e-mail address such as shop@example.org")
-    return address
+    return mail if section.has("port") else replace(mail, port=_PORTS[mail.tls])

@@ -34,14 +34,14 @@ def apply_peer_flags(
     :raises OptionError: if the options do not describe a valid group.
     """
     if options.port is None:
-        reject_option("--peers", ",".join(options.peers or ()), "goes with --port N")
+        reject_option("--peers", ",".join(options.peers or ()), "needs --port N")
     if options.peers is None:
         reject_option(
-            "--port", str(options.port), "goes with --peers HOST:PORT,HOST:PORT,..."
+            "--port", str(options.port), "needs --peers HOST:PORT,HOST:PORT,..."
         )
     if len(kinds) != 1:
         reject_option(
-            "--port", str(options.port), f"needs one --role of {', '.join(KINDS)}"
+            "--port", str(options.port), f"needs exactly one --role: {', '.join(KINDS)}"
         )
     if kinds[0] == "shard" and shard is None:
         reject_option("--port", str(options.port), "with --role shard needs --shard")
@@ -51,7 +51,7 @@ def apply_peer_flags(
     for replica in options.replicas:
         if replica != name:
             reject_option(
-                "--replica", replica, f"--port and --peers make this one {name}"
+                "--replica", replica, f"--port and --peers select the replica {name}"
             )
     return replace(
         configuration, topology=configuration.topology.with_group(group)
@@ -91,7 +91,7 @@ def _group(
         reason = f"expected the other members, each once; this one is {address}"
         reject_option("--peers", ",".join(peers), reason)
     if kind == "shard":
-        assert shard is not None, "the caller has seen to it"
+        assert shard is not None, "the caller has checked this"
         return group_of_addresses(shard, kind, tuple(lexical(addresses)))
     name = BALANCERS if kind == "balancer" else INVENTORY
     return group_of_addresses(name, kind, tuple(lexical(addresses)))

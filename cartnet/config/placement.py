@@ -124,7 +124,8 @@ def make_plan(
             reject_option(
                 "--role",
                 options.roles[0],
-                "is the database's, as [cluster] engine says",
+                "has no replicas, because [cluster] engine stores its data in "
+                "PostgreSQL",
             )
         kinds = tuple([kind for kind in kinds if kind == "balancer"])
     console = _console(options, configuration)
@@ -148,7 +149,9 @@ def make_plan(
     if options.db is not None:
         if len(replicas) != 1:
             reject_option(
-                "--db", str(options.db), f"{len(replicas)} replicas start here, not one"
+                "--db",
+                str(options.db),
+                f"needs exactly one replica, but {len(replicas)} replicas are selected",
             )
         databases[replicas[0]] = options.db
     return ProcessPlan(
@@ -209,11 +212,11 @@ def _console(options: CliOptions, configuration: Configuration) -> str | None:
         return listen
     if is_requested:
         reject_option(
-            "--role", CONSOLE, "does not go with --replica, --port and --peers"
+            "--role", CONSOLE, "cannot be combined with --replica, --port or --peers"
         )
     if options.console not in (None, "none"):
         reject_option(
-            "--console", options.console, "goes with --role all or --role console"
+            "--console", options.console, "needs --role all or --role console"
         )
     return None
 
@@ -234,7 +237,7 @@ def _shard(
     if options.shard is None:
         return None
     if kinds == KINDS or "shard" not in kinds:
-        reject_option("--shard", options.shard, "goes with --role shard")
+        reject_option("--shard", options.shard, "needs --role shard")
     name = re.sub(r"^shard(?=[0-9])", "s", options.shard)
     known = [group.name for group in configuration.topology.shards]
     if name not in known:
@@ -268,7 +271,9 @@ def _local_replicas(
                 "--replica", name, _explain_unknown_replica(name, configuration)
             )
         if name not in [member.name for member in members]:
-            reject_option("--replica", name, "is not of the given --role and --shard")
+            reject_option(
+                "--replica", name, "does not match the given --role and --shard"
+            )
     hosts = {member.address: split(member.address)[0] for member in members}
     if options.host is None:
         here: Collection[str] = find_local_hosts(dict.fromkeys(hosts.values()))
@@ -301,7 +306,10 @@ def _explain_unknown_replica(name: str, configuration: Configuration) -> str:
     expected = f"expected one of {', '.join(configuration.topology.names)}"
     for group in configuration.topology.groups:
         if name in group.vacant:
-            return f"{expected}; its place has a -, and no name is given twice"
+            return (
+                f"{expected}; this replica is marked as removed by a -, and names "
+                "are never reused"
+            )
         if group.is_replica_name(name) and configuration.engine is None:
             return (
                 f"{expected}; append a new replica's address to [{group.section}]"

@@ -11,7 +11,7 @@ from typing import Final, NoReturn
 
 from typing_extensions import override
 
-from cartnet.config.ini_text import first_unprintable, likely_mistake, with_line_feeds
+from cartnet.config.ini_text import first_unprintable, likely_mistake
 from cartnet.replication.cluster.address import split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import VACANT
@@ -19,59 +19,7 @@ from cartnet.replication.cluster.topology import VACANT
 CONFIGURATION_ERROR_CHARACTERS_MAX: Final = 1_000
 """A configuration error that is longer than this has its middle elided."""
 
-
-KEYS: Final[dict[str, tuple[str, ...]]] = {
-    "cluster": (
-        "name",
-        "data",
-        "logs",
-        "prefer",
-        "secret",
-        "other_secret",
-        "engine",
-        "tls",
-        "tls_certificate",
-        "tls_key",
-        "tls_authority",
-        "listen",
-    ),
-    "timing": ("heartbeat", "election_timeout", "request_timeout", "log_kept"),
-    "balancer": ("replicas",),
-    "inventory": ("replicas",),
-    "console": ("listen", "metrics_token", "pictures", "proxies"),
-    "admin": ("listen", "password", "chaos"),
-    "operator": ("password",),
-    "shop": (
-        "name",
-        "url",
-        "currency",
-        "decimals",
-        "timezone",
-        "address",
-        "pages",
-        "accept",
-        "guests",
-        "ask",
-        "payment",
-        "payment_minutes",
-        "unpaid_pieces",
-        "payment_url",
-        "payment_text",
-        "shipping",
-        "shipping_free_from",
-        "tax",
-        "idle_minutes",
-        "address_limit",
-        "account_limit",
-    ),
-    "backup": ("folder", "hours", "keep"),
-    "mail": ("server", "port", "tls", "user", "password", "from", "owner"),
-}
-SHARD_KEYS: Final = ("replicas",)
-WEBHOOK_KEYS: Final = ("url", "secret")
 _HEADER: Final = re.compile(r"\[(.+)\]")
-_SHARD_SECTION: Final = re.compile(r"shard:(s[1-9][0-9]{0,5})")
-_WEBHOOK_SECTION: Final = re.compile(r"webhook:[A-Za-z0-9._-]{1,64}")
 _URL: Final = re.compile(r"https?://[!-~]+")
 
 SECRET_PLACEHOLDER: Final = "(set)"
@@ -80,10 +28,13 @@ SECRET_PLACEHOLDER: Final = "(set)"
 SECRET_KEYS: Final = frozenset(
     {"secret", "other_secret", "password", "metrics_token", "engine"}
 )
+"""The keys whose values never appear in an error, even if the key is misspelt."""
+
+UNSET: Final = "-"
+"""A value that some keys accept in place of leaving them out."""
 
 _NUMBER: Final = re.compile(r"[0-9]{1,9}(\.[0-9]{1,9})?")
-_TOKEN: Final = re.compile(r"[!-~]+")
-_WHOLE: Final = re.compile(r"[0-9]{1,18}")
+_INTEGER: Final = re.compile(r"[0-9]{1,18}")
 _FLAGS: Final = {
     "yes": True,
     "no": False,
@@ -118,8 +69,9 @@ def is_url(text: str) -> bool:
 class Section:
     """The keys and values of one section, with typed accessors.
 
-    An accessor raises :class:`ConfigurationError` for an invalid value. The error names
-    the file, section, key and value, and says what was expected.
+    An accessor raises :class:`ConfigurationError` for an invalid value, and treats an
+    absent key as an empty one. The error names the file, section, key and value, and
+    says what was expected.
 
     :ivar warnings: one line for each value that is accepted but probably a mistake.
     """
@@ -161,35 +113,51 @@ class Section:
     def reject(self, key: str, expected: str) -> NoReturn:
         """Raise a :class:`ConfigurationError` for the value of ``key``."""
         value = repr(self._values[key]) if key in self._values else "(nothing)"
-        # Also hide the value of a misspelt secret key.
         is_secret = get_close_matches(key.lower(), SECRET_KEYS) or "://" in value
         if key in self._values and is_secret:
             value = "(not shown)"
-        if mistake := likely_mistake(self._values.get(key, "")):
+        if mistake := likely_mistake(self.raw(key)):
             expected += f" ({mistake})"
         raise ConfigurationError(
             f"{self.source}: [{self.name}] {printable(key)} = {value}: {expected}"
         )
 
-    def text(self, key: str, default: str) -> str:
+    def has(self, key: str) -> bool:
+        """Return whether ``key`` is set."""
+        return key in self._values
+
+    def raw(self, key: str) -> str:
+        """Return a value without validating it."""
+        return self._values.get(key, "")
+
+    def text(self, key: str) -> str:
         """Return one non-empty line of printable text."""
-        value = self._values.get(key, default)
+        value = self.raw(key)
         if not value or "\n" in value:
             self.reject(key, "expected one line of printable text, not empty")
         if character := first_unprintable(value):
             self.reject(key, f"expected one line of printable text, not {character}")
         return value
 
+    def optional_text(self, key: str) -> str | None:
+        """Return one line of text, or None if the key is absent or ``-``."""
+        return self.text(key) if self.has(key) and self.raw(key) != UNSET else None
+
+    def words(self, key: str) -> tuple[str, ...]:
+        """Return words separated by spaces or commas. ``-`` means no words."""
+        words = tuple(self.text(key).replace(",", " ").split())
+        return () if words == (UNSET,) else words
+
     def lines(self, key: str) -> str:
-        """Return printable text that may span lines; empty if the key is absent."""
-        value = self._values.get(key, "").strip("\n")
+        """Return printable text, which may be empty or span lines."""
+        value = self.raw(key).strip("\n")
         if character := first_unprintable(value.replace("\n", "")):
             self.reject(key, f"expected lines of printable text, not {character}")
         return value
 
-    def path(self, key: str, default: str) -> Path:
+    def path(self, key: str) -> Path:
         """Return a path. If the locale cannot encode it, UTF-8 is used."""
-        value = self.text(key, default)
+        value = self.text(key)
         encoding = sys.getfilesystemencoding()
         try:
             value.encode(encoding)
@@ -197,75 +165,54 @@ class Section:
             value = value.encode().decode(encoding, "surrogateescape")
         return Path(value)
 
-    def identifier(self, key: str, default: str) -> str:
-        """Return an identifier that is safe in file names and protocol lines."""
-        value = self.text(key, default)
-        if not re.fullmatch(r"[A-Za-z0-9._-]{1,64}", value):
-            self.reject(key, "expected 1 to 64 of A-Z a-z 0-9 . _ -")
-        return value
+    def matching(self, key: str, pattern: str, expected: str) -> str:
+        """Return a value that matches ``pattern``, or reject it with ``expected``."""
+        if not re.fullmatch(pattern, self.raw(key)):
+            self.reject(key, expected)
+        return self.raw(key)
 
-    def choice(self, key: str, default: str, choices: tuple[str, ...]) -> str:
+    def choice(self, key: str, choices: tuple[str, ...]) -> str:
         """Return one of ``choices``."""
-        value = self._values.get(key, default)
-        if value not in choices:
+        if self.raw(key) not in choices:
             self.reject(key, f"expected {' or '.join(choices)}")
-        return value
+        return self.raw(key)
 
-    def flag(self, key: str, default: bool) -> bool:
+    def flag(self, key: str) -> bool:
         """Return a boolean, written as yes/no, true/false, on/off or 1/0."""
-        value = self._values.get(key)
-        if value is None:
-            return default
-        if value.lower() not in _FLAGS:
+        value = self.raw(key).lower()
+        if value not in _FLAGS:
             self.reject(key, "expected yes or no")
-        return _FLAGS[value.lower()]
+        return _FLAGS[value]
 
-    def seconds(
-        self, key: str, default: float, minimum: float, maximum: float
-    ) -> float:
+    def seconds(self, key: str, minimum: float, maximum: float) -> float:
         """Return a duration in seconds within the given bounds."""
-        value = self._values.get(key)
-        if value is None:
-            return default
+        value = self.raw(key)
         if not _NUMBER.fullmatch(value) or not minimum <= float(value) <= maximum:
-            self.reject(
-                key, f"expected seconds, a number from {minimum:g} to {maximum:g}"
-            )
+            self.reject(key, f"expected from {minimum:g} to {maximum:g} seconds")
         return float(value)
 
-    def integer(self, key: str, default: int, minimum: int, maximum: int) -> int:
+    def integer(self, key: str, minimum: int, maximum: int) -> int:
         """Return a non-negative integer within the given bounds."""
-        value = self._values.get(key)
-        if value is None:
-            return default
-        if not _WHOLE.fullmatch(value) or not minimum <= int(value) <= maximum:
+        value = self.raw(key)
+        if not _INTEGER.fullmatch(value) or not minimum <= int(value) <= maximum:
             self.reject(key, f"expected a whole number from {minimum} to {maximum}")
         return int(value)
 
-    def has(self, key: str) -> bool:
-        """Return whether ``key`` is set."""
-        return key in self._values
-
-    def optional_integer(self, key: str, minimum: int, maximum: int) -> int | None:
-        """Return an integer within the given bounds, or None if the key is absent."""
-        return self.integer(key, 0, minimum, maximum) if key in self._values else None
-
-    def url(self, key: str) -> str | None:
-        """Return an HTTP or HTTPS URL, or None if the key is absent."""
-        value = self._values.get(key)
-        if value is not None and not is_url(value):
+    def url(self, key: str) -> str:
+        """Return an HTTP or HTTPS URL."""
+        if not is_url(self.raw(key)):
             self.reject(key, "expected https://... or http://...")
-        return value
+        return self.raw(key)
 
     def addresses(self, key: str) -> tuple[str, ...]:
         """Return a space-separated list of ``host:port`` addresses.
 
         A ``-`` stands for a removed replica.
         """
-        addresses = tuple(self._values.get(key, "").split())
+        addresses = tuple(self.raw(key).split())
         given = [address for address in addresses if address != VACANT]
         if not given:
-            self.reject(key, "expected one host:port or more, with blanks between them")
+            self.reject(key, "expected one host:port or more, separated by spaces")
         for address in given:
             try:
                 split(address)
@@ -273,9 +220,9 @@ class Section:
                 self.reject(key, f"expected host:port; {error}")
         return addresses
 
-    def listen(self, key: str) -> str | None:
-        """Return a server endpoint string, or None if it is ``none`` or absent."""
-        value = self._values.get(key, "none")
+    def endpoint(self, key: str) -> str | None:
+        """Return a server endpoint string, or None for ``none``."""
+        value = self.raw(key)
         if value == "none":
             return None
         try:
@@ -288,58 +235,14 @@ class Section:
             )
         return value
 
-    def secret(
-        self, key: str, minimum: int = 1, maximum: int | None = None
-    ) -> str | None:
-        """Return a secret of the given length, or None if the key is absent."""
-        value = self._values.get(key)
-        if value is None:
-            return None
+    def secret(self, key: str) -> str:
+        """Return a secret: one non-empty line of printable characters."""
+        value = self.raw(key)
         if value == SECRET_PLACEHOLDER:
-            self.reject(
-                key,
-                f"expected the secret itself; {SECRET_PLACEHOLDER} only stands for one",
-            )
-        if len(value) < minimum or (maximum is not None and len(value) > maximum):
-            bound = (
-                f"{minimum} to {maximum}"
-                if maximum is not None
-                else f"at least {minimum}"
-            )
-            self.reject(key, f"expected {bound} characters")
-        if not value.isprintable():
-            self.reject(key, "expected one line of printable characters")
+            self.reject(key, f"expected the secret itself, not the placeholder {value}")
+        if not value or not value.isprintable():
+            self.reject(key, "expected one line of printable characters, not empty")
         return value
-
-    def token(self, key: str) -> str | None:
-        """Return a secret that is valid in an HTTP header."""
-        value = self.secret(key)
-        if value is not None and not _TOKEN.fullmatch(value):
-            self.reject(key, "expected ASCII letters, digits and signs, without blanks")
-        return value
-
-
-def parse_sections(text: str, source: str) -> dict[str, Section]:
-    """Split an ini file into sections. Those in ``KEYS`` are always present.
-
-    :raises ConfigurationError: for invalid syntax or an unknown section or key.
-    """
-    sections = {name: Section(source, name, {}) for name in KEYS}
-    for name, values in read_ini(with_line_feeds(text), source).items():
-        shard = _SHARD_SECTION.fullmatch(name)
-        known = SHARD_KEYS if shard else KEYS.get(name)
-        if _WEBHOOK_SECTION.fullmatch(name):
-            known = WEBHOOK_KEYS
-        if known is None:
-            expected = ", ".join(f"[{each}]" for each in KEYS)
-            raise ConfigurationError(
-                f"{source}: [{printable(name)}]: unknown section; expected {expected},"
-                " [webhook:NAME], or [shard:s1], [shard:s2], ..."
-            )
-        sections[name] = Section(source, name, values)
-        sections[name].reject_unknown_keys(known)
-        sections[name].warn_of_mistakes(known)
-    return sections
 
 
 def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
@@ -364,26 +267,21 @@ def read_ini(text: str, source: str) -> dict[str, dict[str, str]]:
         value, depth = None, indent
         header = _HEADER.match(content)
         key, equals, first = (part.strip() for part in content.partition("="))
+        where = f"{source}: line {number}"
         if header is not None:
-            problem = (
-                f"[{printable(header[1])}] stands twice"
-                if header[1] in sections
-                else ""
-            )
+            if header[1] in sections:
+                name = printable(header[1])
+                raise ConfigurationError(f"{where}: [{name}] appears twice")
             section = sections[header[1]] = {}
         elif section is None:
-            problem = "expected a [section] first"
+            raise ConfigurationError(f"{where}: expected a [section] first")
         elif not (key and equals):
-            problem = "expected [section] or key = value"
+            raise ConfigurationError(f"{where}: expected [section] or key = value")
+        elif key in section:
+            name = printable(key)
+            raise ConfigurationError(f"{where}: {name} appears twice in its section")
         else:
-            problem = (
-                f"{printable(key)} stands twice in its section"
-                if key in section
-                else ""
-            )
             value = section[key] = [first]
-        if problem:
-            raise ConfigurationError(f"{source}: line {number}: {problem}")
     return {
         name: {key: "\n".join(lines) for key, lines in section.items()}
         for name, section in sections.items()

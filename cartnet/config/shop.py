@@ -3,16 +3,24 @@
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from dataclasses import dataclass, replace
+from typing import Annotated, Final
 from zoneinfo import ZoneInfo
 
 from cartnet.base.currencies import decimals_before_v7, iso_decimals
 from cartnet.base.limits import INTEGER_MAX, QUANTITY_MAX, SESSION_SECONDS_MAX
-from cartnet.config.sections import is_url
-
-if TYPE_CHECKING:
-    from cartnet.config.sections import Section
+from cartnet.config.sections import Section, is_url
+from cartnet.config.settings import (
+    FLAG,
+    INLINE,
+    TEXT,
+    URL,
+    Setting,
+    format_lines,
+    format_words,
+    integer,
+    parse_fields,
+)
 
 PAYMENT_MINUTES_DEFAULT: Final = 30
 """The default time allowed for paying an order."""
@@ -37,151 +45,70 @@ PerMinute = tuple[tuple[str, int], ...]
 _RATE: Final = re.compile(r"([0-9]{1,2})(?:[.,]([0-9]{1,2}))?")
 
 
-@dataclass(frozen=True)
-class Terms:
-    """The payment, shipping and tax terms that apply to each order.
-
-    :ivar payment_seconds: how long stock is held for an unpaid order; 0 if the shop
-        does not track payment.
-    :ivar shipping: the shipping fee, or None if it is not configured.
-    :ivar shipping_free_from: the subtotal from which shipping is free, or None.
-    :ivar tax: the tax rate in hundredths of a per cent of net prices, or None.
-    """
-
-    payment_seconds: int = 0
-    shipping: int | None = None
-    shipping_free_from: int | None = None
-    tax: int | None = None
-
-    @property
-    def is_customised(self) -> bool:
-        """Whether any term differs from its default."""
-        return self != Terms()
+def parse_tax_rate(text: str) -> int:
+    """Convert a percentage such as ``8.1`` to hundredths of a per cent."""
+    rate = _RATE.fullmatch(text)
+    assert rate is not None, "the caller validates the rate"
+    return 100 * int(rate[1]) + int((rate[2] or "").ljust(2, "0"))
 
 
-@dataclass(frozen=True)
-class ShopConfig:
-    """The ``[shop]`` section.
-
-    :ivar currency: the ISO 4217 code of all prices, or None.
-    :ivar decimals: the number of decimals in amounts; None if that depends on the
-        release that created the shop (:mod:`cartnet.shop.pricing.shop_currency`).
-    :ivar address: the seller's postal address, which may span lines.
-    :ivar guests: whether customers may buy without an account.
-    :ivar pages: the name and URL of each legal page, such as the terms of sale.
-    :ivar accept: the name of the page that a customer must accept at checkout.
-    :ivar url: the shop's public URL, for links in mails.
-    :ivar payment_url: the payment page. The order's id is appended to it.
-    :ivar payment_text: payment instructions for customers, such as bank details.
-    :ivar ask: the :data:`CHECKOUT_FIELDS` that the checkout form requests.
-    :ivar unpaid_pieces: the most units of an item held for one customer's unpaid
-        orders, or None for no limit.
-    :ivar idle_minutes: the idle timeout of sessions, or None.
-    :ivar address_limit: the rate limits per client address.
-    :ivar account_limit: the rate limits per account.
-    """
-
-    name: str = "cartnet"
-    url: str | None = None
-    timezone: str = "UTC"
-    payment_url: str | None = None
-    payment_text: str | None = None
-    ask: tuple[str, ...] = ()
-    terms: Terms = Terms()
-    currency: str | None = None
-    decimals: int | None = 2
-    address: str | None = None
-    guests: bool = True
-    pages: tuple[tuple[str, str], ...] = ()
-    accept: str | None = None
-    unpaid_pieces: int | None = None
-    idle_minutes: int | None = None
-    address_limit: PerMinute = ()
-    account_limit: PerMinute = ()
-
-    @property
-    def required_fields(self) -> tuple[str, ...]:
-        """The fields that a checkout must supply. A note is always optional."""
-        return tuple(name for name in self.ask if name != "note")
+def format_tax_rate(tax: int) -> str:
+    """Format a tax rate as a percentage with two decimals."""
+    return f"{tax // 100}.{tax % 100:02}"
 
 
-def parse_shop(section: Section) -> ShopConfig:
-    """Parse the ``[shop]`` section.
+def _tax(section: Section, key: str) -> int | None:
+    if section.optional_text(key) is None:
+        return None
+    expected = f"expected a percentage from 0 to {TAX_MAX}"
+    return parse_tax_rate(section.matching(key, _RATE.pattern, expected))
 
-    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
-    """
-    outside = section.choice("payment", "none", ("none", "outside")) == "outside"
-    minutes = section.integer(
-        "payment_minutes", PAYMENT_MINUTES_DEFAULT, 1, PAYMENT_MINUTES_MAX
-    )
-    ask = tuple(section.text("ask", "-").replace(",", " ").split())
-    if ask == ("-",):
-        ask = ()
-    for each in ask:
-        if each not in CHECKOUT_FIELDS:
-            section.reject("ask", f"expected some of {' '.join(CHECKOUT_FIELDS)}")
-    timezone = section.text("timezone", ShopConfig.timezone)
+
+def _payment_seconds(section: Section, _key: str) -> int:
+    """Combine the keys ``payment`` and ``payment_minutes``."""
+    minutes = PAYMENT_MINUTES_DEFAULT
+    if section.has("payment_minutes"):
+        minutes = section.integer("payment_minutes", 1, PAYMENT_MINUTES_MAX)
+    if not section.has("payment"):
+        return 0
+    mode = section.choice("payment", ("none", "outside"))
+    return 60 * minutes if mode == "outside" else 0
+
+
+def _currency(section: Section, key: str) -> str:
+    return section.matching(key, "[A-Z]{3}", "expected a currency code such as CHF")
+
+
+def _timezone(section: Section, key: str) -> str:
+    name = section.text(key)
     try:
-        ZoneInfo(timezone)
+        ZoneInfo(name)
     except (KeyError, ValueError, OSError):
-        section.reject("timezone", "expected a time zone such as Europe/Zurich")
-    currency = section.text("currency", "-") if section.has("currency") else None
-    if currency is not None and not re.fullmatch("[A-Z]{3}", currency):
-        section.reject("currency", "expected the code of a currency, such as CHF")
-    pages = _pages(section)
-    accept = section.text("accept", "-") if section.has("accept") else None
-    if accept is not None and accept not in dict(pages):
-        section.reject("accept", "expected the name of one of the pages")
-    _check_payment(section, outside=outside)
-    return ShopConfig(
-        section.text("name", ShopConfig.name),
-        section.url("url"),
-        timezone,
-        section.url("payment_url"),
-        section.text("payment_text", "-") if section.has("payment_text") else None,
-        ask,
-        Terms(
-            60 * minutes if outside else 0,
-            section.optional_integer("shipping", 0, INTEGER_MAX),
-            section.optional_integer("shipping_free_from", 0, INTEGER_MAX),
-            _tax(section),
-        ),
-        currency,
-        _decimals(section, currency),
-        section.lines("address") or None,
-        section.flag("guests", default=True),
-        pages,
-        accept,
-        section.optional_integer("unpaid_pieces", 1, QUANTITY_MAX),
-        section.optional_integer("idle_minutes", 1, SESSION_SECONDS_MAX // 60),
-        _per_minute(section, "address_limit"),
-        _per_minute(section, "account_limit"),
-    )
+        section.reject(key, "expected a time zone such as Europe/Zurich")
+    return name
 
 
-def _decimals(section: Section, currency: str | None) -> int | None:
-    usual = iso_decimals(currency)
-    if section.has("decimals") or usual == decimals_before_v7(currency):
-        return section.integer("decimals", usual, 0, 4)
-    return None
+def _checkout_fields(section: Section, key: str) -> tuple[str, ...]:
+    names = section.words(key)
+    if not set(names) <= set(CHECKOUT_FIELDS):
+        section.reject(key, f"expected some of {' '.join(CHECKOUT_FIELDS)}")
+    return names
 
 
-def _check_payment(section: Section, *, outside: bool) -> None:
-    """Warn about settings that would keep customers from paying."""
-    ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
-    if ways and not outside:
-        section.warn(
-            ways[0], "customers never see it, because payment = outside is not set"
-        )
-    elif ways == ["payment_text"] and not section.has("payment_minutes"):
-        section.warn(
-            "payment_text",
-            f"unpaid orders are cancelled after {PAYMENT_MINUTES_DEFAULT} minutes;"
-            " for bank transfers set payment_minutes = 20160 (two weeks)",
-        )
+def _pages(section: Section, key: str) -> tuple[tuple[str, str], ...]:
+    """Parse one name and URL per line."""
+    pages = []
+    for line in section.lines(key).splitlines():
+        name, _, url = line.rpartition(" ")
+        if not name or not is_url(url):
+            section.reject(
+                key, "expected lines such as: Imprint https://shop.example/imprint"
+            )
+        pages.append((name.strip(), url))
+    return tuple(pages)
 
 
-def _per_minute(section: Section, key: str) -> PerMinute:
+def _rate_limits(section: Section, key: str) -> PerMinute:
     rates: dict[str, int] = {}
     for word in section.lines(key).replace(",", " ").split():
         rate = re.fullmatch(r"([a-z_]+)=([1-9][0-9]{0,8})", word)
@@ -197,38 +124,123 @@ def _per_minute(section: Section, key: str) -> PerMinute:
 
 def format_rate_limits(rates: PerMinute) -> str | None:
     """Format rate limits in the syntax of the configuration file."""
-    return " ".join(f"{call}={most}" for call, most in rates) or None
+    return " ".join(f"{call}={limit}" for call, limit in rates) or None
 
 
-def _pages(section: Section) -> tuple[tuple[str, str], ...]:
-    """Parse ``pages``: one name and URL per line."""
-    pages = []
-    for line in section.lines("pages").splitlines():
-        name, _, url = line.rpartition(" ")
-        if not name or not is_url(url):
-            section.reject(
-                "pages", "expected lines such as: Imprint https://shop.example/imprint"
-            )
-        pages.append((name.strip(), url))
-    return tuple(pages)
+_TAX: Final = Setting(_tax, lambda tax: None if tax is None else format_tax_rate(tax))
+_PAYMENT: Final = Setting(
+    _payment_seconds,
+    lambda seconds: "outside" if seconds // 60 else "none",
+    key="payment",
+    print_before="unpaid_pieces",
+)
+_PAYMENT_MINUTES: Final = Setting(
+    _payment_seconds,
+    lambda seconds: str(seconds // 60) if seconds // 60 else None,
+    key="payment_minutes",
+    print_before="unpaid_pieces",
+)
+_ADDRESS: Final = Setting(lambda section, key: section.lines(key) or None, format_lines)
+_PAGES: Final = Setting(
+    _pages, lambda pages: format_lines("\n".join(map(" ".join, pages)))
+)
+_RATE_LIMITS: Final = Setting(_rate_limits, format_rate_limits)
 
 
-def _tax(section: Section) -> int | None:
-    text = section.text("tax", "-")
-    if text == "-":
-        return None
-    if not _RATE.fullmatch(text):
-        section.reject("tax", f"expected per cent, a number from 0 to {TAX_MAX}")
-    return parse_tax_rate(text)
+@dataclass(frozen=True)
+class Terms:
+    """The payment, shipping and tax terms that apply to each order.
+
+    :ivar payment_seconds: how long stock is held for an unpaid order; 0 if the shop
+        does not track payment.
+    :ivar shipping: the shipping fee, or None if it is not configured.
+    :ivar shipping_free_from: the subtotal from which shipping is free, or None.
+    :ivar tax: the tax rate in hundredths of a per cent of net prices, or None.
+    """
+
+    payment_seconds: Annotated[int, _PAYMENT, _PAYMENT_MINUTES] = 0
+    shipping: Annotated[int | None, integer(0, INTEGER_MAX)] = None
+    shipping_free_from: Annotated[int | None, integer(0, INTEGER_MAX)] = None
+    tax: Annotated[int | None, _TAX] = None
+
+    @property
+    def is_customised(self) -> bool:
+        """Whether any term differs from its default."""
+        return self != Terms()
 
 
-def parse_tax_rate(text: str) -> int:
-    """Convert a percentage such as ``8.1`` to hundredths of a per cent."""
-    rate = _RATE.fullmatch(text)
-    assert rate is not None, "its form has been checked"
-    return 100 * int(rate[1]) + int((rate[2] or "").ljust(2, "0"))
+@dataclass(frozen=True)
+class ShopConfig:
+    """The ``[shop]`` section.
+
+    :ivar url: the shop's public URL, for links in mails.
+    :ivar currency: the ISO 4217 code of all prices, or None.
+    :ivar decimals: the number of decimals in amounts; None if that depends on the
+        release that created the shop (:mod:`cartnet.shop.pricing.shop_currency`).
+    :ivar address: the seller's postal address, which may span lines.
+    :ivar pages: the name and URL of each legal page, such as the terms of sale.
+    :ivar accept: the name of the page that a customer must accept at checkout.
+    :ivar guests: whether customers may buy without an account.
+    :ivar ask: the :data:`CHECKOUT_FIELDS` that the checkout form requests.
+    :ivar unpaid_pieces: the most units of an item held for one customer's unpaid
+        orders, or None for no limit.
+    :ivar payment_url: the payment page. The order's id is appended to it.
+    :ivar payment_text: payment instructions for customers, such as bank details.
+    :ivar idle_minutes: the idle timeout of sessions, or None.
+    :ivar address_limit: the rate limits per client address.
+    :ivar account_limit: the rate limits per account.
+    """
+
+    name: Annotated[str, TEXT] = "cartnet"
+    url: Annotated[str | None, URL] = None
+    currency: Annotated[str | None, Setting(_currency)] = None
+    decimals: Annotated[int | None, integer(0, 4)] = 2
+    timezone: Annotated[str, Setting(_timezone)] = "UTC"
+    address: Annotated[str | None, _ADDRESS] = None
+    pages: Annotated[tuple[tuple[str, str], ...], _PAGES] = ()
+    accept: Annotated[str | None, TEXT] = None
+    guests: Annotated[bool, FLAG] = True
+    ask: Annotated[tuple[str, ...], Setting(_checkout_fields, format_words)] = ()
+    unpaid_pieces: Annotated[int | None, integer(1, QUANTITY_MAX)] = None
+    payment_url: Annotated[str | None, URL] = None
+    payment_text: Annotated[str | None, TEXT] = None
+    terms: Annotated[Terms, INLINE] = Terms()
+    idle_minutes: Annotated[int | None, integer(1, SESSION_SECONDS_MAX // 60)] = None
+    address_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
+    account_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
+
+    @property
+    def required_fields(self) -> tuple[str, ...]:
+        """The fields that a checkout must supply. A note is always optional."""
+        return tuple(name for name in self.ask if name != "note")
 
 
-def format_tax_rate(tax: int) -> str:
-    """Format a tax rate as a percentage with two decimals."""
-    return f"{tax // 100}.{tax % 100:02}"
+def parse_shop(section: Section) -> ShopConfig:
+    """Parse the ``[shop]`` section, and check the settings that depend on others.
+
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
+    """
+    shop = ShopConfig(**parse_fields(ShopConfig, section))
+    if shop.accept is not None and shop.accept not in dict(shop.pages):
+        section.reject("accept", "expected the name of one of the pages")
+    _warn_about_payment(section, shop)
+    if section.has("decimals"):
+        return shop
+    decimals = iso_decimals(shop.currency)
+    is_unambiguous = decimals == decimals_before_v7(shop.currency)
+    return replace(shop, decimals=decimals if is_unambiguous else None)
+
+
+def _warn_about_payment(section: Section, shop: ShopConfig) -> None:
+    """Warn about settings that would keep customers from paying."""
+    ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
+    if ways and not shop.terms.payment_seconds:
+        section.warn(
+            ways[0], "customers never see it, because payment = outside is not set"
+        )
+    elif ways == ["payment_text"] and not section.has("payment_minutes"):
+        section.warn(
+            "payment_text",
+            f"unpaid orders are cancelled after {PAYMENT_MINUTES_DEFAULT} minutes;"
+            " for bank transfers set payment_minutes = 20160 (two weeks)",
+        )

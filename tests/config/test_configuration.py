@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import configparser
+from dataclasses import fields
 from pathlib import Path
+from typing import get_type_hints
 
 from hypothesis import given
 from hypothesis import strategies as st
@@ -11,8 +13,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
 from cartnet.config.configuration import Configuration, Timing, Tls, load, parse
+from cartnet.config.notifications import Mail
 from cartnet.config.printer import to_ini
-from cartnet.config.sections import ConfigurationError, read_ini
+from cartnet.config.sections import SECRET_KEYS, ConfigurationError, read_ini
 
 GROUPS = """
 [balancer]
@@ -95,7 +98,9 @@ password = eight888
                 console_listen="tcp:8080",
                 operator_password="eight888",
                 tls=Tls("required", Path("a.pem"), Path("b.pem"), Path("c.pem")),
-                tls_files=("a.pem", "b.pem", "c.pem"),
+                tls_certificate="a.pem",
+                tls_key="b.pem",
+                tls_authority="c.pem",
                 source="x.ini",
             ),
         )
@@ -295,7 +300,7 @@ class RejectedTests(SynchronousTestCase):
             ("127.0.0.1:7105", "localhost:5005"),
         ):
             line = self.assert_rejected(
-                GROUPS.replace(old, new), "same place", "s1r0", new
+                GROUPS.replace(old, new), "same address", "s1r0", new
             )
             self.assertIn("replicas = '127.0.0.1:5005'", line)
         self.assert_rejected(
@@ -409,3 +414,13 @@ class LoadTests(SynchronousTestCase):
         path.write_bytes(b"\xef\xbb\xbf" + GROUPS.encode())
 
         self.assertEqual(load(path).source, str(path))
+
+
+def test_errors_hide_every_setting_that_repr_hides() -> None:
+    """A new secret setting must also be added to ``SECRET_KEYS``."""
+    for owner in (Configuration, Mail):
+        hints = get_type_hints(owner, include_extras=True)
+        for field in fields(owner):
+            if not field.repr:
+                (setting,) = hints[field.name].__metadata__
+                assert (setting.key or field.name) in SECRET_KEYS

@@ -97,7 +97,7 @@ class PlacementTests(SynchronousTestCase):
         plan = make_plan(CliOptions(), configuration, everywhere)
 
         self.assertEqual(plan.replicas, ("lb0",))
-        with self.assertRaisesRegex(OptionError, "the database's"):
+        with self.assertRaisesRegex(OptionError, "in PostgreSQL"):
             make_plan(CliOptions(roles=("shard",)), configuration, everywhere)
 
     def test_host_option_overrides_name_resolution(self) -> None:
@@ -268,7 +268,7 @@ class PeerFlagTests(SynchronousTestCase):
             ({"port": 9005, "peers": (), "shard": None}, ("--shard",)),
             ({"port": 9005, "peers": (), "shard": None, "roles": ()}, ("--role",)),
             ({"port": 9005, "peers": (), "replicas": ("s1r1",)}, ("--replica s1r1",)),
-            ({"port": 9005, "peers": ("127.0.0.1:7105",)}, ("same place", "it0")),
+            ({"port": 9005, "peers": ("127.0.0.1:7105",)}, ("same address", "it0")),
             ({"port": 9005, "peers": ("10.0.0.1:1",)}, ("secret",)),
         ):
             with self.assertRaises(ConfigurationError, msg=str(options)) as caught:
