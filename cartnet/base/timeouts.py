@@ -56,7 +56,7 @@ class IterativeSemaphore(DeferredSemaphore):
     @override
     def release(self) -> None:
         """Return a token, and resume waiters in a loop while tokens are free."""
-        assert self.tokens < self.limit, "who releases has a turn"
+        assert self.tokens < self.limit, "released more often than acquired"
         self.tokens += 1
         if self._is_releasing:
             return

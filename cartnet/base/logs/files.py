@@ -140,7 +140,7 @@ def append_audit_record(folder: Path, record: AuditRecord, at: float) -> None:
     with closing(LogFile(folder / f"{AUDIT}.log", AUDIT_FILE_BYTES_MAX)) as file:
         file.write(record.to_line(_time({"log_time": at}), "tool"))
         if file.lost_count:
-            raise OSError("the disk refuses it")
+            raise OSError("the write failed")
 
 
 class Logs:

@@ -50,25 +50,29 @@ def _bare_host(address: str, host: str) -> str:
         try:
             number = ipaddress.IPv6Address(bare)
         except ValueError:
-            raise ValueError(f"{bare!r} in {address!r} is no IPv6 address") from None
+            raise ValueError(
+                f"{bare!r} in {address!r} is not an IPv6 address"
+            ) from None
         if number.is_unspecified:
-            raise ValueError(f"{address!r} is every address of a host, not one")
+            raise ValueError(f"{address!r} is a wildcard, not a specific address")
         return bare
     if ":" in host:
         raise ValueError(
-            f"{address!r} has too many colons: an IPv6 host stands in brackets"
+            f"{address!r} has too many colons: put an IPv6 host in brackets"
         )
     if not _HOST_NAME.fullmatch(host):
         raise ValueError(
-            f"{host!r} in {address!r} is no host name (lower case) or IP address"
+            f"{host!r} in {address!r} is not a lower-case host name or an IP address"
         )
     if _LOOKS_LIKE_IPV4.fullmatch(host):
         try:
             number4 = ipaddress.IPv4Address(host)
         except ValueError:
-            raise ValueError(f"{host!r} in {address!r} is no IPv4 address") from None
+            raise ValueError(
+                f"{host!r} in {address!r} is not an IPv4 address"
+            ) from None
         if number4.is_unspecified:
-            raise ValueError(f"{address!r} is every address of a host, not one")
+            raise ValueError(f"{address!r} is a wildcard, not a specific address")
     return host
 
 

@@ -63,14 +63,14 @@ def parse_endpoint(text: str) -> ListenEndpoint:
     """
     kind, arguments, named = _parts(text)
     if not re.fullmatch(r"[a-z][a-z0-9]*", kind) or not arguments:
-        raise ValueError(f"{text!r} is no Twisted server endpoint string")
+        raise ValueError(f"{text!r} is not a Twisted server endpoint string")
     port = named.get("port")
     if port is None and kind in _PORT_KINDS and "=" not in arguments[0]:
         port = arguments[0]
     if kind not in _PORT_KINDS:
         return ListenEndpoint(kind, None, None)
     if port is None or not re.fullmatch(r"[0-9]{1,5}", port) or int(port) > PORT_MAX:
-        raise ValueError(f"{text!r} names no port from 0 to {PORT_MAX}")
+        raise ValueError(f"{text!r} needs a port from 0 to {PORT_MAX}")
     return ListenEndpoint(kind, named.get("interface") or None, int(port))
 
 

@@ -48,7 +48,7 @@ NOT_BOOTSTRAPPED: Final = CommandRejected(
 
 def _group(tables: Tables) -> GroupRow:
     group = tables.get(GroupRow, 1)
-    assert group is not None, "it is there from the start"
+    assert group is not None, "the row is created with the table"
     return group
 
 

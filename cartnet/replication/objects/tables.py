@@ -227,7 +227,7 @@ class Tables:
 
     def clear_cache(self) -> None:
         """Clear the cache, for example because the tables were changed directly."""
-        assert not self._originals, "flushed first"
+        assert not self._originals, "flush before clearing the cache"
         self.generation += 1
         for known in self._cache.values():
             known.clear()

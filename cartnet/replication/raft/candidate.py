@@ -46,7 +46,7 @@ class _Campaign:
         return len(names.intersection(voters)) >= majority(len(voters))
 
     def defer_pre_vote(self, sender: str, request: PreVote) -> None:
-        raise AssertionError("a campaign has no lease")
+        raise AssertionError("a candidate is never in a lease")
 
     def on_vote_granted(self) -> None:
         """Abandon the campaign after voting for another replica."""
@@ -75,14 +75,14 @@ class _Campaign:
             ):
                 pass  # Left over from when this replica had another role.
             case PreVote() | RequestVote():
-                raise AssertionError("votes are considered before the roles")
+                raise AssertionError("Raft handles vote requests itself")
             case _:
                 assert_never(message)
 
     def on_vote_reply(
         self, sender: str, reply: PreVoteReply | RequestVoteReply
     ) -> None:
-        raise AssertionError("each campaign counts its own kind of votes")
+        raise AssertionError("subclasses handle vote replies")
 
 
 class PreCandidate(_Campaign):

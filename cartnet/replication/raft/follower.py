@@ -128,7 +128,7 @@ class Follower:
             ):
                 pass  # Replies to requests that this replica sent in another role.
             case PreVote() | RequestVote():
-                raise AssertionError("votes are considered before the roles")
+                raise AssertionError("Raft handles vote requests itself")
             case _:
                 assert_never(message)
 
@@ -166,7 +166,7 @@ class Follower:
         match_index = message.previous_index + len(message.entries)
         for offset, entry in enumerate(message.entries):
             assert entry.index == message.previous_index + offset + 1, (
-                "they follow each other"
+                "entries must be contiguous"
             )
             if entry.index <= log.last_index and log.holds(entry.index, entry.term):
                 continue

@@ -172,7 +172,7 @@ class Leader:
         """Ignore the pre-vote. Its sender will soon get a heartbeat."""
 
     def on_vote_granted(self) -> None:
-        raise AssertionError("a leader has its own vote")
+        raise AssertionError("a leader has already voted for itself")
 
     def on_loop_stall(self) -> None:
         """Extend the followers' timeouts, since replies may be waiting unread."""
@@ -230,7 +230,7 @@ class Leader:
             case AppendEntries() | Heartbeat() | InstallSnapshot():
                 raise AssertionError("a term has one leader")
             case PreVote() | RequestVote():
-                raise AssertionError("votes are considered before the roles")
+                raise AssertionError("Raft handles vote requests itself")
             case _:
                 assert_never(message)
 
@@ -350,7 +350,7 @@ class Leader:
         raft, last = self.raft, self._last_append
         previous_index = progress.next_index - 1
         previous_term = raft.log.term(previous_index)
-        assert previous_term is not None, "what is sent follows on what is there"
+        assert previous_term is not None, "the previous entry must be in the log"
         commit_index = self._commit_index_to_announce()
         # A leader's log only grows, so the same range always has the same entries.
         # Reuse the message, so that it is encoded only once for all followers.

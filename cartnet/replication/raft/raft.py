@@ -537,7 +537,7 @@ class Raft:
         if not (changed or unwritten or applies or self._messages_after_sync):
             return None
         entries = self.log.slice(self.written_index + 1, unwritten, 2**63)
-        assert entries is not None, "what is not written yet is in memory"
+        assert entries is not None, "unwritten entries are always cached"
         self._pending_ready = Ready(
             hard_state if changed else None,
             entries,

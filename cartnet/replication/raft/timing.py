@@ -64,6 +64,6 @@ class Ticks:
             transfer_backoff_max=ticks(TRANSFER_BACKOFF_SECONDS_MAX),
         )
         assert durations.election > durations.heartbeat, (
-            "a heartbeat must keep its followers"
+            "the election timeout must exceed the heartbeat interval"
         )
         return durations

@@ -45,7 +45,7 @@ def should_ignore_vote(raft: Raft, request: RequestVote) -> bool:
 
 def handle_vote(raft: Raft, sender: str, request: RequestVote) -> None:
     """Grant at most one vote per term, and only to an up-to-date log (3.6.1)."""
-    assert request.term <= raft.term, "the term rule comes first"
+    assert request.term <= raft.term, "a higher term must be adopted first"
     granted = (
         raft.admitted
         and request.term == raft.term

@@ -36,7 +36,7 @@ def migrate(tables: Tables, version: int) -> None:
     current = group.version(tables)
     if version <= current:
         return
-    assert version <= versions.NEWEST, "who cannot follow is not asked to"
+    assert version <= versions.NEWEST, "an upgrade needs every member's support"
     tables.flush()
     names = schema.machine_tables(tables.cursor)
     add_columns(tables.cursor, names, current, version)

@@ -44,19 +44,19 @@ def claim(path: Path, claimant: Owner) -> FileLock:
         )
     except LockHeldError as held:
         raise StartError(
-            f"{path} is in use ({held}): stop that one first, or change `data` in the"
-            " configuration"
+            f"{path} is in use ({held}): stop that process first, or change "
+            "`data` in the configuration"
         ) from None
     except OSError as error:
         if error.errno in (errno.ENOSPC, errno.EDQUOT):
             raise StartError(
-                f"{path} cannot be made or written ({error.strerror}): free some space,"
-                " or change `data` in the configuration"
+                f"{path} cannot be created or written ({error.strerror}): free "
+                "some space, or change `data` in the configuration"
             ) from None
         raise StartError(
-            f"{path} cannot be made or written ({error.strerror}: {error.filename}):"
-            " give this user the right to write there, or change `data` in the"
-            " configuration"
+            f"{path} cannot be created or written ({error.strerror}: "
+            f"{error.filename}): give this user write permission there, or "
+            "change `data` in the configuration"
         ) from None
     try:
         if path.exists():
@@ -65,7 +65,9 @@ def claim(path: Path, claimant: Owner) -> FileLock:
             join_marker.inherit(path)
     except join_marker.MarkerWriteError as error:
         lock.release()
-        raise StartError(f"{path} cannot be made ({error}): see to its disk") from None
+        raise StartError(
+            f"{path} cannot be created ({error}): check its disk"
+        ) from None
     except BaseException:
         lock.release()
         raise

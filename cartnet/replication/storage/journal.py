@@ -120,7 +120,7 @@ def state(cursor: Cursor) -> JournalState:
 
 def save(cursor: Cursor, new: JournalState) -> None:
     """Write the hard state, commit index and applied index."""
-    assert new.applied_index <= new.commit_index, "only what is committed is applied"
+    assert new.applied_index <= new.commit_index, "only committed entries are applied"
     values = (
         new.hard_state.term,
         new.hard_state.vote,
@@ -214,8 +214,8 @@ def append(
         _insert(cursor, [entry for entry in row if entry.index < first_index])
         _, last_term = last(cursor)
     for index, entry in enumerate(entries, first_index):
-        assert entry.index == index, "entries follow each other"
-        assert entry.term >= last_term, "terms never fall along a log"
+        assert entry.index == index, "entries must be contiguous"
+        assert entry.term >= last_term, "terms never decrease along a log"
         last_term = entry.term
     _insert(cursor, entries)
 

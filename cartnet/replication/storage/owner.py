@@ -260,10 +260,11 @@ def check_member_names(cursor: Cursor, owner: Owner, path: str) -> None:
 
 def _members_mismatch(path: str, meta: dict[str, str], owner: Owner) -> StartError:
     return StartError(
-        f"{path} was made for other members of group {owner.group}:"
-        f" {_difference(meta['members'], owner)}; restore the configuration, or"
-        " move the databases of the whole group away to begin anew; a running group"
-        " changes its members by `cartnet ctl add-replica` and `remove-replica`"
+        f"{path} was made for other members of group {owner.group}: "
+        f"{_difference(meta['members'], owner)}; restore the configuration, or "
+        "move all the group's databases away to start from scratch; to change "
+        "a running group's members, use `cartnet ctl add-replica` and "
+        "`remove-replica`"
     )
 
 

@@ -84,7 +84,7 @@ def force_single_voter(
     meta, state = owner.read(cursor), journal.state(cursor)
     name, latest = meta["replica"], latest_configuration(cursor)
     if not journal.last(cursor)[0]:
-        raise StartError(f"the file of {name} is new, and holds nothing yet")
+        raise StartError(f"the file of {name} is new and still empty")
     if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
         raise StartError(
             f"the tables of {name} are older than version {versions.V6_MEMBERSHIP}: see"
@@ -98,7 +98,8 @@ def force_single_voter(
     tables.flush()
     if name not in latest.members or founders.get(name) != meta["file_id"]:
         raise StartError(
-            f"the file of {name} does not count in its group: take another member's"
+            f"the database of {name} has not been admitted to its group: "
+            "recover from another member"
         )
     all_members = {**latest.members, **(members or {})}
     index = index_after_gap(max(last, journal.last(cursor)[0]), now_ms // 1000)

@@ -130,7 +130,7 @@ def _raise_undecodable(reason: Failure) -> NoReturn:
     It occurs when an SQLite error quotes a table definition that is not valid text.
     """
     reason.trap(UnicodeDecodeError)
-    raise Damaged("a definition is no text") from None
+    raise Damaged("a table definition is not valid text") from None
 
 
 class StorageClosedError(Exception):
@@ -258,7 +258,7 @@ class Storage:
             flush=flush,
         )
         if write.entries and write == Write(None, write.entries):
-            assert self._writer is not None, "opened first"
+            assert self._writer is not None, "open() must be called first"
             job = AppendJob(interaction, self._fence, self._writer_state, write.entries)
             return self._run(self._writer, job)
         begin = self._write_tables if uses_cache else self._write
@@ -274,7 +274,7 @@ class Storage:
         They are written by :meth:`write_captured`, or before anything that needs the
         tables.
         """
-        assert not self._cache_writes, "the objects are the reactor's"
+        assert not self._cache_writes, "the writer thread is using the cache"
         self.write_captured()
         written: Deferred[WriteResult] = Deferred()
         self._captured_flush = self._writer_state.take_flush(), written
@@ -340,7 +340,7 @@ class Storage:
     ) -> Deferred[T]:
         if self._is_closing:
             return self._fail_closed()
-        assert self._writer is not None, "opened first"
+        assert self._writer is not None, "open() must be called first"
         return self._run(self._writer, self._writer_job(interaction, sync=sync))
 
     def _write_tables(
@@ -384,7 +384,7 @@ class Storage:
         """
         if self._is_closing:
             return self._fail_closed()
-        assert self._reader is not None, "opened first"
+        assert self._reader is not None, "open() must be called first"
         return self._run(self._reader, ReaderJob(query, self._fence))
 
     def read_objects(
@@ -573,7 +573,7 @@ class Storage:
         older copy. If a crash leaves the WAL behind, SQLite discards it with the next
         database.
         """
-        assert self._is_closed, "crashed or closed first"
+        assert self._is_closed, "close() or crash() must be called first"
         for number in count(1):
             target = self._path.with_name(f"{self._path.name}.set-aside-{number}")
             if not target.exists():

@@ -81,7 +81,7 @@ class Write(msgspec.Struct, frozen=True):
             or self.hard_state
             or self.founders is not None
             or self.lives is not None
-        ), "what is promised to others is synced"
+        ), "state that peers rely on must be synced"
 
 
 class AppliedEntry(msgspec.Struct, frozen=True):
@@ -389,7 +389,7 @@ def perform(
         commit_index=max(before.commit_index, write.commit_index, flushed_index),
         applied_index=flushed_index,
     )
-    assert after.hard_state.term >= before.hard_state.term, "terms never fall"
+    assert after.hard_state.term >= before.hard_state.term, "terms never decrease"
     if after != before:
         journal.save(cursor, after)
     writer.journal = after, end

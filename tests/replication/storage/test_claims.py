@@ -231,7 +231,7 @@ class ClaimTests(ClaimCase):
 
         line = self.claim_error()
 
-        self.assertIn("cannot be made or written (", line)
+        self.assertIn("cannot be created or written (", line)
         self.assertIn("change `data` in the configuration", line)
 
     def test_busy_database_is_claimed_without_waiting(self) -> None:
