@@ -49,7 +49,7 @@ class SimulatedClockTests(SynchronousTestCase):
 
         again()
 
-        with self.assertRaisesRegex(AssertionError, "again and again"):
+        with self.assertRaisesRegex(AssertionError, "rescheduled endlessly"):
             self.clock.run_for(1)
 
     def test_cancelled(self) -> None:

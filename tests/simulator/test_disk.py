@@ -183,7 +183,7 @@ class DiskTests(SynchronousTestCase):
 
         self.assertEqual(disk.copy(), {PATH: damaged})
 
-    def test_checks_are_heard(self) -> None:
+    def test_failed_check_ends_the_run(self) -> None:
         """A failed check inside a job ends the run, not just that job."""
 
         def find(sql: str) -> None:
@@ -262,7 +262,7 @@ class DiskTests(SynchronousTestCase):
         self.world.clock.run_for(0.5)
         self.successResultOf(after)
 
-    def test_stall_that_is_mended(self) -> None:
+    def test_stall_ended_early(self) -> None:
         """Ending a stall early releases the syncs that it was blocking."""
         self.worker.run(insert_job(1))
         self.run_all()
@@ -275,7 +275,7 @@ class DiskTests(SynchronousTestCase):
 
         self.assertEqual(self.successResultOf(held), 2)
 
-    def test_hooks_side_by_side(self) -> None:
+    def test_hooks_are_independent(self) -> None:
         """Hooks are independent: a disk stays full when other hooks fire or are
         removed.
         """

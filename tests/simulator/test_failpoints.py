@@ -37,12 +37,12 @@ ELECTIONS: Final = (
     "request_vote_reply",
 )
 NEW_NAMES: Final = ("writing accounts", "writing homes")
-STARTS: Final = ("hello", "writing what the file says of itself")
+STARTS: Final = ("hello", "writing the file's metadata")
 NEW_FILES: Final = (
-    "making the file",
-    "making the tables",
+    "creating the file",
+    "creating the tables",
     "staging a part of a snapshot",
-    "emptying what was staged",
+    "clearing the staged snapshot",
     "emptying the tables for a snapshot",
     "installing a snapshot's rows",
     "install_snapshot",
@@ -79,7 +79,7 @@ class FailpointRun(Simulation):
             **dict.fromkeys(NEW_FILES, self.wipe_follower),
             **dict.fromkeys(NEW_NAMES, self.sign_up),
             "timeout_now": self.transfer,
-            "taking back from the log": self.cut_leaders_off,
+            "truncating the log": self.cut_leaders_off,
         }
 
     @override
@@ -180,11 +180,11 @@ class FailpointTests(SynchronousTestCase):
         for point in points:
             self.assertEqual(outcome.tally.reached[f"died {point.name}"], 1)
 
-    def test_before(self) -> None:
+    def test_crash_before_each(self) -> None:
         """A replica crashes just before each operation."""
         self.tour(*(point for point in FAILPOINTS if point.when == "before"))
 
-    def test_after(self) -> None:
+    def test_crash_after_each(self) -> None:
         """A replica crashes just after each operation."""
         self.tour(*(point for point in FAILPOINTS if point.when == "after"))
 

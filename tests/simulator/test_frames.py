@@ -10,15 +10,15 @@ MARKS = (
     "a line arrived corrupt",
     "a line arrived cut short",
     "a line arrived too long",
-    "a bad message: ",
-    "a line may have at most",
+    "an invalid message was rejected",
+    "an oversized line was rejected",
 )
 
 
 class FrameTests(SynchronousTestCase):
     """The connection is closed, the reason is logged, and the peer reconnects."""
 
-    def test_spoiled_lines(self) -> None:
+    def test_damaged_lines(self) -> None:
         """No damaged line is accepted, and none crashes a replica."""
         faults = ("corrupt line", "cut line", "long line")
         assert_reached(*MARKS, faults=faults, pause_seconds=0.3, target=None)

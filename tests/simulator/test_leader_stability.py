@@ -83,13 +83,13 @@ class ProbedGroup:
 def cuts(names: list[str]) -> Iterator[tuple[str, list[tuple[str, str]]]]:
     """Yield partial partitions that leave a fully connected majority."""
     for one, other in permutations(names, 2):
-        yield f"{one} is not heard by {other}", [(one, other)]
+        yield f"{one} cannot reach {other}", [(one, other)]
     for one, other in combinations(names, 2):
-        yield f"{one} and {other} do not hear each other", [(one, other), (other, one)]
+        yield f"{one} and {other} are disconnected", [(one, other), (other, one)]
     for one in names:
         others = [name for name in names if name != one]
-        yield f"{one} is heard by nobody", [(one, other) for other in others]
-        yield f"{one} hears nobody", [(other, one) for other in others]
+        yield f"{one} cannot send", [(one, other) for other in others]
+        yield f"{one} cannot receive", [(other, one) for other in others]
 
 
 class LeaderStabilityTests(SynchronousTestCase):

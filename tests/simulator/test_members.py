@@ -99,7 +99,7 @@ class ChangeTests(InventoryTestCase):
     def error_code(self, call: str, **args: str) -> str:
         return self.assertRaises(ApiError, self.call, call, **args).code
 
-    def test_three_five_three(self) -> None:
+    def test_grow_and_shrink(self) -> None:
         """New replicas become voters via snapshots, and a removed leader knows it."""
         self.start_group(3, log_kept=2)
         self.add()
@@ -244,7 +244,7 @@ class ChangeTests(InventoryTestCase):
 
     def test_under_faults(self) -> None:
         assert_reached(
-            "a roster was appended",
+            "a configuration change was appended",
             changes=True,
             sizes={"lb": 1, "s1": 3, "it": 1},
             target="s1",
@@ -298,7 +298,7 @@ class RecoveryTests(InventoryTestCase):
 
         self.assert_converged(A, B, C)
 
-    def test_an_empty_file_between_both(self) -> None:
+    def test_empty_replica_fences_old_epoch(self) -> None:
         """An empty replica joins the new epoch, and fences the old replicas."""
         self.start_group(5, checked=False)
         self.cluster.kill(E)

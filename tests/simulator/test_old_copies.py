@@ -159,7 +159,7 @@ class OldCopyTests(SynchronousTestCase):
         """Old copies lose no data when combined with other random faults."""
         assert_reached(
             "old copy",
-            "an old copy",
+            "an old copy was detected",
             seeds_min=2,
             faults=("old copy", "wiped disk", "crash", "power cut", "partition"),
             pause_seconds=0.3,

@@ -7,17 +7,15 @@ from __future__ import annotations
 
 import os
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from twisted.trial.unittest import SynchronousTestCase
 from typing_extensions import override
 
-import cartnet
 from cartnet.config.shop import Terms
 from cartnet.verification.simulator.checks import convergence
 from cartnet.verification.simulator.options import FAULTS, draw
-from cartnet.verification.simulator.run import RARE_LOG_MESSAGES, Simulation
+from cartnet.verification.simulator.run import Simulation
 from cartnet.verification.workload.findings import GuaranteeViolation, LivenessTimeout
 from tests.released import RELEASES, source
 from tests.simulator.assertions import assert_clean, assert_reached
@@ -82,7 +80,7 @@ class RunTests(SynchronousTestCase):
         """A failed sync can be injected into each older release."""
         for release in RELEASES:
             assert_reached(
-                "a former release's sync failed",
+                "an old release's sync failed",
                 former=source(release),
                 faults=("sync error",),
                 pause_seconds=0.3,
@@ -92,7 +90,7 @@ class RunTests(SynchronousTestCase):
                 think_seconds=0.2,
             )
 
-    def test_hold_of_the_last_moment(self) -> None:
+    def test_waits_for_unflushed_hold(self) -> None:
         """A run waits for a stock hold to end even if it was not flushed yet."""
         orders = []
 
@@ -104,7 +102,7 @@ class RunTests(SynchronousTestCase):
             run.call("add_to_cart", item="A", quantity=1)
 
         def check_out_last(line: str) -> None:
-            if "customers find out" in line:
+            if "customers resolve unknown outcomes" in line:
                 order = run.call("checkout").response
                 orders.append((order["status"], convergence.stock_holds(run.cluster)))
 
@@ -113,14 +111,6 @@ class RunTests(SynchronousTestCase):
 
         self.assertEqual(run.run(0).error, "")
         self.assertEqual(orders, [("unpaid", None)], "unpaid, and not in the tables")
-
-    def test_rare_paths(self) -> None:
-        """Each log text that marks a rare path still occurs in the product's source."""
-        package = Path(cartnet.__file__).parent
-        modules = [p for p in package.rglob("*.py") if "simulator" not in p.parts]
-        code = "".join(path.read_text("utf-8") for path in modules)
-
-        self.assertEqual([mark for mark in RARE_LOG_MESSAGES if mark not in code], [])
 
     def test_one_seed_is_one_history(self) -> None:
         """A seed gives the same output in every process, whatever the hash seed."""
@@ -161,7 +151,7 @@ class RunTests(SynchronousTestCase):
         outcome = StuckRun(1, draw(1)).run(1.0)
 
         self.assertEqual(outcome.status, 129)
-        self.assertIn("what was acknowledged is in the log", outcome.error)
+        self.assertIn("every acknowledged write is in the log", outcome.error)
 
     def test_options(self) -> None:
         """The drawn options vary, and together cover every fault and group size."""

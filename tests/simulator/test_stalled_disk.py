@@ -139,7 +139,7 @@ class StalledDiskTests(SynchronousTestCase):
         self.failureResultOf(reading, MemoryError)
         self.assertEqual(self.cluster.leader("s1"), "s1r0")
 
-    def test_turns(self) -> None:
+    def test_flushes_are_staggered(self) -> None:
         """Members flush for a digest in turn, and all within the dispute timeout."""
         self.patch(digest, "DIGEST_ENTRIES_BATCHED", 128)
         world, names = self.cluster.world, ("s1r0", "s1r1", "s1r2")
@@ -210,7 +210,7 @@ class StalledDiskTests(SynchronousTestCase):
 class GracefulStopTests(SynchronousTestCase):
     """A leader that is stopped transfers leadership first."""
 
-    def test_next_of_five(self) -> None:
+    def test_transfer_skips_stalled_replica(self) -> None:
         """The transfer skips the next preferred replica if its disk is stalled."""
         cluster = SimulatedCluster(1, FIVE)
         cluster.start()

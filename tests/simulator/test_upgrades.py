@@ -89,10 +89,10 @@ class UpgradeTests(SynchronousTestCase):
             shopper.call_with_retry("list_orders", {})
         )["orders"]
         # The new version adds fields to orders, so compare only the old ones.
-        for order, told in zip(reversed(orders), listed[1:], strict=True):
-            self.assertEqual(order, {name: told[name] for name in order})
+        for order, listed_order in zip(reversed(orders), listed[1:], strict=True):
+            self.assertEqual(order, {name: listed_order[name] for name in order})
 
-    def test_back(self) -> None:
+    def test_downgrade(self) -> None:
         """A downgrade needs an empty file, and works until the group is upgraded."""
         self.change("s1r1")
         self.until(lambda: self.cluster.is_fully_joined("s1"))
@@ -106,7 +106,7 @@ class UpgradeTests(SynchronousTestCase):
         self.assertTrue(self.was_logged("the new file of s1r1 is admitted"))
         self.assertEqual(self.cluster.replicas["s1r0"].version, versions.FIRST)
 
-    def test_too_late(self) -> None:
+    def test_downgrade_after_upgrade(self) -> None:
         """After the upgrade the old release is rejected, but the new one can use its
         file.
         """
@@ -122,10 +122,10 @@ class UpgradeTests(SynchronousTestCase):
         self.until(lambda: self.cluster.is_fully_joined("s1"))
         self.assertEqual(self.versions(), [versions.NEWEST] * 3)
 
-    def test_every_way(self) -> None:
+    def test_every_rollout_scenario(self) -> None:
         """Every rollout scenario ends with all replicas admitted and upgraded."""
         tally = Tally()
-        rollout = Rollout(self.cluster, tally, lambda told: None)
+        rollout = Rollout(self.cluster, tally, lambda line: None)
         for way, name in zip(
             rollout.methods, self.cluster.topology.names, strict=False
         ):

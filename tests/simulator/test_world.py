@@ -26,7 +26,7 @@ class HistoryTests(SynchronousTestCase):
 
         self.assertEqual(digests, {echoes.digest(1)})
 
-    def test_streams_are_apart(self) -> None:
+    def test_random_streams_are_independent(self) -> None:
         """An extra draw from one random stream does not affect the others."""
         one, other = World(5), World(5)
         one.host("a").environment.random.random()

@@ -32,7 +32,7 @@ class UnansweredError(Exception):
 class Attempt(msgspec.Struct):
     """One request that was sent and awaits its reply."""
 
-    answer: Deferred[Reply]
+    result: Deferred[Reply]
     sent_at: float
     expires_at: float
     resend: bool
@@ -128,11 +128,11 @@ class Link:
         """
         assert self._connection is not None
         assert request_id not in self.attempts
-        answer: Deferred[Reply] = Deferred()
-        self.attempts[request_id] = Attempt(answer, now, expires_at, resend)
+        result: Deferred[Reply] = Deferred()
+        self.attempts[request_id] = Attempt(result, now, expires_at, resend)
         self._connection.send(line)
         self._owner.schedule_sweep()
-        return answer
+        return result
 
     def send_line(self, line: bytes) -> None:
         """Send a line without awaiting a reply. Do nothing if disconnected."""
@@ -161,11 +161,11 @@ class Link:
             return
         attempt = self.attempts.pop(request_id, None)
         if attempt is not None:
-            attempt.answer.callback(reply)
+            attempt.result.callback(reply)
 
     def abandon(self, request_id: int, error: Exception) -> None:
         """Fail a request with ``error``, and ignore any late reply."""
-        self.attempts.pop(request_id).answer.errback(error)
+        self.attempts.pop(request_id).result.errback(error)
 
     def drop(self) -> None:
         """Abort the connection, because the member hangs or is no longer needed."""
@@ -193,6 +193,6 @@ class Link:
         # Notify the owner first, so that an immediate retry does not pick this link.
         self._owner.on_link_lost(self)
         for attempt in attempts.values():
-            attempt.answer.errback(LinkLostError(self.name))
+            attempt.result.errback(LinkLostError(self.name))
         for feed in feeds.values():
             feed(None)

@@ -110,7 +110,7 @@ class Bootstrap:
 
     def _is_newer_reply(self, identity: Identity, *, is_outbound: bool) -> bool:
         known = self._bootstrap_replies.get(identity.replica)
-        if known is None or known.life != identity.life:
+        if known is None or known.file_incarnation != identity.file_incarnation:
             return is_outbound
         # Two concurrent handshakes can complete out of order, so keep the newer
         # content.
@@ -149,7 +149,10 @@ class Bootstrap:
         return is_known and not self._has_old_copy(identity)
 
     def _has_old_copy(self, identity: Identity) -> bool:
-        incarnation, known = identity.life, self.incarnations.get(identity.replica)
+        incarnation, known = (
+            identity.file_incarnation,
+            self.incarnations.get(identity.replica),
+        )
         return (
             incarnation is not None
             and known is not None
@@ -168,7 +171,8 @@ class Bootstrap:
         current = {
             name: incarnation
             for name, identity in self._identities.items()
-            if (incarnation := identity.life) is not None and self.is_admitted(name)
+            if (incarnation := identity.file_incarnation) is not None
+            and self.is_admitted(name)
         }
         merged = {**self.incarnations, **current}
         is_new, self.incarnations = merged != self.incarnations, merged

@@ -46,15 +46,15 @@ class ReplicaConfig:
     def address(self) -> str:
         return self.group.member(self.name).address
 
-    def was_removed(self, name: str, roster: ClusterConfiguration) -> bool:
+    def was_removed(self, name: str, membership: ClusterConfiguration) -> bool:
         """Return whether ``name`` was once assigned, but is no longer a member."""
         return (
-            name not in roster.members
+            name not in membership.members
             and self.group.is_replica_name(name)
-            and slot_of(name) < roster.places
+            and slot_of(name) < membership.places
         )
 
-    def check_position(self, roster: ClusterConfiguration) -> None:
+    def check_position(self, membership: ClusterConfiguration) -> None:
         """Detect a ``replicas`` line that lacks the ``-`` of a removed replica.
 
         Names depend on the position in that line, so the later replicas would be
@@ -62,13 +62,13 @@ class ReplicaConfig:
 
         :raises StartError: the message includes the correct line.
         """
-        group, logged = self.group, roster.members.get(self.name)
-        if group.slot_count >= roster.places:
+        group, logged = self.group, membership.members.get(self.name)
+        if group.slot_count >= membership.places:
             return
         for earlier in group.members[: group.names.index(self.name)]:
             if earlier.address == logged:
-                names = map(group.name_at, range(roster.places))
-                line = " ".join(roster.members.get(name, VACANT) for name in names)
+                names = map(group.name_at, range(membership.places))
+                line = " ".join(membership.members.get(name, VACANT) for name in names)
                 raise StartError(
                     f"{logged} is the address of {self.name}, but the "
                     f"configuration gives it to {earlier.name}: keep a "

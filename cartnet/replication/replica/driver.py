@@ -225,10 +225,10 @@ class Driver:
             self._schedule_drain()
         return deferred
 
-    def propose_membership(self, roster: ClusterConfiguration) -> Deferred[Any]:
+    def propose_membership(self, membership: ClusterConfiguration) -> Deferred[Any]:
         """Append a membership change at once, and fire like :meth:`propose`."""
-        self.with_raft(lambda raft: raft.propose_change(roster))
-        return self._proposals.track_entry(roster.index, self.raft.term)
+        self.with_raft(lambda raft: raft.propose_change(membership))
+        return self._proposals.track_entry(membership.index, self.raft.term)
 
     def read(self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a linearizable read, once leadership is confirmed.

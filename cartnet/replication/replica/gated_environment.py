@@ -202,7 +202,7 @@ class GatedNetwork:
         self.gate = gate
         # An ordered set: aborting in a fixed order keeps simulations deterministic.
         self.connections: dict[_GatedConnection, None] = {}
-        self.outbox = WriteBatcher()
+        self.batcher = WriteBatcher()
         gate.on_heal(self._abort_lossy)
 
     def client(self, address: str) -> IStreamClientEndpoint:
@@ -256,21 +256,21 @@ class _GatedConnection(ProtocolWrapper):
         self._stream: Any = None
 
     def abortConnection(self) -> None:
-        self._network.outbox.drop(self._outlet)
+        self._network.batcher.drop(self._writer)
         self._stream.abortConnection()
 
     @override
     def loseConnection(self) -> None:
-        self._network.outbox.flush()
+        self._network.batcher.flush()
         super().loseConnection()
 
     @override
     def makeConnection(self, transport: Any) -> None:
         self._stream = transport
         eager = getattr(self.wrappedProtocol, "eager", False)
-        outlet = self._outlet = DirectWriter(transport)
+        writer = self._writer = DirectWriter(transport)
         self._send = (
-            outlet.write if eager else partial(self._network.outbox.write, outlet)
+            writer.write if eager else partial(self._network.batcher.write, writer)
         )
         self._network.connections[self] = None
         self._gate.run_or_queue(super().makeConnection, transport)

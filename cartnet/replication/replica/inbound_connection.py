@@ -92,8 +92,8 @@ class ConnectionOwner(RequestService, Protocol):
 
     responder: Responder
     gate: FaultGate
-    outbox: WriteBatcher
-    edge: ServerTls | None
+    batcher: WriteBatcher
+    server_tls: ServerTls | None
     token_bytes: Callable[[int], bytes]
 
     def on_peer_authenticated(
@@ -186,7 +186,7 @@ class InboundConnection(protocol.Protocol):
     def _send(self, line: bytes) -> None:
         if self._closing:
             return
-        self._listener.outbox.write(self._outlet, line + b"\n")
+        self._listener.batcher.write(self._writer, line + b"\n")
         if self._writing_paused:
             self._bytes_while_paused += len(line) + 1
             bytes_max = (
@@ -213,7 +213,7 @@ class InboundConnection(protocol.Protocol):
         self._closing = True
         self._closing_since = self._listener.clock.seconds()
         self._stop_dispatching()
-        self._listener.outbox.flush()
+        self._listener.batcher.flush()
         # With a paused producer, Twisted would resume it instead of closing.
         self._stream.unregisterProducer()
         self._stream.loseConnection()
@@ -222,7 +222,7 @@ class InboundConnection(protocol.Protocol):
         """Close the connection at once, discarding further input and replies."""
         if not self._ended:
             self._end()
-            self._listener.outbox.drop(self._outlet)
+            self._listener.batcher.drop(self._writer)
             self._stream.abortConnection()
 
     def sweep(self, now: float) -> None:
@@ -281,7 +281,7 @@ class InboundConnection(protocol.Protocol):
             # hosts.
             self._stream.setTcpKeepAlive(True)
         self._stream.registerProducer(self, True)
-        self._outlet = DirectWriter(self._stream)
+        self._writer = DirectWriter(self._stream)
 
     @override
     def dataReceived(self, data: bytes) -> None:
@@ -301,9 +301,9 @@ class InboundConnection(protocol.Protocol):
         if self._closing:
             return
         self._last_received_at = self._listener.clock.seconds()
-        edge = self._listener.edge
-        if edge is not None and not self._is_secure and data[0] == TLS_FIRST_BYTE:
-            self._begin_tls(edge, data)
+        server_tls = self._listener.server_tls
+        if server_tls is not None and not self._is_secure and data[0] == TLS_FIRST_BYTE:
+            self._begin_tls(server_tls, data)
             return
         if self._line_handler is None and not (
             self._splitter.partial_bytes or is_text(data)
@@ -328,11 +328,11 @@ class InboundConnection(protocol.Protocol):
         ):
             self._set_partial_bytes(self._splitter.partial_bytes)
 
-    def _begin_tls(self, edge: ServerTls, data: bytes) -> None:
+    def _begin_tls(self, server_tls: ServerTls, data: bytes) -> None:
         """Switch to TLS, passing it ``data`` as the start of its handshake."""
         self._is_secure = True
-        self._listener.outbox.flush()
-        self._stream.startTLS(edge.server_options())
+        self._listener.batcher.flush()
+        self._stream.startTLS(server_tls.server_options())
         self._stream.protocol.dataReceived(data)
 
     def _set_partial_bytes(self, size: int) -> None:
@@ -423,8 +423,8 @@ class InboundConnection(protocol.Protocol):
 
     @property
     def _lacks_tls(self) -> bool:
-        edge = self._listener.edge
-        if edge is None or not edge.required or self._is_secure:
+        server_tls = self._listener.server_tls
+        if server_tls is None or not server_tls.required or self._is_secure:
             return False
         # A local client that connects to this machine's own address comes from it too.
         is_own_address = self.address == self._stream.getHost().host

@@ -102,11 +102,11 @@ class Listener:
         self.calls = calls
         self.clock = environment.clock
         self.token_bytes = environment.token_bytes
-        self.edge = environment.server_tls
+        self.server_tls = environment.server_tls
         self._crowded = environment.is_low_on_descriptors
         self.logger = logger
         self.request_seconds_max = request_timeout + RESPONSE_BACKSTOP_SECONDS
-        self.outbox = WriteBatcher()
+        self.batcher = WriteBatcher()
         self.in_flight = 0
         self.draining = False
         # Ordered by arrival, which is also the order in which they are closed.

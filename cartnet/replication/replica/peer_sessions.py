@@ -31,9 +31,7 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.transaction import AppliedAdmission
 
 HELLO_RETRY_SECONDS: Final = 2.0
-"""The interval between handshakes of a replica that does not yet know which storage ids
-its group has admitted.
-"""
+"""How often a replica repeats its handshakes until it knows the admitted files."""
 
 
 class PeerSessions:
@@ -148,16 +146,16 @@ class PeerSessions:
         if local.supersedes(identity) and identity.speaks >= versions.V6_MEMBERSHIP:
             return None  # Our reply will fence it, whatever its name and release.
         if identity.supersedes(local):
-            return self.mismatch(identity, None)
+            return self.mismatch_reason(identity, None)
         known = self.peer_set.address(name) or name in self._bootstrap.founders
         if not (known or (identity.address and config.group.is_replica_name(name))):
             return (
                 f"{name} is not a member of group {config.group.name}; add it "
                 "with add-replica"
             )
-        return self.mismatch(identity, None)
+        return self.mismatch_reason(identity, None)
 
-    def mismatch(self, identity: Identity, name: str | None) -> str | None:
+    def mismatch_reason(self, identity: Identity, name: str | None) -> str | None:
         """Return why a replica cannot be a member of this group, or None if it can.
 
         :param name: the member that was dialled, or None for an inbound connection.
@@ -180,7 +178,7 @@ class PeerSessions:
             )
         if (
             local.epoch
-            and identity.life is None
+            and identity.file_incarnation is None
             and identity.speaks >= versions.V6_MEMBERSHIP
         ):
             # This is a brief hello. Go on, so that our proof can fence the peer. Its
@@ -202,7 +200,7 @@ class PeerSessions:
             return None
         if {*bootstrap.founders.values()} & {*identity.founders.values()}:
             return None
-        if name is not None and identity.life is None:
+        if name is not None and identity.file_incarnation is None:
             return None  # A brief hello lists no files. The full one is checked next.
         return (
             f"{identity.replica} belongs to another restore or recovery of group"

@@ -51,7 +51,7 @@ class PeerEvents(Protocol):
     def identity(self) -> Identity:
         """Return the identity that this replica currently presents in handshakes."""
 
-    def mismatch(self, identity: Identity, name: str) -> str | None:
+    def mismatch_reason(self, identity: Identity, name: str) -> str | None:
         """Return why the replica that answered cannot be ``name``, or None."""
 
     def on_peer_up(self, name: str, identity: Identity) -> None:
@@ -202,7 +202,7 @@ class _Peer:
             events.identity,
             self._environment.token_bytes(CHALLENGE_BYTES).hex(),
             events.secrets,
-            lambda remote: events.mismatch(remote, name),
+            lambda remote: events.mismatch_reason(remote, name),
         )
         self._dialling = dial(
             self._environment.network.client(self.member.address),

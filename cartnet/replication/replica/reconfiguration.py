@@ -69,12 +69,12 @@ class Reconfiguration:
         """
         if not self._raft.admitted:
             raise ApiError("unavailable", f"{self._raft.name} is not admitted yet")
-        roster = self._raft.applied_configuration
+        membership = self._raft.applied_configuration
         return MembershipReport(
-            members=self._with_addresses(roster.members),
-            learners=roster.learners,
-            places=roster.places,
-            index=roster.index,
+            members=self._with_addresses(membership.members),
+            learners=membership.learners,
+            places=membership.places,
+            index=membership.index,
             epoch=self._bootstrap.epoch,
         )
 
@@ -87,16 +87,16 @@ class Reconfiguration:
             socket = normalise_address(*split(address))
         except ValueError as error:
             raise ApiError("bad_request", str(error)) from None
-        roster = self._require_changeable()
-        members = self._with_addresses(roster.members)
+        membership = self._require_changeable()
+        members = self._with_addresses(membership.members)
         if members.get(name) == address:
             return succeed(self.members())
-        if roster.places >= HELLO_MEMBERS_MAX:
+        if membership.places >= HELLO_MEMBERS_MAX:
             raise ApiError(
                 "conflict",
                 f"the group has used all its {HELLO_MEMBERS_MAX} replica names",
             )
-        if name != (next_name := self._config.group.name_at(roster.places)):
+        if name != (next_name := self._config.group.name_at(membership.places)):
             raise ApiError(
                 "conflict", f"the next replica must be named {next_name}, not {name}"
             )
@@ -110,20 +110,22 @@ class Reconfiguration:
                 f"{name} is at {known} in the configuration of {self._raft.name}",
             )
         members[name] = address
-        return self._change(members, (*roster.learners, name), roster.places + 1)
+        return self._change(
+            members, (*membership.learners, name), membership.places + 1
+        )
 
     def remove(self, name: str) -> Deferred[MembershipReport]:
         """Remove a member, and fire once the change is applied. Idempotent.
 
         :raises Refused: the change was rejected and had no effect.
         """
-        roster = self._require_changeable()
-        if self._config.was_removed(name, roster):
+        membership = self._require_changeable()
+        if self._config.was_removed(name, membership):
             return succeed(self.members())
-        if name not in roster.members:
+        if name not in membership.members:
             group = self._config.group.name
             raise ApiError("not_found", f"{name} is not a member of group {group}")
-        remaining = [voter for voter in roster.voters if voter != name]
+        remaining = [voter for voter in membership.voters if voter != name]
         if not remaining:
             raise ApiError("conflict", f"{name} is the last voter of its group")
         unavailable = [voter for voter in remaining if not self._is_available(voter)]
@@ -133,8 +135,10 @@ class Reconfiguration:
                 f"without {name} there would be no majority: first bring back or"
                 f" remove {' and '.join(unavailable)}",
             )
-        members = self._with_addresses(_without(name, roster.members))
-        return self._change(members, _without(name, roster.learners), roster.places)
+        members = self._with_addresses(_without(name, membership.members))
+        return self._change(
+            members, _without(name, membership.learners), membership.places
+        )
 
     def _require_changeable(self) -> ClusterConfiguration:
         """Return the committed configuration, or raise if it cannot change now."""
@@ -170,10 +174,10 @@ class Reconfiguration:
                     f"configuration of {self._raft.name}: put it back, or "
                     f"remove {name} first",
                 )
-        roster = ClusterConfiguration(
+        membership = ClusterConfiguration(
             members, learners, places, self._raft.log.last_index + 1
         )
-        return self._driver.propose_membership(roster).addCallback(
+        return self._driver.propose_membership(membership).addCallback(
             lambda _: self.members()
         )
 
@@ -181,14 +185,14 @@ class Reconfiguration:
 
     def publish(self) -> None:
         """Log a newly applied configuration, and update the process's view of it."""
-        roster, book = self._raft.applied_configuration, self._config.book
-        if roster.index == self._published_index or not self._raft.admitted:
+        membership, book = self._raft.applied_configuration, self._config.book
+        if membership.index == self._published_index or not self._raft.admitted:
             return
-        self._published_index = roster.index
+        self._published_index = membership.index
         self._logger.info(
             "the voters are {voters}; learners: {learners}",
-            voters=", ".join(roster.voters),
-            learners=", ".join(roster.learners) or "none",
+            voters=", ".join(membership.voters),
+            learners=", ".join(membership.learners) or "none",
         )
         if book is not None:
             book.update(self._config.group.name, self.members())
@@ -196,20 +200,20 @@ class Reconfiguration:
     def tick(self) -> None:
         """On the leader, admit or promote any member that has caught up."""
         raft = self._raft
-        roster = raft.configurations.latest
-        if not roster.learners:
+        membership = raft.configurations.latest
+        if not membership.learners:
             self._required_acks.clear()
-        if not (raft.uncounted or roster.learners) or not raft.may_change:
+        if not (raft.uncounted or membership.learners) or not raft.may_change:
             self._recent_commits.clear()
             return
         self._recent_commits.append(raft.commit_index)
-        for name in _without(raft.name, roster.members):
+        for name in _without(raft.name, membership.members):
             if not (raft.may_change and self._has_caught_up(name)):
                 continue
             if (file_id := self._bootstrap.unadmitted_file(name)) is not None:
                 self._admit(name, file_id)
-            elif name in roster.learners and self._has_durable_admission(name):
-                self._promote(name, roster)
+            elif name in membership.learners and self._has_durable_admission(name):
+                self._promote(name, membership)
 
     def _is_responsive(self, name: str) -> bool:
         role = self._raft.role
@@ -254,11 +258,11 @@ class Reconfiguration:
             self._driver.with_raft(lambda raft: raft.propose([NO_OP]))
         return raft.match_index(name) >= self._required_acks[key]
 
-    def _promote(self, name: str, roster: ClusterConfiguration) -> None:
+    def _promote(self, name: str, membership: ClusterConfiguration) -> None:
         promoted = ClusterConfiguration(
-            self._with_addresses(roster.members),
-            _without(name, roster.learners),
-            roster.places,
+            self._with_addresses(membership.members),
+            _without(name, membership.learners),
+            membership.places,
             self._raft.log.last_index + 1,
         )
         self._driver.with_raft(lambda raft: raft.propose_change(promoted))

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
     from twisted.logger import Logger
 
-REFUSALS_REMEMBERED_MAX: Final = 1_000
+SOURCES_REMEMBERED_MAX: Final = 1_000
 """The number of rejected peers whose last rejection reason is remembered, so that each
 reason is logged once. The oldest are evicted first.
 """
@@ -43,7 +43,7 @@ class RejectionLog:
         if self._reasons.get(source) == reason or not self._rate_limit.allow():
             return False
         self._reasons.pop(source, None)
-        if len(self._reasons) >= REFUSALS_REMEMBERED_MAX:
+        if len(self._reasons) >= SOURCES_REMEMBERED_MAX:
             del self._reasons[next(iter(self._reasons))]
         self._reasons[source] = reason
         return True

@@ -84,7 +84,11 @@ class StatusReporter:
     def status(self) -> Status:
         """Return the full status. This makes a few file system calls."""
         raft = self._raft
-        digests, driver, roster = raft.digests, self._driver, raft.applied_configuration
+        digests, driver, membership = (
+            raft.digests,
+            self._driver,
+            raft.applied_configuration,
+        )
         return Status(
             name=self._config.name,
             address=self._config.address,
@@ -112,7 +116,8 @@ class StatusReporter:
             awaited=self._upgrader.blockers,
             speaks=versions.NEWEST,
             ahead_seconds=self.ahead_seconds if raft.is_leader else 0,
-            removed=roster.index > 0 and self._config.was_removed(raft.name, roster),
+            removed=membership.index > 0
+            and self._config.was_removed(raft.name, membership),
         )
 
     def heartbeat(self) -> Heartbeat:

@@ -48,7 +48,7 @@ class _IncomingSnapshot:
     founders: dict[str, str]
     digest: str
     version: int
-    roster: ClusterConfiguration | None
+    configuration: ClusterConfiguration | None
     part: int = 0
     staging: bool = False
     complete: bool = False
@@ -293,7 +293,7 @@ class SnapshotTransfers:
                     incoming.leader,
                     incoming.last_index,
                     incoming.last_term,
-                    incoming.roster,
+                    incoming.configuration,
                 )
                 on_installed(incoming.last_index, incoming.founders, incoming.version)
                 return
@@ -313,7 +313,7 @@ class SnapshotTransfers:
             incoming.founders,
             incoming.digest,
             incoming.version,
-            incoming.roster,
+            incoming.configuration,
         )
         installation.addCallback(done).addErrback(self._on_failure)
         return True

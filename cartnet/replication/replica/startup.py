@@ -156,14 +156,14 @@ def _restore_raft(
     *,
     checked: bool,
 ) -> Raft:
-    rosters = ConfigurationHistory(
+    configurations = ConfigurationHistory(
         config.initial_membership(recovered.founders), *recovered.configurations
     )
-    config.check_position(rosters.latest)
+    config.check_position(configurations.latest)
     return Raft(
         config.name,
-        rosters.latest.voters,
-        configurations=rosters,
+        configurations.latest.voters,
+        configurations=configurations,
         ticks=config.ticks,
         random=environment.random,
         log=Log(

@@ -1,4 +1,4 @@
-"""Types of the request fields that the replication kit itself validates.
+"""Constrained types for request fields, and for a replica's own calls.
 
 Each ``description`` completes the sentence "NAME must be ...".
 """

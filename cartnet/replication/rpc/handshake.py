@@ -131,8 +131,8 @@ class Identity(
         )
 
     @property
-    def life(self) -> Incarnation | None:
-        """The sender's incarnation, or None until its database is open."""
+    def file_incarnation(self) -> Incarnation | None:
+        """The sender's file id, start count and incarnation; None without a file."""
         if self.file is None:
             return None
         return Incarnation(self.file, self.starts, self.incarnation)

@@ -246,7 +246,7 @@ class OutcomeTests(GroupClientTestCase):
         self.assertEqual(msgspec.json.decode(results[0]), {"by": 0})
         self.assertEqual(self.members[0].calls, ["checkout", "checkout"])
 
-    def test_unknown_stays_unknown(self) -> None:
+    def test_unresolved_write_times_out(self) -> None:
         """A write that was cut off ends in ``timeout`` if no leader resolves it."""
         self.lead(0)
         self.members[0].answer = lambda request: None
@@ -381,7 +381,7 @@ class MemberTests(GroupClientTestCase):
             self.group.run(self.client.call_member(name, "status", **options))
         )
 
-    def test_asks_that_member(self) -> None:
+    def test_calls_only_that_member(self) -> None:
         """Only the named member gets the call."""
         self.members[2].answer = lambda request: ok(replica="s1r2")
 

@@ -64,7 +64,7 @@ class LeaderHintTests(SynchronousTestCase):
         self.hint.record_claim("s1r1", 3, 1.05)
         self.assertEqual(self.hint.leader, "s1r1")
 
-    def test_others_do_not_count(self) -> None:
+    def test_other_members_do_not_affect_it(self) -> None:
         """Reports about other members do not change the known leader."""
         self.hint.record_claim("s1r1", 3, 0)
         self.hint.record_denial("s1r0", "s1r2", 1)

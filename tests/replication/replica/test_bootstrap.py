@@ -34,7 +34,7 @@ class BootstrapTests(SynchronousTestCase):
     def make_bootstrap(self, **founders: str) -> Bootstrap:
         return Bootstrap("b", MEMBERS, Incarnation("b1", 3, "now"), founders, {})
 
-    def test_all_are_new(self) -> None:
+    def test_forms_once_all_agree(self) -> None:
         """The group forms once all members have seen the same files, and not before."""
         bootstrap = self.make_bootstrap()
         bootstrap.record_handshake(
@@ -121,7 +121,7 @@ class BootstrapTests(SynchronousTestCase):
 
         self.assertEqual(bootstrap.decide_founders(), founders)
 
-    def test_what_is_missing(self) -> None:
+    def test_reports_what_it_waits_for(self) -> None:
         """A group that has not formed describes what it is waiting for."""
         bootstrap = self.make_bootstrap()
         self.assertEqual(bootstrap.waiting_for, "no answer from a and c")
@@ -135,7 +135,7 @@ class BootstrapTests(SynchronousTestCase):
             "waiting for a to see the same database files as this replica",
         )
 
-    def test_a_lost_file(self) -> None:
+    def test_new_file_is_not_admitted(self) -> None:
         """A member whose file is not among the founders is not admitted."""
         bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
         self.assertTrue(bootstrap.admitted)
@@ -152,7 +152,7 @@ class BootstrapTests(SynchronousTestCase):
         self.assertEqual(bootstrap.unadmitted_file("c"), "c2")
         self.assertFalse(self.make_bootstrap(a="a1", b="b0", c="c1").admitted)
 
-    def test_a_lost_file_and_a_lost_connection(self) -> None:
+    def test_new_file_after_disconnect(self) -> None:
         """A new file stays unadmitted after its member disconnects."""
         bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
         bootstrap.record_handshake(identity("c", "c2"), is_outbound=True)
@@ -161,12 +161,12 @@ class BootstrapTests(SynchronousTestCase):
 
         self.assertFalse(bootstrap.is_admitted("c"))
 
-    def test_an_old_copy(self) -> None:
+    def test_old_copy_is_detected(self) -> None:
         """An old copy is detected by its start count, and never admitted."""
         bootstrap = self.make_bootstrap(a="a1", b="b1", c="c1")
         bootstrap.record_handshake(started("c", 4, "first"), is_outbound=True)
         self.assertTrue(bootstrap.update_incarnations())
-        self.assertFalse(bootstrap.update_incarnations(), "the same life, met again")
+        self.assertFalse(bootstrap.update_incarnations(), "the same incarnation again")
 
         for starts, incarnation in ((4, "second"), (3, "first"), (1, "third")):
             bootstrap.record_handshake(

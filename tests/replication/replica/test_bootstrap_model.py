@@ -154,7 +154,7 @@ class Scenario:
             self._disks[name] = self._new_disk(name)
         self._running[name] = self._started(name)
 
-    def founded(self) -> list[dict[str, str]]:
+    def founder_sets(self) -> list[dict[str, str]]:
         """Return the distinct sets of founders that are on the members' disks."""
         found: list[dict[str, str]] = []
         for disk in self._disks.values():
@@ -189,10 +189,10 @@ class BootstrapModelTests(SynchronousTestCase):
             scenario = Scenario(Random(seed))
             for step in range(STEPS):
                 scenario.step()
-                found = scenario.founded()
+                found = scenario.founder_sets()
                 self.assertLessEqual(
                     len(found), 1, f"seed {seed}, step {step}: {found}"
                 )
             scenario.run_without_faults()
-            self.assertEqual(len(scenario.founded()), 1, f"seed {seed}")
+            self.assertEqual(len(scenario.founder_sets()), 1, f"seed {seed}")
             self.assertEqual(scenario.unfounded(), [], f"seed {seed}")

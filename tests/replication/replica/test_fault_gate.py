@@ -76,7 +76,7 @@ class GateTests(GateTestCase):
 
         self.assertEqual(self.done, ["second", "line"])
 
-    def test_one_failure(self) -> None:
+    def test_failing_event_is_logged(self) -> None:
         """A queued event that raises is logged, and the others still run."""
         self.gate.inject("pause")
         self.gate.run_or_queue(int, "no number")
@@ -87,7 +87,7 @@ class GateTests(GateTestCase):
         self.assertEqual(self.done, [1])
         self.assertEqual(sum("log_failure" in event for event in self.events), 1)
 
-    def test_results(self) -> None:
+    def test_deferred_results_are_delayed(self) -> None:
         """A Deferred's result or failure is delayed during a pause."""
         reading: Deferred[Any] = Deferred()
         failing: Deferred[Any] = Deferred()
@@ -122,7 +122,7 @@ class GateTests(GateTestCase):
 
         self.assertEqual((self.done, self.gate.state), ([1], "alive"))
 
-    def test_states(self) -> None:
+    def test_repeated_fault_is_a_conflict(self) -> None:
         """Starting or ending a fault twice is a conflict."""
         cases: tuple[tuple[Fault, Fault, str, str], ...] = (
             ("pause", "resume", "paused", "paused"),
@@ -170,7 +170,7 @@ class GateTests(GateTestCase):
         self.assertEqual((self.done, self.gate.is_closed), ([1], False))
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def test_open_between(self) -> None:
+    def test_open_just_after_resume(self) -> None:
         """Opening the gate just after a resume also runs the queue at once."""
         self.gate.inject("pause")
         self.gate.run_or_queue(self.record, 1)
@@ -189,7 +189,7 @@ class ClockTests(GateTestCase):
         super().setUp()
         self.timers = GatedClock(self.clock, self.gate)
 
-    def test_due_meanwhile(self) -> None:
+    def test_overdue_timers_fire_in_order(self) -> None:
         """Overdue timers fire in order after the pause; others are unaffected."""
         self.timers.callLater(2, self.record, "second")
         self.timers.callLater(1, self.record, "first")
@@ -217,7 +217,7 @@ class ClockTests(GateTestCase):
 
         self.assertEqual(self.done, ["timer", "data"])
 
-    def test_like_any_timer(self) -> None:
+    def test_cancel_and_reset(self) -> None:
         """Gated timers can be cancelled and reset, even when overdue."""
         timer = self.timers.callLater(1, self.record, 1)
         timer.delay(1)
@@ -407,17 +407,17 @@ class InboundConnectionTests(SynchronousTestCase):
         """A new connection gets no reply during a pause, not even a peer's."""
         connection = self.harness.connect()
         connection.send_hello(identity())
-        stranger = self.harness.connect()
+        untrusted = self.harness.connect()
         self.gate.inject("pause")
         late = self.harness.connect()
         late.send_hello(identity("s1r2"))
-        stranger.send_request(1, "ping")
-        self.assertEqual((late.read_replies(), stranger.read_replies()), ([], []))
+        untrusted.send_request(1, "ping")
+        self.assertEqual((late.read_replies(), untrusted.read_replies()), ([], []))
 
         self.resume()
 
         self.assertIn("hello", late.read_replies()[0])
-        self.assertEqual(stranger.codes(), [(1, "ok")])
+        self.assertEqual(untrusted.codes(), [(1, "ok")])
 
     def test_lost_while_paused(self) -> None:
         """A connection that is lost during a pause is removed afterwards."""
@@ -509,7 +509,7 @@ class InboundConnectionTests(SynchronousTestCase):
             [True, True, False],
         )
 
-    def test_supervisors_pass(self) -> None:
+    def test_supervisors_bypass_the_gate(self) -> None:
         """Old and new supervisor connections are served during any fault."""
         self.responder.answers["supervise"] = lambda _: {"replica": "s1r0"}
         self.responder.rejection_reason = lambda remote: None  # type: ignore[method-assign] # they are no members

@@ -242,7 +242,7 @@ class WatchTests(ListenerTestCase):
             connection.codes()[-1], (WATCHES_PER_TRUSTED_CONNECTION_MAX, "overloaded")
         )
 
-    def test_watch_that_its_source_ends(self) -> None:
+    def test_feed_ends_watch(self) -> None:
         """A feed can end a watch with an error, which frees the watch's id."""
         connection = self.harness.connect()
         connection.send_request(2, "watch_inventory")
@@ -280,7 +280,7 @@ class WatchTests(ListenerTestCase):
 
         self.assertEqual(self.source.subscriptions, [])
 
-    def test_watch_that_breaks(self) -> None:
+    def test_failing_subscription_aborts(self) -> None:
         """If subscribing raises, the connection is aborted."""
 
         def broken(sink: Sink) -> Any:
@@ -296,7 +296,7 @@ class WatchTests(ListenerTestCase):
 class BackpressureTests(ListenerTestCase):
     """Backpressure, and the limits on requests and connections."""
 
-    def test_too_much_in_flight(self) -> None:
+    def test_connection_request_limit(self) -> None:
         """Requests over the connection's limit get ``overloaded``."""
         connection = self.harness.connect()
         lines = [
@@ -313,7 +313,7 @@ class BackpressureTests(ListenerTestCase):
         connection.send_request("next", "get_cart")
         self.assertEqual(connection.codes(), [(0, "ok")])
 
-    def test_too_much_in_the_replica(self) -> None:
+    def test_replica_request_limit(self) -> None:
         """The replica's limit also counts the requests of closed connections."""
         left = REQUESTS_PER_REPLICA_MAX
         while left:
@@ -475,7 +475,7 @@ class TimeoutTests(ListenerTestCase):
         self.assertTrue(silent.transport.disconnecting)
         self.assertFalse(watcher.is_ending)
 
-    def test_watcher_that_reads_nothing_either(self) -> None:
+    def test_stalled_subscriber_is_closed(self) -> None:
         """A subscriber that neither sends nor reads is disconnected too."""
         watcher = self.harness.connect()
         watcher.send_request(1, "watch_inventory")
@@ -613,18 +613,18 @@ class UntrustedInputTests(ListenerTestCase):
         process = self.harness.connect().authenticate(identity("lb0", purpose="client"))
         process.send_bytes(partial_line * 2)
         self.harness.connect().send_lines(*[partial_line] * (line_count + 1))
-        strangers = [self.harness.connect() for _ in range(line_count)]
-        for stranger in strangers:
-            stranger.send_bytes(partial_line)
-        self.assertFalse(any(connection.is_ending for connection in strangers))
+        clients = [self.harness.connect() for _ in range(line_count)]
+        for untrusted in clients:
+            untrusted.send_bytes(partial_line)
+        self.assertFalse(any(connection.is_ending for connection in clients))
 
         elsewhere, member = self.harness.connect("192.0.2.2"), self.harness.connect()
         for connection in (elsewhere, member):
             connection.send_bytes(b"{")
 
-        self.assertEqual(sum(connection.is_ending for connection in strangers), 1)
+        self.assertEqual(sum(connection.is_ending for connection in clients), 1)
         self.assertFalse(elsewhere.is_ending or member.is_ending or process.is_ending)
-        for connection in strangers[1:]:
+        for connection in clients[1:]:
             connection.lose()
         self.harness.connect().send_bytes(partial_line)
         self.assertFalse(member.is_ending)
@@ -767,7 +767,7 @@ class AuthenticatedTests(ListenerTestCase):
 
         self.assertIsNone(self.responder.requests[-1][0].session)
 
-    def test_proven_connections_may_be_silent(self) -> None:
+    def test_trusted_connections_may_be_idle(self) -> None:
         """Trusted connections have no idle timeout: followers rarely talk to each
         other.
         """
@@ -857,7 +857,7 @@ class ShutdownTests(ListenerTestCase):
         IHalfCloseableProtocol(idle.protocol).readConnectionLost()
         self.assertTrue(idle.transport.disconnecting)
 
-    def test_last_line_without_its_end(self) -> None:
+    def test_last_line_without_line_feed(self) -> None:
         """A client's last line needs no line feed, but a peer's partial line is
         dropped.
         """
@@ -889,7 +889,7 @@ class ShutdownTests(ListenerTestCase):
         self.assertEqual(self.responder.messages, [])
         self.assertEqual(self.harness.warnings(), [])
 
-    def test_over_a_pump(self) -> None:
+    def test_graceful_close_over_iosim(self) -> None:
         """A client over Twisted's simulated stream is answered and closed in order."""
         client = AccumulatingProtocol()
         server = self.harness.listener.factory.buildProtocol(None)

@@ -34,7 +34,7 @@ class Machine:
 
 
 class LogTimeTests(SynchronousTestCase):
-    def test_one_wrong_clock(self) -> None:
+    def test_wrong_leader_clock(self) -> None:
         """A leader with a wrong clock uses the median once it knows a majority's."""
         for members, others in ((3, (0.2, -0.3)), (3, (0.2,)), (5, (0.1, 0.2))):
             leader = Machine(members, wrong_by=DAY)
@@ -47,7 +47,7 @@ class LogTimeTests(SynchronousTestCase):
             (line,) = leader.log_lines()
             self.assertIn("is 86400 s ahead of the group's clocks", line)
 
-    def test_another_wrong_clock(self) -> None:
+    def test_wrong_follower_clock(self) -> None:
         """One follower's wrong clock, fast or slow, does not move the group's time."""
         leader = Machine(3)
         leader.receive_clock("c", 0.4)
@@ -56,7 +56,7 @@ class LogTimeTests(SynchronousTestCase):
             self.assertLess(abs(leader.time.now() - NOW), 2)
         self.assertEqual(leader.log_lines(), [])
 
-    def test_follower(self) -> None:
+    def test_follower_adopts_leader_time(self) -> None:
         """A follower adopts its leader's time, but reports its own wall clock."""
         follower = Machine(3, wrong_by=DAY)
         follower.time.on_leader_clock(1000 * NOW)
@@ -73,7 +73,7 @@ class LogTimeTests(SynchronousTestCase):
             follower.wrong_by = wrong_by
             self.assertEqual(follower.time.wall_ms, 1000 * (NOW + passed_on))
 
-    def test_alone(self) -> None:
+    def test_single_replica(self) -> None:
         """A single replica accepts small clock corrections, but not a large jump."""
         alone = Machine(1)
         for corrections in range(1, 4):

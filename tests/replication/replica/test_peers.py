@@ -130,7 +130,7 @@ class PeerEventRecorder:
     def identity(self) -> Identity:
         return identity("s1r0", members=GROUP.members_hash)
 
-    def mismatch(self, remote: Identity, name: str) -> str | None:
+    def mismatch_reason(self, remote: Identity, name: str) -> str | None:
         return peer_mismatch(self.identity(), remote, name)
 
     def on_peer_up(self, name: str, remote: Identity) -> None:
@@ -218,7 +218,7 @@ class ConnectionTests(PeersTestCase):
         self.assertLess(dials, 2 * (10 / (RECONNECT_SECONDS_MAX / 2) + 8))
         self.assertGreater(dials, 2 * 10 / RECONNECT_SECONDS_MAX)
 
-    def test_member_that_calls(self) -> None:
+    def test_inbound_peer_is_dialled_at_once(self) -> None:
         """A peer that connects to us is dialled at once."""
         self.peers.start()
         self.run_for(10)
@@ -288,7 +288,7 @@ class CrashTests(PeersTestCase):
 
         self.assertEqual(self.take_events(), [("lost", "s1r1"), ("absent", "s1r1")])
 
-    def test_port_goes_last(self) -> None:
+    def test_reset_counts_as_crash(self) -> None:
         """A reset during the new connection attempt also counts as a crash."""
         self.connect()
         reset = getConnectError((errno.ECONNRESET, "Connection reset by peer"))

@@ -104,7 +104,7 @@ class ProposalsTests(SynchronousTestCase):
         self.proposals.on_applied([AppliedEntry(8, 4, "applied")])
         self.assertEqual(self.successResultOf(after), "applied")
 
-    def test_late(self) -> None:
+    def test_timeout(self) -> None:
         """An overdue proposal gets ``timeout``, and its late result is dropped."""
         deferred = self.propose(7, term=2)
         self.clock.advance(TIMEOUT)
@@ -114,7 +114,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.code(deferred), "timeout")
         self.proposals.on_applied([AppliedEntry(7, 2, "too late")])
 
-    def test_not_proposed(self) -> None:
+    def test_queued_at_step_down(self) -> None:
         """A queued proposal fails with ``not_leader`` when leadership is lost."""
         deferred = self.proposals.add(Raw(b"{}"))
 
@@ -123,7 +123,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.code(deferred), "not_leader")
         self.assertEqual(self.proposals.payloads(), [])
 
-    def test_late_before_it_was_proposed(self) -> None:
+    def test_timeout_in_the_queue(self) -> None:
         """A proposal that times out in the queue is never proposed."""
         deferred = self.proposals.add(Raw(b"{}"))
         self.clock.advance(TIMEOUT)
@@ -133,7 +133,7 @@ class ProposalsTests(SynchronousTestCase):
         self.assertEqual(self.code(deferred), "timeout")
         self.assertEqual(self.proposals.payloads(), [])
 
-    def test_bounded(self) -> None:
+    def test_pending_limit(self) -> None:
         """The limit on pending proposals includes those already in the log."""
         for _ in range(PROPOSALS_WAITING_MAX):
             self.proposals.add(Raw(b"{}"))

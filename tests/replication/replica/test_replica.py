@@ -129,7 +129,7 @@ class FakeFounder:
     def rejection_reason(self, identity: Identity, name: str = "") -> str | None:
         return None
 
-    mismatch = rejection_reason
+    mismatch_reason = rejection_reason
 
     def on_inbound_peer(self, identity: Identity) -> None:
         self.dialled += 1

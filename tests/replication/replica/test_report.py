@@ -28,7 +28,7 @@ from cartnet.replication.storage.transaction import AppliedEntry
 from tests.replication.raft.replicas import TICKS, Replica
 from tests.replication.replica.listener_harness import logger
 
-PATIENCE = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
+WARNING_TICKS = round(QUORUM_LOST_WARNING_SECONDS / TICK_SECONDS)
 MEMBERS = (Member("a", "127.0.0.1:1"), Member("b", "127.0.0.1:2"))
 
 
@@ -107,7 +107,7 @@ class ReportTests(SynchronousTestCase):
         self.events.clear()
         return lines
 
-    def test_heartbeat_asks_no_disk(self) -> None:
+    def test_heartbeat_does_not_use_the_disk(self) -> None:
         """A heartbeat agrees with the status, but does not touch the file system."""
         self.lead()
 
@@ -158,13 +158,13 @@ class ReportTests(SynchronousTestCase):
             self.bootstrap.record_handshake(
                 Identity("c", "b", "peer", file=file), is_outbound=True
             )
-            self.report.log_lost_files(PATIENCE - 1)
+            self.report.log_lost_files(WARNING_TICKS - 1)
             self.assertEqual(self.log_lines, [])
         reason = "the database file of b is new or outdated"
         self.assertIn(reason, self.report.status().stopped or "")
 
         for _ in range(3):
-            self.report.log_lost_files(PATIENCE)
+            self.report.log_lost_files(WARNING_TICKS)
         (line,) = self.log_lines
         self.assertIn(f"the group has stopped: {reason}", line)
         self.assertIn("Repairing a stopped group", line)
@@ -205,7 +205,7 @@ class ReportTests(SynchronousTestCase):
         self.assertIn("the group resumes", self.log_lines[0])
         self.assertIsNone(self.report.status().stopped)
 
-    def test_lag_is_noted_once(self) -> None:
+    def test_lag_is_logged_once(self) -> None:
         """A lagging follower is logged once, and again when it has caught up."""
         self.lead()
         self.report.log_lags()

@@ -61,7 +61,7 @@ class FailureTests(SynchronousTestCase):
             self.assertTrue(requires_quarantine(Failure(error)), error)
             self.assertFalse(is_disk_error(Failure(error)), error)
 
-    def test_our_own_mistake(self) -> None:
+    def test_programming_error(self) -> None:
         """A programming error is neither a disk error nor damage."""
         broken = Failure(AssertionError("a belief"))
 
@@ -110,7 +110,7 @@ class MarkerTests(SynchronousTestCase):
 
 
 class ScheduleTests(SynchronousTestCase):
-    def test_never_at_once(self) -> None:
+    def test_scrubs_do_not_overlap(self) -> None:
         """Members scrub at different times, and within their time budget."""
         for members, duration in ((3, 2.0), (3, 15.0), (5, 15.0), (3, 200.0)):
             spans = []

@@ -42,7 +42,7 @@ from tests.replication.storage.doubles import (
 from tests.replication.storage.resource_limits import no_descriptors
 
 NAMES = ("a", "b", "c")
-PATIENCE = SNAPSHOT_ELECTION_TIMEOUTS * TICKS.election
+TIMEOUT_TICKS = SNAPSHOT_ELECTION_TIMEOUTS * TICKS.election
 SETTLED = 2 * TICKS.election
 """Enough ticks to recover from one lost message."""
 
@@ -254,7 +254,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assert_caught_up()
         self.assertEqual(self.parts[:3], [0, 0, 1])
 
-    def test_lost_end(self) -> None:
+    def test_lost_final_reply(self) -> None:
         """If the final reply is lost, the leader resends the last part."""
         lost: list[PeerMessage] = []
 
@@ -275,7 +275,7 @@ class SnapshotTests(SynchronousTestCase):
 
         self.assert_caught_up()
 
-    def test_first_part_while_another_is_kept(self) -> None:
+    def test_restart_while_storing_a_part(self) -> None:
         """A snapshot that restarts while an earlier part is being stored still
         succeeds.
         """
@@ -330,7 +330,7 @@ class SnapshotTests(SynchronousTestCase):
         self.b.disk.waiting.popleft()()  # Store the last part, but hold later jobs.
         for _ in range(3):
             self.a.driver.propose(msgspec.Raw(b"1"))
-            self.pass_time(PATIENCE)
+            self.pass_time(TIMEOUT_TICKS)
         self.assertTrue(self.b.raft.installing)
         self.loses = lambda message: False
         self.b.disk.release()
@@ -355,7 +355,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertIn("the snapshot of a at ", line)
         self.assertIn("the tables of a may be damaged", line)
         self.corrupt(by=-7)
-        self.pass_time(PATIENCE)
+        self.pass_time(TIMEOUT_TICKS)
         self.assert_caught_up()
 
     def test_no_descriptors(self) -> None:
@@ -371,5 +371,5 @@ class SnapshotTests(SynchronousTestCase):
             "could not make a snapshot for b, and will try again later: ", line
         )
         self.assertTrue(self.a.raft.may_serve)
-        self.pass_time(PATIENCE)
+        self.pass_time(TIMEOUT_TICKS)
         self.assert_caught_up()

@@ -20,7 +20,7 @@ class TickerTests(SynchronousTestCase):
     def tick(self, count: int) -> None:
         self.ticks.append(count)
 
-    def test_each(self) -> None:
+    def test_each_tick_is_reported(self) -> None:
         """Each tick is reported at its end, until the ticker is stopped."""
         self.clock.pump([0.2, 0.05, 0.25, 0.25])
         self.assertEqual(self.ticks, [1, 1, 1])
@@ -29,7 +29,7 @@ class TickerTests(SynchronousTestCase):
         self.assertEqual(self.ticks, [1, 1, 1])
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def test_late(self) -> None:
+    def test_missed_ticks_are_combined(self) -> None:
         """Missed ticks are reported together, and the next one is on time."""
         self.clock.advance(1.1)
         self.assertEqual(self.ticks, [4])
@@ -38,7 +38,7 @@ class TickerTests(SynchronousTestCase):
         self.clock.advance(0.05)
         self.assertEqual(self.ticks, [4, 1])
 
-    def test_stopped_within(self) -> None:
+    def test_callback_stops_and_raises(self) -> None:
         """A callback may stop the ticker or raise, and no further tick follows."""
 
         def stop(_: int) -> None:

@@ -107,7 +107,7 @@ class VersionUpgraderTests(SynchronousTestCase):
         ((entry, _),) = self.leader.proposed
         self.assertEqual(entry, b'{"upgrade":7}')
 
-    def test_a_refused_entry(self) -> None:
+    def test_failed_upgrade_is_retried(self) -> None:
         """A failed upgrade is proposed again until it is applied."""
         for name in "bc":
             self.connect(name, NEW)
@@ -124,7 +124,7 @@ class VersionUpgraderTests(SynchronousTestCase):
         self.assertEqual(self.log_lines()[-1], "the group is now at format version 7")
         self.assertEqual((self.upgrader.blockers, self.failures), ({}, []))
 
-    def test_others_wait(self) -> None:
+    def test_follower_does_not_propose(self) -> None:
         """A follower proposes nothing, and reports no blockers."""
         self.leader.is_leader = self.leader.may_serve = False
         self.upgrader.tick()

@@ -67,7 +67,7 @@ class DialTests(SynchronousTestCase):
             assert answer is not None
             self.connection.dataReceived(answer + b"\n")
 
-    def test_proven(self) -> None:
+    def test_lines_after_handshake(self) -> None:
         """After the handshake, each complete line is passed to the owner."""
         self.authenticate()
         connection = self.successResultOf(self.authenticated)
@@ -92,7 +92,7 @@ class DialTests(SynchronousTestCase):
         )
         self.assertTrue(self.transport.aborted)
 
-    def test_nonsense(self) -> None:
+    def test_garbage(self) -> None:
         """Garbage fails the handshake, with a printable message."""
         for line in [b"\xff\x00", b"{}", b'{"id":1,"ok":{}}', b"[" * 5_000, b""]:
             self.setUp()
@@ -112,7 +112,7 @@ class DialTests(SynchronousTestCase):
         self.connection.connectionLost(Failure(error.ConnectionAborted()))
         self.assertEqual(self.lost, [])
 
-    def test_lost_before(self) -> None:
+    def test_lost_during_handshake(self) -> None:
         """A connection that ends during the handshake fails without calling on_lost."""
         self.connect()
         self.connection.connectionLost(Failure(error.ConnectionDone()))

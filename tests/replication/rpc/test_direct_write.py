@@ -44,7 +44,7 @@ class DirectWriterTests(TestCase):
         other.settimeout(30)
         return await connected, other
 
-    async def test_at_once(self) -> None:
+    async def test_write_is_immediate(self) -> None:
         """A line is sent without waiting for the reactor."""
         stream, other = await self.connect()
 
@@ -53,7 +53,7 @@ class DirectWriterTests(TestCase):
         self.assertEqual(other.recv(100), b"a line\n")
         stream.abortConnection()
 
-    async def test_dialled(self) -> None:
+    async def test_close_flushes_and_abort_drops(self) -> None:
         """Batched data is sent before a close, but dropped by an abort."""
         for end, expected in (("loseConnection", b"a\nb\n"), ("abortConnection", b"")):
             network = GatedNetwork(
@@ -93,7 +93,7 @@ class DirectWriterTests(TestCase):
         with other.makefile("rb") as file:
             self.assertEqual(await deferToThread(file.read), b"".join(lines))
 
-    async def test_gathered(self) -> None:
+    async def test_batched_writes(self) -> None:
         """The batcher sends everything in order, except what was dropped."""
         stream, other = await self.connect()
         batcher, writer = WriteBatcher(), DirectWriter(stream)
@@ -108,7 +108,7 @@ class DirectWriterTests(TestCase):
         with other.makefile("rb") as file:
             self.assertEqual(await deferToThread(file.read), b"".join(lines))
 
-    async def test_lost(self) -> None:
+    async def test_write_to_lost_connection(self) -> None:
         """A write to a lost connection does nothing, and does not raise."""
         stream, other = await self.connect()
         writer = DirectWriter(stream)

@@ -107,7 +107,7 @@ class OtherProtocolTests(SynchronousTestCase):
 class EncodeLineTests(SynchronousTestCase):
     """Encoding values as lines."""
 
-    def test_newlines_never_leave(self) -> None:
+    def test_encoded_line_has_no_newline(self) -> None:
         """Neither a newline in a string nor one between raw tokens breaks a line."""
         line = encode_line({"a": "x\ny\r", "b": msgspec.Raw(b'{\n"c": [1,\n2]}')})
 

@@ -69,7 +69,7 @@ def run_handshake(dialer: Handshake, listener: Handshake) -> list[bytes]:
 class HandshakeTests(SynchronousTestCase):
     """Both sides prove that they know the secret."""
 
-    def test_two_members_meet(self) -> None:
+    def test_successful_handshake(self) -> None:
         """Each side learns the other's identity, in four lines."""
         dialer, listener = (
             side("dialer", identity()),
@@ -197,7 +197,7 @@ class HandshakeTests(SynchronousTestCase):
         assert dialer.peer is not None
         self.assertTrue(dialer.peer.leads)
 
-    def test_new_secret(self) -> None:
+    def test_secret_rotation(self) -> None:
         """Hosts at adjacent steps of a secret rotation accept each other."""
         steps = [(b"old",), (b"old", b"new"), (b"new", b"old"), (b"new",)]
         for before, after in pairwise(steps):
@@ -325,7 +325,7 @@ class MismatchTests(SynchronousTestCase):
             "s1r0 answers at the address of s1r2",
         )
 
-    def test_groups_that_were_formed_apart(self) -> None:
+    def test_different_group_ids(self) -> None:
         """Group ids are compared only if both sides have one."""
         local = identity("s1r1", group_id="g1", founders={"s1r1": "f1"})
         self.assertIsNone(peer_mismatch(local, identity(), None))

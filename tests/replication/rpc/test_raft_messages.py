@@ -92,7 +92,7 @@ class MessageTests(SynchronousTestCase):
             except BadMessage as error:
                 self.assertTrue(str(error).isprintable())
 
-    def test_no_text(self) -> None:
+    def test_invalid_utf8(self) -> None:
         """Invalid UTF-8 is rejected even inside a command, which stays undecoded."""
         line = encode_message(
             AppendEntries(3, 7, 2, 6, (Entry(8, 3, msgspec.Raw(b'{"do":"XYZ"}')),))

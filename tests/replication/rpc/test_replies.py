@@ -60,7 +60,7 @@ class ReplyTests(SynchronousTestCase):
         assert error is not None
         self.assertIn(error.code, OUTCOME_UNKNOWN)
 
-    def test_no_text(self) -> None:
+    def test_invalid_utf8(self) -> None:
         """Invalid UTF-8 is rejected in every field, including undecoded ones."""
         for line in (
             b'{"id":1,"ok":{"name":"\xff"}}',

@@ -102,7 +102,7 @@ class RequestTests(SynchronousTestCase):
             },
         )
 
-    def test_left_out_is_null(self) -> None:
+    def test_optional_fields(self) -> None:
         """Optional fields may be omitted or null, and ``args`` may be omitted."""
         for line in [
             b'{"id":1,"call":"ping"}',
@@ -127,7 +127,7 @@ class BadLineTests(SynchronousTestCase):
         self.assertIn(expected, raised.exception.error.message)
         self.assertLess(len(raised.exception.error.message), 300)
 
-    def test_what_is_no_json_object(self) -> None:
+    def test_not_a_json_object(self) -> None:
         """A line that is not a JSON object gets an error without an id."""
         for line, expected in [
             (b"", "not JSON"),
@@ -151,7 +151,7 @@ class BadLineTests(SynchronousTestCase):
         ]:
             self.assert_bad(line, None, expected)
 
-    def test_what_is_no_request(self) -> None:
+    def test_invalid_fields(self) -> None:
         """An error keeps the request's id, however wrong the other fields are."""
         deep = JSON_DEPTH_MAX + 1
         for rest, expected in [
@@ -188,7 +188,7 @@ class BadLineTests(SynchronousTestCase):
             self.assert_bad(b'{"id": 7' + rest + b"}", 7, expected)
             self.assert_bad(b'{"id": "x:y"' + rest + b"}", "x:y", expected)
 
-    def test_ids_that_nobody_can_use(self) -> None:
+    def test_invalid_ids(self) -> None:
         """An invalid id is replaced by null in the error."""
         for given_id in [
             b"null", b"true", b"1.0", b"1e3", b"[]", b"{}", b'""', b"9007199254740993",
@@ -224,7 +224,7 @@ class BadLineTests(SynchronousTestCase):
 class GarbageTests(SynchronousTestCase):
     """Fuzzed lines."""
 
-    def test_garbage_is_refused_in_order(self) -> None:
+    def test_garbage_is_rejected(self) -> None:
         """Fuzzed lines either decode or are rejected with an API error."""
         refused = 0
         for line in lines_like(SAMPLES, count=10_000):

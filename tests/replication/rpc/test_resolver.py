@@ -103,7 +103,7 @@ class HostResolverTests(SynchronousTestCase):
             self.failureResultOf(deferred, DNSLookupError)
         self.assertEqual(self.server.queries, ["nobody"] * 2)
 
-    def test_silence(self) -> None:
+    def test_hung_lookup(self) -> None:
         """A hung lookup is shared, and its callers get the last known addresses."""
         last = self.addresses("shop")
         self.server.silent = {"shop", "absent"}
@@ -152,7 +152,7 @@ class FindLocalHostsTests(SynchronousTestCase):
     ) -> dict[str, str]:
         return find_local_hosts(hosts, wait or self.waited.append, self.server.look_up)
 
-    def test_addresses_here(self) -> None:
+    def test_local_addresses(self) -> None:
         """Each local host gets an address to listen on, preferably IPv4."""
         found = self.find("here", "elsewhere", "six")
 
@@ -160,12 +160,12 @@ class FindLocalHostsTests(SynchronousTestCase):
         self.assertEqual(self.find("elsewhere"), {})
         self.assertEqual(self.waited, [])
 
-    def test_others_are_unknown(self) -> None:
+    def test_unresolved_names_are_skipped(self) -> None:
         """Once one host is local, unresolved names are not waited for."""
         self.assertEqual(self.find("here", "later"), {"here": "127.0.0.1"})
         self.assertEqual(self.waited, [])
 
-    def test_known_later(self) -> None:
+    def test_name_resolves_later(self) -> None:
         """Unresolved names are reported, and retried until one is local."""
 
         def wait(hosts: Sequence[str]) -> None:

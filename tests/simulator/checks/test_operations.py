@@ -32,20 +32,20 @@ class LostReplyTests(SynchronousTestCase):
         found = operations.check(self.history, Tally(), shards, inventory)
         return [str(each.description) for each in found]
 
-    def test_right(self) -> None:
+    def test_expected_order_passes(self) -> None:
         """An order may be placed at the expected total, or if none was expected."""
         for expected in (200, None):
             self.history.operations.clear()
             self.record_checkout(expected)
 
-            self.assertEqual(self.check(), ["unheard order g-6"])
+            self.assertEqual(self.check(), ["unacknowledged order g-6"])
 
     def test_another_total(self) -> None:
         """An order at a total other than the expected one is detected (O3)."""
         self.record_checkout(150)
 
-        self.assertRaisesRegex(GuaranteeViolation, "O3 .* taken at 200", self.check)
+        self.assertRaisesRegex(GuaranteeViolation, "O3 .* total was 200", self.check)
 
-    def test_not_asked_for(self) -> None:
+    def test_unrequested_order(self) -> None:
         """An order that nobody requested is detected (O1)."""
         self.assertRaisesRegex(GuaranteeViolation, "O1 S10", self.check)

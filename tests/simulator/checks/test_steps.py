@@ -37,7 +37,7 @@ class StepTests(SynchronousTestCase):
             self.cluster.run_for(seconds)
         self.assertIn(check, caught.exception.check)
 
-    def test_all_is_well(self) -> None:
+    def test_correct_cluster_passes(self) -> None:
         """A correct cluster passes, and each check actually runs."""
         self.cluster.kill("s1r0")
         self.cluster.run_until_serving()
@@ -71,7 +71,7 @@ class StepTests(SynchronousTestCase):
             self.check_step("s1r1")
         self.assertIn("R4 a leader has all", caught.exception.check)
 
-    def test_a_late_victory(self) -> None:
+    def test_late_election_win(self) -> None:
         """A paused candidate may win an old term without the later commits (R4)."""
         self.cluster.kill("s1r0")
         candidate, other = self.cluster.replicas["s1r1"], self.raft("s1r2")
@@ -99,7 +99,7 @@ class StepTests(SynchronousTestCase):
 
         self.assert_incorrect("S1")
 
-    def test_cut_log(self) -> None:
+    def test_truncated_log(self) -> None:
         """A log that ends before its commit index is detected at once (R8)."""
         raft = self.raft("s1r1")
         self.check_step("s1r1")
@@ -120,7 +120,7 @@ class StepTests(SynchronousTestCase):
             with self.assertRaises(GuaranteeViolation) as caught:
                 self.check_step("s1r1")
             self.assertEqual(
-                caught.exception.check, "R8 commit and applied index never fall"
+                caught.exception.check, "R8 commit and applied index never decrease"
             )
 
     def test_indexes_of_a_file(self) -> None:
@@ -137,7 +137,7 @@ class StepTests(SynchronousTestCase):
             caught.exception.check, "R8 applied <= commit <= last, in the file"
         )
 
-    def test_another_entry(self) -> None:
+    def test_conflicting_committed_entry(self) -> None:
         """Different entries committed at one index are detected (S3)."""
         truth = CommittedLog(self.cluster.topology.group("s1"), self.tally)
         self.assertTrue(truth.record_commit("s1r0", 1, 1, b"[1]"))
@@ -147,7 +147,7 @@ class StepTests(SynchronousTestCase):
             truth.record_commit("s1r2", 1, 1, b"[2]")
         self.assertIn("S3", caught.exception.check)
 
-    def test_other_tables(self) -> None:
+    def test_differing_tables(self) -> None:
         """Tables that differ at one index are detected by their digests (S4)."""
         self.cluster.cursor("it1").execute("UPDATE digest SET digest = '0'")
 
@@ -235,7 +235,7 @@ class StepTests(SynchronousTestCase):
             self.write("it1", HardState(99, "it2"), disk.generation)
         self.assertEqual(
             caught.exception.check,
-            "R7 R9 S2 a file that was not let in votes for nobody",
+            "R7 R9 S2 a file that was not admitted never votes",
         )
 
     def test_two_votes_of_two_files(self) -> None:
@@ -250,10 +250,10 @@ class StepTests(SynchronousTestCase):
         with self.assertRaises(GuaranteeViolation) as caught:
             votes.on_delivery("it1", "it2", granted)
         self.assertEqual(
-            caught.exception.check, "R7 S2 one vote a term, over all lives and files"
+            caught.exception.check, "R7 S2 one vote per term, across all restarts"
         )
 
-    def test_vote_that_is_not_kept(self) -> None:
+    def test_vote_that_is_not_stored(self) -> None:
         """A vote that is sent before it is on disk is detected (R7)."""
         group = self.cluster.topology.group("it")
         votes = VoteChecker(group, self.checks._files["it"], self.tally)
@@ -263,7 +263,7 @@ class StepTests(SynchronousTestCase):
                 "it1", "it0", encode_message(RequestVoteReply(99, granted=True))
             )
         self.assertEqual(
-            caught.exception.check, "R7 S2 a vote is on the disk before it is said"
+            caught.exception.check, "R7 S2 a vote is on disk before it is sent"
         )
 
     def check_step(self, name: str) -> None:

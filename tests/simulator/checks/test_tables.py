@@ -28,7 +28,7 @@ class Replayed:
     def __init__(self, machine: Machine, model: Any) -> None:
         connection = sqlite3.connect(":memory:", isolation_level=None)
         self.cursor = connection.cursor()
-        self.book = model
+        self.model = model
         self._machine = machine
         self._index = 0
         self._tables = Tables(self.cursor)
@@ -40,7 +40,7 @@ class Replayed:
         payload = msgspec.json.encode([self._index, {"do": do, **command}])
         self._machine.apply(self._tables, self._index, payload)
         self._tables.flush()
-        self.book.apply(self._index, payload)
+        self.model.apply(self._index, payload)
 
 
 class TablesTests(SynchronousTestCase, abc.ABC):
@@ -84,10 +84,10 @@ class DirectoryTests(TablesTests):
 
     @override
     def check(self) -> None:
-        model, cursor = self.replayed.book, self.replayed.cursor
+        model, cursor = self.replayed.model, self.replayed.cursor
         tables.check_entry(model, cursor, 3, Tally())
 
-    def test_home(self) -> None:
+    def test_shard_assignment(self) -> None:
         """A shard other than the first one assigned is detected (D3)."""
         self.assert_incorrect("UPDATE homes SET shard = 's2'", "S9 D3 homes")
 
@@ -106,7 +106,7 @@ class InventoryTests(TablesTests):
 
     @override
     def check(self) -> None:
-        model, cursor = self.replayed.book, self.replayed.cursor
+        model, cursor = self.replayed.model, self.replayed.cursor
         tables.check_entry(model, cursor, 5, Tally())
         tables.check_allocations(model, cursor, Tally())
 
@@ -120,9 +120,9 @@ class InventoryTests(TablesTests):
         sql = "UPDATE items SET operator_changes = 9 WHERE item = 'B'"
         self.assert_incorrect(sql, "S7 I2 I6 initial")
 
-    def test_takings(self) -> None:
+    def test_allocations(self) -> None:
         """A missing allocation record is detected (I2)."""
-        self.assert_incorrect("DELETE FROM taking_lines", "S7 I2 takings")
+        self.assert_incorrect("DELETE FROM taking_lines", "S7 I2 allocations")
 
     def test_operator(self) -> None:
         """An operator password other than the first one set is detected (S1)."""
@@ -148,7 +148,7 @@ class ShardTests(TablesTests):
 
     @override
     def check(self) -> None:
-        model, cursor = self.replayed.book, self.replayed.cursor
+        model, cursor = self.replayed.model, self.replayed.cursor
         tables.check_entry(model, cursor, 6, Tally())
         tables.check_orders(model, cursor, Tally())
 

@@ -96,7 +96,7 @@ PROFILES: dict[str, Profile] = {
     "early login": scripted(scripts.log_in_before_operator_exists, sizes=SINGLE),
     "early changes": scripted(scripts.change_members_too_early, changes=True),
     "only a learner": scripted(scripts.leave_leader_with_learner, changes=True),
-    "roster by snapshot": scripted(
+    "members by snapshot": scripted(
         scripts.add_voter_while_follower_is_away, changes=True, log_kept=5
     ),
     "leader removed": scripted(scripts.remove_leader_with_slow_follower, changes=True),
@@ -226,7 +226,7 @@ PLANS = {
     "M122": Plan("early changes", "R9"),
     "M123": Plan("abandoned removal", "R9"),
     "M124": Plan("abandoned removal", "R9"),
-    "M125": Plan("roster by snapshot", "R9"),
+    "M125": Plan("members by snapshot", "R9"),
     "M126": Plan("only a learner", "R9"),
     "M127": Plan("leader removed", "R9"),
     "M128": Plan("early changes", "R9"),

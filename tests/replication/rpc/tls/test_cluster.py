@@ -190,7 +190,7 @@ class TlsTests(ReplicaPortCase):
         own.server_options()
         self.assertNotEqual(own._own["certificate"], old)
 
-    async def test_nothing_is_readable(self) -> None:
+    async def test_traffic_is_encrypted(self) -> None:
         """The relay sees no plain text of the handshake."""
         await self.open("required")
         connection = await self.dial(self.credentials("s1r1", "required"))
@@ -259,7 +259,7 @@ class TlsTests(ReplicaPortCase):
                     await deferToThread(version_of, port, old)
         self.flushWarnings()  # Twisted warns about the way it loads the console's key.
 
-    async def test_open_key(self) -> None:
+    async def test_world_readable_key(self) -> None:
         """A key that other users can read is rejected."""
         key = self.folder / "s1r0-key.pem"
         key.chmod(0o644)
