@@ -59,6 +59,7 @@ class GroupClient:
     calls share them and are pipelined.
 
     :ivar group: the group to call.
+    :param calls: describes the application's calls.
     :param cluster: the cluster's name.
     :param secrets: the cluster's secret (``b""`` if there is none), followed by any
         other secrets that are accepted during a rotation.

@@ -5,8 +5,8 @@ Read in this order::
     framing.py        splits bytes into lines
     strict_json.py    a strict JSON parser that names each fault
     requests.py       encodes and decodes requests
-    field_types.py    the types of the fields that the kit validates
-    arguments.py      the arguments of the kit's own calls
+    field_types.py    constrained types for request fields
+    arguments.py      the arguments of the calls that every replica serves
     call_table.py     the application's description of its calls
     replies.py        encodes and decodes replies and events
     raft_messages.py  encodes and decodes Raft's messages

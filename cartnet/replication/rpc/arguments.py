@@ -1,4 +1,4 @@
-"""The base class of call arguments, and the arguments of the kit's own calls."""
+"""The base class of call arguments, and those of a replica's built-in calls."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The application's description of its calls, as the replication kit needs it."""
+"""The description of its calls that an application gives to replicas and clients."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class ArgumentDecoder(Protocol):
 
 @dataclass(frozen=True)
 class CallTable:
-    """The calls that an application serves, including the kit's own.
+    """The calls that an application serves, including a replica's built-in ones.
 
     :ivar reads: the calls that change nothing, and may therefore be ``stale``.
     :ivar internal: the calls that only the cluster's own processes may make.
