@@ -29,16 +29,15 @@ from cartnet.shop.api.throttle import RateLimit
 from cartnet.shop.notifications.mail_addresses import is_address
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable
 
-    from cartnet.base.environment import Environment
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.accounts.logins import Logins
     from cartnet.shop.accounts.results import AccountDetails
     from cartnet.shop.accounts.tables import AccountRow
     from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
 
 RESET_MAILS_PER_HOUR_MAX: Final = 5
 """The most password reset mails sent to one account per hour."""
@@ -54,42 +53,38 @@ MailLink: TypeAlias = "Callable[[str, str, str], None]"
 
 
 class CommonAccountHandlers:
-    """The account calls that customers and the operator have in common.
+    """The account calls that customers and the operator have in common."""
 
-    :ivar dispatcher: Set by the owner after construction, because the dispatcher is
-        built from these handlers.
-    :ivar logins: Verifies and hashes passwords. It is also set after construction.
-    :ivar public: The handlers that any client may call, by call name.
-    :ivar internal: The handlers that only balancers may call, by call name.
-    """
+    def __init__(self, dispatcher: Dispatcher, logins: Logins) -> None:
+        self._dispatcher = dispatcher
+        self._logins = logins
+        dispatcher.add_public(
+            {
+                "logout": logins.logout,
+                "whoami": logins.whoami,
+                "get_account": self._get,
+                "end_sessions": self._end_sessions,
+            }
+        )
+        dispatcher.add_internal(
+            {"login": logins.login, "change_password": self._change_password}
+        )
 
-    dispatcher: Dispatcher
-    logins: Logins
-
-    def __init__(self) -> None:
-        self.public: Mapping[str, Handler] = {
-            "get_account": self._get,
-            "end_sessions": self._end_sessions,
-        }
-        self.internal: Mapping[str, Handler] = {
-            "change_password": self._change_password
-        }
-
-    async def find_account(self, context: RequestContext) -> AccountRow:
+    async def _find_account(self, context: RequestContext) -> AccountRow:
         """Return the session's account or, in a staff call, the account named by
         ``user``.
 
         :raises Refused: ``unauthenticated`` or ``not_found``.
         """
         if getattr(context.args, "by", None) is None:
-            user = self.dispatcher.user_query(context)
+            user = self._dispatcher.user_query(context)
         else:
             username = context.args.user
 
             def user(_: Tables) -> str:
                 return str(username)
 
-        return await self.dispatcher.read_linearizable(
+        return await self._dispatcher.read_linearizable(
             context,
             lambda tables: (
                 accounts.find(tables, user(tables)) or accounts.UNKNOWN_ACCOUNT.raise_()
@@ -97,8 +92,8 @@ class CommonAccountHandlers:
         )
 
     async def _get(self, context: RequestContext) -> AccountDetails:
-        account, now = await self.find_account(context), self.dispatcher.store.now()
-        return await self.dispatcher.read_linearizable(
+        account, now = await self._find_account(context), self._dispatcher.store.now()
+        return await self._dispatcher.read_linearizable(
             context,
             lambda tables: accounts.to_response(tables, account, time_at(tables, now)),
         )
@@ -107,25 +102,25 @@ class CommonAccountHandlers:
         """Change the password. If the new one is already set, treat the call as a
         retry.
         """
-        account, args = await self.find_account(context), context.args
+        account, args = await self._find_account(context), context.args
         if is_guest(account.username):
             raise ApiError("forbidden", "a guest has no password: create an account")
-        matched = await self.logins.confirm_password(
+        matched = await self._logins.confirm_password(
             context, account, args.password, args.new_password
         )
         if matched != args.password:
             return await self._get(context)
         command = SetPassword(
             username=account.username,
-            password_hash=await self.logins.hash_password(context, args.new_password),
+            password_hash=await self._logins.hash_password(context, args.new_password),
             was=account.password_hash,
-            session=self.dispatcher.session_hash(context),
+            session=self._dispatcher.session_hash(context),
         )
-        return await self.dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose(command, context.deadline)
 
     async def _end_sessions(self, context: RequestContext) -> object:
-        account = await self.find_account(context)
-        await self.dispatcher.propose(EndSessions(account.username), context.deadline)
+        account = await self._find_account(context)
+        await self._dispatcher.propose(EndSessions(account.username), context.deadline)
         return {}
 
 
@@ -133,10 +128,15 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     """The account calls of a shard, which has customers' accounts."""
 
     def __init__(
-        self, environment: Environment, shop: ShopConfig, mail_link: MailLink | None
+        self,
+        dispatcher: Dispatcher,
+        logins: Logins,
+        shop: ShopConfig,
+        mail_link: MailLink | None,
     ) -> None:
         """:param mail_link: None if the shop sends no mail."""
-        super().__init__()
+        super().__init__(dispatcher, logins)
+        environment = dispatcher.environment
         self._token_bytes = environment.token_bytes
         self._shop = shop
         self._mail_link = mail_link
@@ -146,24 +146,25 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             seconds=3600,
             keys_max=LOGIN_FAILURES_REMEMBERED_MAX,
         )
-        self.internal = {
-            **self.internal,
-            "create_account": self._create,
-            "create_guest": self._create_guest,
-            "change_account": self._change,
-            "delete_account": self._delete,
-            "request_reset": self._request_reset,
-            "create_reset": self._create_reset,
-            "reset_password": self._reset_password,
-            "revoke_resets": self._revoke_resets,
-        }
+        dispatcher.add_internal(
+            {
+                "create_account": self._create,
+                "create_guest": self._create_guest,
+                "change_account": self._change,
+                "delete_account": self._delete,
+                "request_reset": self._request_reset,
+                "create_reset": self._create_reset,
+                "reset_password": self._reset_password,
+                "revoke_resets": self._revoke_resets,
+            }
+        )
 
     # --- Creating accounts -----------------------------------------------------------
 
     async def _create(self, context: RequestContext) -> object:
         username, key = context.args.username, context.request.key
-        store, email = self.dispatcher.store, self._email(context)
-        account = await self.dispatcher.read_linearizable(
+        store, email = self._dispatcher.store, self._email(context)
+        account = await self._dispatcher.read_linearizable(
             context, lambda tables: accounts.find(tables, username)
         )
         same_key = (
@@ -176,7 +177,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             name_skeleton = skeleton(username)
             command = CreateAccount(
                 username=username,
-                password_hash=await self.logins.hash_password(
+                password_hash=await self._logins.hash_password(
                     context, context.args.password
                 ),
                 key=key,
@@ -184,7 +185,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 skeleton=None if name_skeleton == username else name_skeleton,
                 guest_session=self._guest_session(context),
             )
-            result = await self.dispatcher.propose(command, context.deadline)
+            result = await self._dispatcher.propose(command, context.deadline)
             if isinstance(result, AccountExists):
                 await self._require_retry_by_creator(context, result)
             else:
@@ -194,7 +195,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     def _guest_session(self, context: RequestContext) -> str | None:
         """Return the session whose orders are to move to the new account, if any."""
         session = context.request.session
-        if not context.args.keep_orders or self.dispatcher.store.version < versions.V7:
+        if not context.args.keep_orders or self._dispatcher.store.version < versions.V7:
             return None
         return None if session is None else hash_token(session)
 
@@ -205,14 +206,14 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             format version.
         """
         username, email = context.args.username, context.args.email
-        if self.dispatcher.store.version >= versions.V5_ITEM_DETAILS:
+        if self._dispatcher.store.version >= versions.V5_ITEM_DETAILS:
             return email or (username if is_address(username) else None)
         if email is None and is_plain(username):
             return None
         raise ApiError(
             "unavailable",
-            "until this shard's upgrade has ended a username is of a-z 0-9 . _ - and an"
-            " account has no email",
+            "until this shard's upgrade has finished, usernames can only "
+            "contain a-z 0-9 . _ - and accounts cannot have an email address",
         )
 
     async def _require_retry_by_creator(
@@ -224,12 +225,13 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         # The password is not stored with the key, because neither it nor a fast hash of
         # it may enter the log. Compare it with the account's slow hash instead.
         password = context.args.password
-        if not await self.logins.verify_password(
+        if not await self._logins.verify_password(
             context, exists.password_hash, password
         ):
             raise ApiError(
                 "conflict",
-                "This key made the account with another password: use a new key.",
+                "This key already created the account with a different "
+                "password: use a new key.",
             )
 
     async def _create_guest(self, context: RequestContext) -> object:
@@ -237,8 +239,8 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
         username = GUEST_PREFIX + "".join(letters)
         random_bytes = self._token_bytes(TOKEN_BYTES)
-        token = new_token(self.dispatcher.store.group.name, random_bytes, "")
-        await self.dispatcher.propose(
+        token = new_token(self._dispatcher.store.group.name, random_bytes, "")
+        await self._dispatcher.propose(
             CreateGuest(username, hash_token(token)), context.deadline
         )
         return {"session": token, "user": username}
@@ -249,7 +251,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         # The email address can reset the password, so changing it needs the password.
         account = await self._account_to_change(context)
         command = ChangeAccount(account.username, context.args.email)
-        return await self.dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose(command, context.deadline)
 
     async def _delete(self, context: RequestContext) -> object:
         if context.args.by is None:
@@ -259,7 +261,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             # finds the account already deleted.
             username = context.args.user
         while True:
-            result = await self.dispatcher.propose(
+            result = await self._dispatcher.propose(
                 DeleteAccount(username), context.deadline
             )
             assert isinstance(result, AccountDeleted)
@@ -270,14 +272,15 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         """Return the account to change. Its owner must give the password; staff need
         not.
         """
-        account, args = await self.find_account(context), context.args
+        account, args = await self._find_account(context), context.args
         if args.by is not None or is_guest(account.username):
             return account
         if args.password is None:
             raise ApiError(
-                "bad_request", "password is missing: it must be the account's"
+                "bad_request",
+                "password is missing: enter the account's current password",
             )
-        await self.logins.confirm_password(context, account, args.password)
+        await self._logins.confirm_password(context, account, args.password)
         return account
 
     # --- Password resets -------------------------------------------------------------
@@ -290,7 +293,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         if self._mail_link is None:
             raise ApiError(
                 "forbidden",
-                "this shop sends no mail: ask it for a link to a new password",
+                "this shop sends no mail: contact the shop for a password reset link",
             )
         username = context.args.username
         try:
@@ -300,7 +303,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         token = await self._create_reset_token(context, username)
         # Read the address after storing the token, so that a later change of address
         # revokes the token.
-        account = await self.dispatcher.read_linearizable(
+        account = await self._dispatcher.read_linearizable(
             context, lambda tables: accounts.find(tables, username)
         )
         if account is not None and account.email is not None:
@@ -308,7 +311,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         return {}
 
     async def _create_reset(self, context: RequestContext) -> object:
-        username = (await self.find_account(context)).username
+        username = (await self._find_account(context)).username
         if is_guest(username):
             accounts.UNKNOWN_ACCOUNT.raise_()
         token = await self._create_reset_token(context, username)
@@ -316,15 +319,15 @@ class CustomerAccountHandlers(CommonAccountHandlers):
 
     async def _create_reset_token(self, context: RequestContext, username: str) -> str:
         token = new_token("", self._token_bytes(TOKEN_BYTES), "")[1:]
-        await self.dispatcher.propose(
+        await self._dispatcher.propose(
             CreateResetToken(username, hash_token(token)), context.deadline
         )
         return token
 
     async def _revoke_resets(self, context: RequestContext) -> object:
-        if self.dispatcher.store.version >= versions.V7:
+        if self._dispatcher.store.version >= versions.V7:
             command = RevokeResets(context.args.username)
-            await self.dispatcher.propose(command, context.deadline)
+            await self._dispatcher.propose(command, context.deadline)
         return {}
 
     def _link(self, username: str, token: str) -> str | None:
@@ -333,9 +336,9 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         return f"{self._shop.url.rstrip('/')}/#/reset/{quote(username, '')}/{token}"
 
     async def _reset_password(self, context: RequestContext) -> object:
-        args, now = context.args, self.dispatcher.store.now()
+        args, now = context.args, self._dispatcher.store.now()
         reset = hash_token(args.reset_token)
-        account, is_valid = await self.dispatcher.read_linearizable(
+        account, is_valid = await self._dispatcher.read_linearizable(
             context,
             lambda tables: (
                 accounts.find(tables, args.username),
@@ -347,13 +350,13 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         if is_valid:
             command = SetPassword(
                 username=args.username,
-                password_hash=await self.logins.hash_password(context, args.password),
+                password_hash=await self._logins.hash_password(context, args.password),
                 reset=reset,
             )
-            await self.dispatcher.propose(command, context.deadline)
+            await self._dispatcher.propose(command, context.deadline)
             return {}
         # The token is used up. If the new password is already set, this is a retry.
         current_hash = None if account is None else account.password_hash
-        if not await self.logins.verify_password(context, current_hash, args.password):
+        if not await self._logins.verify_password(context, current_hash, args.password):
             shard_rules.INVALID_RESET_LINK.raise_()
         return {}

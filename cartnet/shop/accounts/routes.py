@@ -107,7 +107,10 @@ class AccountRoutes:
 
     async def _create_guest(self, context: RequestContext) -> object:
         if not self._shop.guests:
-            raise ApiError("forbidden", "this shop sells to accounts: create one")
+            raise ApiError(
+                "forbidden",
+                "this shop does not allow guest checkout: create an account",
+            )
         _admit(self._guest_limit, context)
         # Any shard will do. Retrying is safe, because an unused session is harmless.
         shard_name = self._shard_by_hash(self._forwarder.new_key())
@@ -187,7 +190,11 @@ class AccountRoutes:
         if user is None and call in ("get_account", "end_sessions"):
             return await self._forward_to_issuer(context)
         if user is None and self._rights.is_inventory_session(session):
-            raise ApiError("forbidden", "name whose account: the operator's stays")
+            raise ApiError(
+                "forbidden",
+                "specify a customer with user: the operator's account cannot be "
+                "changed or deleted this way",
+            )
         if user is None and call != "delete_account":
             return await self._forward_to_issuer(context)
         staff = await self._rights.find(session, context.deadline)
@@ -279,7 +286,7 @@ def _require_no_rights(rights: tuple[str, ...]) -> None:
     if rights:
         raise ApiError(
             "conflict",
-            "this account has rights: the operator has to take them away first",
+            "this account has staff rights: the operator must remove them first",
         )
 
 

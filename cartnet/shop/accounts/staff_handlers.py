@@ -9,40 +9,38 @@ from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import staff_rules
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
 
 
 class StaffHandlers:
-    """Handles the calls that manage and look up API tokens and staff rights.
+    """Handles the calls that manage and look up API tokens and staff rights."""
 
-    :ivar internal: The handlers, by call name. Only the cluster's processes may call
-        them.
-    """
-
-    dispatcher: Dispatcher
-    """Set by the owner after construction, because it is built from these handlers."""
-
-    def __init__(self) -> None:
-        self.internal: Mapping[str, Handler] = {
-            "create_token": self._manage,
-            "list_tokens": self._list_tokens,
-            "remove_token": self._manage,
-            "put_staff": self._manage,
-            "list_staff": self._list_staff,
-            "find_staff": self._find_staff,
-        }
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.add_internal(
+            {
+                "create_token": self._manage,
+                "list_tokens": self._list_tokens,
+                "remove_token": self._manage,
+                "put_staff": self._manage,
+                "list_staff": self._list_staff,
+                "find_staff": self._find_staff,
+            }
+        )
 
     async def _manage(self, context: RequestContext) -> object:
         if context.request.call == "create_token" and context.args.token is None:
-            raise ApiError("bad_request", "ask a balancer: it draws the token")
-        command = self.dispatcher.build_command(
-            context, self.dispatcher.session_hash(context)
+            raise ApiError(
+                "bad_request", "send this call to a balancer, which generates the token"
+            )
+        command = self._dispatcher.build_command(
+            context, self._dispatcher.session_hash(context)
         )
-        return await self.dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose(command, context.deadline)
 
     async def _list_tokens(self, context: RequestContext) -> object:
         return await self._read_as_operator(context, staff_rules.list_tokens)
@@ -57,8 +55,8 @@ class StaffHandlers:
     ) -> object:
         """Run a query, passing it the log time, if the caller is the operator."""
         session, now = (
-            self.dispatcher.session_hash(context),
-            self.dispatcher.store.now(),
+            self._dispatcher.session_hash(context),
+            self._dispatcher.store.now(),
         )
 
         def checked(tables: Tables) -> object:
@@ -66,11 +64,11 @@ class StaffHandlers:
             rejection = staff_rules.reject_unless_operator(tables, session, log_time)
             return query(tables, log_time) if rejection is None else rejection.raise_()
 
-        return await self.dispatcher.read_linearizable(context, checked)
+        return await self._dispatcher.read_linearizable(context, checked)
 
     async def _find_staff(self, context: RequestContext) -> object:
         user, created_at = context.args.user, context.args.created_at
-        rights = await self.dispatcher.read(
+        rights = await self._dispatcher.read(
             context, lambda tables: staff_rules.rights_of(tables, user, created_at)
         )
         return {"user": user, "rights": rights}

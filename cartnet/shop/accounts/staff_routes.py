@@ -73,7 +73,7 @@ class StaffRoutes:
         """
         request = context.request
         right = CALLS[request.call].right
-        assert right is not None, "staff needs one for each of these"
+        assert right is not None, "every call on this route requires a right"
         await self._rights.confirm(request.session, right, context.deadline)
         return await self._forwarder.inventory.call(
             request.call, request.args, resend=True, deadline=context.deadline
@@ -115,6 +115,6 @@ async def _revoke_resets(shard: Client, username: str, deadline: float) -> None:
             return  # The shard runs an older release.
         raise ApiError(
             "timeout",
-            "the rights are granted, but the account's password reset links may still"
-            " work: repeat the call",
+            "the rights were granted, but the account's password reset links "
+            "may still work: repeat the call",
         ) from error

@@ -34,98 +34,109 @@ _ALL: Final = (
     AdminCommand(
         "list",
         "shows every replica: address, state, role, log",
-        "The state is `alive`, `dead` (with what it waits for, if it comes back by"
-        " itself), `paused` or `unreachable` (also if isolated). A `learner`'s file"
-        " does not count yet. Then come term, commit and applied index; `stopped` if"
-        " its group serves no client until it is repaired; its group's version, and"
-        " which members a leader waits for before the next one (see"
-        " [Upgrading](#upgrading)). `removed` and `not added` mark replicas that only"
-        " the configuration names",
+        "The state is `alive`, `dead`, `paused` or `unreachable` (which "
+        "includes isolated replicas). A dead replica that will restart by "
+        "itself shows what it is waiting for. A `learner` does not vote yet. "
+        "The next columns are term, commit index and applied index. `stopped` "
+        "means that the group serves no clients until it is repaired. The "
+        "line ends with the group's format version and, on a leader, the "
+        "members that delay the next one (see [Upgrading](#upgrading)). "
+        "`removed` and `not added` mark replicas that are in the "
+        "configuration but not in the group",
         is_write=False,
     ),
     AdminCommand(
         "kill NAME",
         "stops a replica at once, as a crash would",
-        "A process that runs only this one ends",
+        "If its process runs no other replica, the process exits",
         past_tense="killed",
         event="died",
     ),
     AdminCommand(
         "start NAME",
-        "brings a dead replica back",
-        "Its process has to be there still",
+        "starts a dead replica again",
+        "Its process must still be running",
         past_tense="started",
     ),
     AdminCommand(
         "restart NAME",
-        "kills a replica if it lives, and starts it",
-        "Its process has to be there still",
+        "kills a replica if it is alive, then starts it",
+        "Its process must still be running",
         past_tense="restarted",
         event="started",
     ),
     AdminCommand(
         "status [NAME|GROUP]",
         "shows replicas in detail",
-        "First and last entry of the log, newest digest of the tables, uptime, writes"
-        " answered and the latency of the last seconds' writes, followers' lag,"
-        " database size, connections, queue",
+        "It shows the first and last log index, the latest digest, uptime, "
+        "the number of writes and their recent latency, follower lag, "
+        "database size, connections and queue length",
         is_write=False,
     ),
     AdminCommand(
         "pause NAME",
-        "makes a replica hang: messages to it wait",
-        "It keeps its sockets and answers nothing",
+        "freezes a replica: messages to it are queued",
+        "Its sockets stay open, but it does not respond",
         past_tense="paused",
     ),
-    AdminCommand("resume NAME", "lets a paused replica go on", past_tense="resumed"),
+    AdminCommand("resume NAME", "resumes a paused replica", past_tense="resumed"),
     AdminCommand(
         "isolate NAME",
-        "cuts a replica off: messages from and to it are lost",
+        "partitions a replica: messages to and from it are dropped",
         past_tense="isolated",
     ),
     AdminCommand(
-        "heal [NAME]", "ends that, for one replica or for all", past_tense="healed"
+        "heal [NAME]",
+        "ends the isolation of one replica, or of all",
+        past_tense="healed",
     ),
     AdminCommand(
         "transfer GROUP NAME",
         "moves leadership to a replica",
-        "Gracefully; with `prefer = lexical` it goes back some seconds later",
+        "The handover is graceful. With `prefer = lexical`, leadership moves "
+        "back after a few seconds",
     ),
     AdminCommand(
         "leader GROUP",
-        "names the replica that leads a group",
+        "shows the leader of a group",
         "The groups are `lb`, `s1`, ..., `it`",
         is_write=False,
     ),
     AdminCommand(
         "add-replica GROUP HOST:PORT",
-        "gives a group another member, and tells its name",
+        "adds a member to a group, and prints its name",
         "It votes once it has caught up; see [Changing members](members.md)",
     ),
     AdminCommand(
         "remove-replica NAME",
-        "takes a replica out of its group, for good",
-        "Alive or dead; its process is not stopped",
+        "removes a replica from its group permanently",
+        "The replica may be alive or dead. Its process is not stopped",
     ),
     AdminCommand("stock [ITEM [QUANTITY]]", "shows what is in stock, or sets it"),
     AdminCommand(
-        "reset-inventory", "puts A, B and C back, 100 of each; other items go"
+        "reset-inventory",
+        "restores the items A, B and C with 100 units each, and removes all others",
     ),
     AdminCommand(
         "reset-operator-password",
-        "gives the operator a new password, and tells it",
-        "For whoever has lost it; all sessions of the operator end. Where `[operator]"
-        " password` is set, that one counts again",
+        "generates and prints a new operator password",
+        "Use it if the password is lost. It ends all of the operator's "
+        "sessions. If `[operator] password` is set, that password is restored "
+        "instead",
     ),
-    AdminCommand("json COMMAND", "gives a command's reply as one line of JSON"),
     AdminCommand(
-        "password SECRET", "opens the other commands, if one is set", is_write=False
+        "json COMMAND", "runs a command and prints its reply as one line of JSON"
+    ),
+    AdminCommand(
+        "password SECRET",
+        "unlocks the other commands, if a password is set",
+        is_write=False,
     ),
     AdminCommand("quit", "closes this connection", is_write=False),
     AdminCommand(
         "exit",
-        "stops every replica of this process, and the process",
-        "From another machine: `exit CLUSTER`",
+        "stops this process and all of its replicas",
+        "From another machine, use `exit CLUSTER`",
     ),
 )
 

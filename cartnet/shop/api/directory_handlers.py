@@ -56,7 +56,7 @@ def local_locator(store: Store, clock: IReactorTime) -> LocalLookup:
 
 
 def _read_timed_out() -> ApiError:
-    return ApiError("unavailable", "this balancer's file does not answer")
+    return ApiError("unavailable", "this balancer's database did not respond in time")
 
 
 class DirectoryHandlers:
@@ -92,14 +92,9 @@ class DirectoryHandlers:
             "list_shards": self._list_shards,
         }
         self._dispatcher = Dispatcher(
-            store,
-            environment,
-            request_timeout,
-            logger,
-            on_fatal_error,
-            public={},
-            internal=self._internal,
+            store, environment, request_timeout, logger, on_fatal_error
         )
+        self._dispatcher.add_internal(self._internal)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
@@ -145,7 +140,8 @@ class DirectoryHandlers:
         if version < versions.V5_ITEM_DETAILS and not is_plain(username):
             raise ApiError(
                 "bad_request",
-                "a username is of a-z 0-9 . _ - before the cluster's upgrade has ended",
+                "until the cluster's upgrade has finished, usernames can only "
+                "contain a-z 0-9 . _ -",
             )
         # Choose at random here, because the state machine must be deterministic. If the
         # name already has a shard, the result names that shard instead.

@@ -19,7 +19,9 @@ from cartnet.shop.accounts.session_cache import SessionUserCache
 from cartnet.shop.accounts.session_tokens import hash_token
 from cartnet.shop.api.audit import AUDITED, Audit
 from cartnet.shop.api.definitions import CALLS, decode_arguments
+from cartnet.shop.api.errors import read_timed_out, still_upgrading
 from cartnet.shop.api.request_context import Handler, RequestContext
+from cartnet.shop.machines.stored_rejections import reword
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable, Mapping
@@ -41,6 +43,8 @@ T = TypeVar("T")
 class Dispatcher:
     """Decodes a request's arguments, sets its deadline and calls its handler.
 
+    Each feature has a class of handlers, which registers them here when it is created.
+
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     :param idle_minutes: The idle timeout of sessions, or None if there is none.
     """
@@ -53,29 +57,35 @@ class Dispatcher:
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
         *,
-        public: Mapping[str, Handler],
-        internal: Mapping[str, Handler],
         idle_minutes: int | None = None,
     ) -> None:
         self.store = store
         self.environment = environment
-        self._request_timeout = request_timeout
-        self._logger = logger
-        self._on_fatal_error = on_fatal_error
+        self.request_timeout = request_timeout
+        self.logger = logger
+        self.on_fatal_error = on_fatal_error
         self._audit = Audit(
             SessionUserCache(self._session_user), environment.clock, logger
         )
-        audited = {
-            name: partial(self._audited, handler)
-            for name, handler in public.items()
-            if name in AUDITED
-        }
         self.idleness = SessionKeepAlive(store, environment.clock, idle_minutes)
-        self._handlers = self.idleness.wrap({**public, **audited, **internal})
-        self._internal = frozenset(internal)
+        self._handlers: dict[str, Handler] = {}
+        self._internal: set[str] = set()
         # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_flight: dict[Deferred[object], None] = {}
         self._stopped = False
+
+    def add_public(self, handlers: Mapping[str, Handler]) -> None:
+        """Register handlers, by call name, that any client may call."""
+        audited = {
+            name: partial(self._audited, handler) if name in AUDITED else handler
+            for name, handler in handlers.items()
+        }
+        self._handlers |= self.idleness.wrap(audited)
+
+    def add_internal(self, handlers: Mapping[str, Handler]) -> None:
+        """Register handlers, by call name, that only trusted processes may call."""
+        self._handlers |= self.idleness.wrap(handlers)
+        self._internal.update(handlers)
 
     def dispatch(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
@@ -113,12 +123,16 @@ class Dispatcher:
         if handler is None:
             raise ApiError(
                 "bad_request",
-                f"{self.store.group.name} has no such call: ask a balancer",
+                f"group {self.store.group.name} does not serve this call: send "
+                "it to a balancer",
             )
         if request.call in self._internal and not caller.trusted:
-            raise ApiError("forbidden", "ask a balancer: this call is between replicas")
+            raise ApiError(
+                "forbidden",
+                "this call is internal to the cluster: connect to a balancer instead",
+            )
         args = decode_arguments(request.call, request.args, trusted=caller.trusted)
-        deadline = self.environment.clock.seconds() + self._request_timeout
+        deadline = self.environment.clock.seconds() + self.request_timeout
         return handler(RequestContext(request, caller, args, deadline))
 
     def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
@@ -135,10 +149,16 @@ class Dispatcher:
 
     def _handle_failure(self, failure: Failure, call: str) -> Failure:
         if failure.check(CancelledError) and self._stopped:
-            return Failure(ApiError("timeout", "the replica stops"))
+            return Failure(ApiError("timeout", "the replica is stopping"))
+        error = failure.value
+        if (
+            isinstance(error, ApiError)
+            and (text := reword(error.message)) != error.message
+        ):
+            return Failure(ApiError(error.code, text, error.details))
         if failure.check(AssertionError):
-            self._logger.failure(f"a belief was broken by {call}", failure)
-            self._on_fatal_error(failure)
+            self.logger.failure(f"an assertion failed while handling {call}", failure)
+            self.on_fatal_error(failure)
         return failure
 
     # --- Writes and reads ------------------------------------------------------------
@@ -158,10 +178,8 @@ class Dispatcher:
         """
         if command.since > self.store.version:
             # A follower of an older release could not apply it.
-            raise ApiError(
-                "unavailable",
-                f"{self.store.group.name} is still being upgraded: this can be done"
-                " once that has ended",
+            raise still_upgrading(
+                self.store.group.name, "try again when that has finished"
             )
         result = await self.wait_until(
             deadline, self.store.propose(command), _outcome_unknown
@@ -173,14 +191,14 @@ class Dispatcher:
     async def read(self, context: RequestContext, query: Callable[[Tables], T]) -> T:
         """Run a query. The read is linearizable unless the request allows ``stale``."""
         reading = self.store.read(query, stale=context.request.stale)
-        return await self.wait_until(context.deadline, reading, _read_timed_out)
+        return await self.wait_until(context.deadline, reading, read_timed_out)
 
     async def read_linearizable(
         self, context: RequestContext, query: Callable[[Tables], T]
     ) -> T:
         """Run a linearizable query, even if the request allows ``stale``."""
         return await self.wait_until(
-            context.deadline, self.store.read(query), _read_timed_out
+            context.deadline, self.store.read(query), read_timed_out
         )
 
     async def read_response(
@@ -231,10 +249,6 @@ class Dispatcher:
 def _outcome_unknown() -> ApiError:
     return ApiError(
         "timeout",
-        "not applied in time: it may or may not be done, and asking again with the"
-        " same key finds out",
+        "the write timed out and may still be applied: retry with the same "
+        "key to get the result",
     )
-
-
-def _read_timed_out() -> ApiError:
-    return ApiError("unavailable", "the read was not confirmed in time: try again")

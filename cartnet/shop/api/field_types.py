@@ -58,8 +58,9 @@ ItemId = Annotated[
         # Allow inner spaces and slashes, which are common in article numbers.
         pattern=r"\A[^\x00-\x20\x7f-\xa0]([^\x00-\x1f\x7f-\x9f]*[^\x00-\x20\x7f-\xa0])?\Z",
         max_length=ITEM_ID_CHARACTERS_MAX,
-        description=f"1 to {ITEM_ID_CHARACTERS_MAX} characters without control"
-        " characters, and no blank at either end",
+        description=f"1 to {ITEM_ID_CHARACTERS_MAX}"
+        " characters without control characters "
+        "or leading or trailing spaces",
     ),
 ]
 ItemName = Annotated[
@@ -74,7 +75,7 @@ Description = Annotated[
     str,
     Meta(
         pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{0,{DESCRIPTION_CHARACTERS_MAX}}}\Z",
-        description=f"lines of at most {DESCRIPTION_CHARACTERS_MAX} characters in all",
+        description=f"text of at most {DESCRIPTION_CHARACTERS_MAX} characters",
     ),
 ]
 Label = Annotated[
@@ -89,14 +90,14 @@ Picture = Annotated[
     Meta(
         pattern=r"\A(https?://[!-~]+|[A-Za-z0-9_-]+\.[a-z]+)?\Z",
         max_length=PICTURE_CHARACTERS_MAX,
-        description="the name of a picture that was uploaded, or https://...",
+        description="the name of an uploaded picture, or an https:// URL",
     ),
 ]
 Tax = Annotated[
     str,
     Meta(
         pattern=r"\A([0-9]{1,2}([.,][0-9]{1,2})?)?\Z",
-        description="per cent, such as 8.1",
+        description="a percentage, such as 8.1",
     ),
 ]
 Batch = Annotated[
@@ -191,13 +192,13 @@ Delivery = Annotated[
 ]
 Timestamp = Annotated[
     int,
-    Meta(ge=0, le=INTEGER_MAX, description="an instant in Unix seconds"),
+    Meta(ge=0, le=INTEGER_MAX, description="a time in Unix seconds"),
 ]
 PageCursor = Annotated[
     str,
     Meta(
         pattern=rf"\A[!-~]{{1,{ORDER_ID_CHARACTERS_MAX + 32}}}\Z",
-        description="the next of the page before",
+        description="the value of next from the previous page",
     ),
 ]
 FeedCursor = Annotated[
@@ -231,21 +232,21 @@ EmailOrEmpty = Annotated[
     Meta(
         pattern=r"\A([^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,64}"
         r"@[^\x00-\x20\x7f-\xa0@<>,;:\"()\[\]\\]{1,189})?\Z",
-        description="an e-mail address, or nothing",
+        description="an e-mail address, or an empty string",
     ),
 ]
 Address = Annotated[
     str,
     Meta(
         pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{1,{ADDRESS_CHARACTERS_MAX}}}\Z",
-        description=f"lines of 1 to {ADDRESS_CHARACTERS_MAX} characters in all",
+        description=f"text of 1 to {ADDRESS_CHARACTERS_MAX} characters",
     ),
 ]
 Note = Annotated[
     str,
     Meta(
         pattern=rf"\A[^\x00-\x09\x0b-\x1f\x7f-\x9f]{{1,{NOTE_CHARACTERS_MAX}}}\Z",
-        description=f"lines of 1 to {NOTE_CHARACTERS_MAX} characters in all",
+        description=f"text of 1 to {NOTE_CHARACTERS_MAX} characters",
     ),
 ]
 TokenName = Annotated[
@@ -260,14 +261,14 @@ Rights = Annotated[
     Meta(
         min_length=1,
         max_length=len(RIGHTS),
-        description=f"a list out of {', '.join(RIGHTS)}",
+        description=f"a list of one or more of {', '.join(RIGHTS)}",
     ),
 ]
 RightsOrEmpty = Annotated[
     tuple[Right, ...],
     Meta(
         max_length=len(RIGHTS),
-        description=f"a list out of {', '.join(RIGHTS)}, or an empty one",
+        description=f"a list of any of {', '.join(RIGHTS)}",
     ),
 ]
 Days = Annotated[
@@ -276,7 +277,10 @@ Days = Annotated[
 ]
 LinkSecret = Annotated[
     str,
-    Meta(pattern=r"\A[A-Za-z0-9_-]{1,64}\Z", description="the end of the link"),
+    Meta(
+        pattern=r"\A[A-Za-z0-9_-]{1,64}\Z",
+        description="the secret at the end of the link",
+    ),
 ]
 GroupId = Annotated[
     str, Meta(pattern=r"\A[!-~]{1,128}\Z", description="a group's random id")
@@ -293,7 +297,8 @@ else:
 ControlCommand = Annotated[
     _Control,
     Meta(
-        description=f"one of {', '.join(REPLICA_CONTROLS[:-1])} and {REPLICA_CONTROLS[-1]}"
+        description=f"one of {', '.join(REPLICA_CONTROLS[:-1])}"
+        f" and {REPLICA_CONTROLS[-1]}"
     ),
 ]
 Flag = Annotated[bool, Meta(description="true or false")]

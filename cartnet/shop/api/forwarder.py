@@ -56,7 +56,9 @@ class Forwarder:
         group = self.shards.get(name)
         if group is None:
             if name != self.inventory.group.name:
-                raise ApiError("unauthenticated", "that is no session: log in")
+                raise ApiError(
+                    "unauthenticated", "the session token is not valid: log in"
+                )
             return self.inventory
         return group
 
@@ -74,7 +76,7 @@ class Forwarder:
     def require_inventory_session(self, request: Request) -> Client:
         """Return the inventory if it issued the session, or else raise an error."""
         if self.group_of(request) is not self.inventory:
-            raise ApiError("forbidden", "this is for the operator")
+            raise ApiError("forbidden", "only the operator may make this call")
         return self.inventory
 
     def forward(

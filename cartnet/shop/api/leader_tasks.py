@@ -12,6 +12,7 @@ from cartnet.base.limits import CLOCK_SKEW_SECONDS_MIN
 from cartnet.base.timeouts import Backoff, pause, with_timeout
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.replication.objects.group import clock_skew, group_id
+from cartnet.shop.api.errors import timed_out
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -98,7 +99,7 @@ class LeaderTasks:
 
     def on_elected(self) -> None:
         """Start running the steps."""
-        assert self._work is None, "a leader is deposed before it leads again"
+        assert self._work is None, "a leader steps down before it is elected again"
         self._work = Deferred.fromCoroutine(self._run())
         self._work.addErrback(self._on_failure)
 
@@ -134,7 +135,8 @@ class LeaderTasks:
             await step()
         except ApiError as error:
             self._logger.info(
-                "the leader's duties wait: {message}", message=error.message
+                "a leader task failed and will be retried: {message}",
+                message=error.message,
             )
             return False
         return True
@@ -142,13 +144,13 @@ class LeaderTasks:
     async def _init_group(self) -> None:
         clock, seconds = self._environment.clock, self._request_timeout
         known = await with_timeout(
-            clock, seconds, self._store.read(group_id), _timed_out
+            clock, seconds, self._store.read(group_id), timed_out
         )
         if known is None:
             # If another leader's proposal is applied first, its id wins.
             new_id = self._environment.token_bytes(GROUP_ID_BYTES).hex()
             proposed = self._store.propose(InitGroup(group_id=new_id))
-            await with_timeout(clock, seconds, proposed, _timed_out)
+            await with_timeout(clock, seconds, proposed, timed_out)
 
     async def _record_clock_skew(self) -> None:
         """Record how far log time is ahead of the clocks, so that it keeps advancing.
@@ -159,32 +161,27 @@ class LeaderTasks:
         clock, seconds = self._environment.clock, self._request_timeout
         now = self._store.now()
         reading = self._store.read(lambda tables: clock_skew(tables, now))
-        recorded_skew, new_skew = await with_timeout(
-            clock, seconds, reading, _timed_out
-        )
+        recorded_skew, new_skew = await with_timeout(clock, seconds, reading, timed_out)
         is_skewed = new_skew > CLOCK_SKEW_SECONDS_MIN
         self._store.report_clock_skew(
             recorded_skew + new_skew if is_skewed else recorded_skew
         )
         if is_skewed and self._store.version > versions.FIRST:
             self._logger.warn(
-                "log time is {by} s ahead of the clocks, since most of them were wrong"
-                " once: sessions and keys go by it, dates do not",
+                "log time is {by} s ahead of the clocks, because most of them "
+                "were once wrong: sessions and idempotency keys expire by log "
+                "time, and displayed dates are corrected",
                 by=new_skew,
             )
             await with_timeout(
                 clock,
                 seconds,
                 self._store.propose(RecordClockSkew(new_skew)),
-                _timed_out,
+                timed_out,
             )
 
     def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError):
             return
-        self._logger.failure("the leader's duties broke", failure)
+        self._logger.failure("a leader task failed unexpectedly", failure)
         self._on_fatal_error(failure)
-
-
-def _timed_out() -> ApiError:
-    return ApiError("timeout", "no answer in time")

@@ -20,6 +20,7 @@ from cartnet.base.logs.terminal import print_line
 from cartnet.base.timeouts import pause
 from cartnet.replication.client.interfaces import Client
 from cartnet.replication.cluster.topology import Group
+from cartnet.shop.api.errors import still_upgrading
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -118,10 +119,7 @@ class ShardCheck:
             except ApiError as error:
                 if error.code != "bad_request":
                     raise
-                raise ApiError(
-                    "unavailable",
-                    "the cluster is still being upgraded: try again later",
-                ) from None
+                raise still_upgrading("the cluster", "try again later") from None
             self.record_shards(msgspec.json.decode(response, type=_ShardNames).shards)
 
     async def require_complete(self, deadline: float) -> None:

@@ -78,7 +78,11 @@ class SessionCheckedSubscription:
     def _on_check_failed(self, failure: Failure) -> None:
         error = failure.value
         if not isinstance(error, ApiError):
-            self._logger.failure("a session could not be confirmed", failure)
-            error = ApiError("internal", "something broke; the log here says what")
+            self._logger.failure(
+                "checking the session of a watch failed unexpectedly", failure
+            )
+            error = ApiError(
+                "internal", "an internal error occurred: see the server's log"
+            )
         if not self._is_cancelled:
             self._sink.end(error)

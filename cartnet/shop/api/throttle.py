@@ -68,7 +68,8 @@ class RateLimit:
             times.popleft()
         if len(times) >= self.count_max:
             raise _rate_limited(
-                f"more than {self.count_max} in {self.seconds:g} seconds: try later",
+                f"more than {self.count_max} requests in {self.seconds:g} "
+                "seconds: try again later",
                 times[0] + self.seconds - now,
             )
 
@@ -145,7 +146,7 @@ class LoginFailures:
         doublings = min(failures.count - LOGIN_FAILURES_BEFORE_DELAY, 16)
         wait = failures.last + min(2.0**doublings, LOGIN_DELAY_SECONDS_MAX) - now
         if wait > 0:
-            raise _rate_limited("too many failed logins of this account", wait)
+            raise _rate_limited("too many failed logins for this account", wait)
 
     def record_failure(self, attempt: LoginAttempt) -> None:
         """Count a failed attempt."""

@@ -17,6 +17,7 @@ from cartnet.replication.objects.tables import CacheView
 from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.tables import CartLineRow, CartRow
+from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -25,10 +26,10 @@ if TYPE_CHECKING:
     from cartnet.shop.carts.commands import CartItem
 
 
-LINES_TOO_MANY: Final = CommandRejected(
+LINES_TOO_MANY: Final = stored_rejection(
     "too_large", f"A cart holds at most {CART_LINES_MAX} different items."
 )
-QUANTITY_TOO_LARGE: Final = CommandRejected(
+QUANTITY_TOO_LARGE: Final = stored_rejection(
     "too_large", f"A cart holds at most {QUANTITY_MAX} of an item."
 )
 
@@ -74,7 +75,7 @@ def merge(
     """Add several items to a cart. If any is rejected, the cart stays unchanged."""
     merged = cart
     for each in items:
-        assert each.quantity > 0, "form is checked before the log"
+        assert each.quantity > 0, "the leader validates quantities"
         quantity = quantity_of(merged, each.item) + each.quantity
         changed = with_quantity(merged, index, each.item, quantity)
         if not isinstance(changed, CartRow):
@@ -89,7 +90,7 @@ def with_quantity(
     cart: CartRow, index: int, item: str, quantity: int
 ) -> CartRow | CartFrozen | CommandRejected:
     """Return a copy of the cart with ``quantity`` of ``item``, or the rejection."""
-    assert quantity >= 0, "form is checked before the log"
+    assert quantity >= 0, "the leader validates quantities"
     if cart.pending is not None:
         return CartFrozen(cart.pending)
     if quantity > QUANTITY_MAX:

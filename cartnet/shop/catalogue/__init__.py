@@ -2,13 +2,17 @@
 
 Read in this order::
 
+    calls.py         the API calls and their arguments
+    tables.py        the stored items, descriptions and staged imports
+    commands.py      the commands that change items and stock
+    results.py       items as the API returns them
     rules.py         items, stock and revisions in the state machine
-    imports.py       stages an import, and applies it in one entry
+    imports.py       stages an import, and applies it in one log entry
     stock_ledger.py  checks that stock is conserved
-    handlers.py      handles item calls in the inventory
+    handlers.py      handles catalogue calls in the inventory
     feed.py          serves watch_inventory from an inventory replica
-    cache.py         a balancer's copy of the catalogue
-    cache_feed.py    serves watch_inventory from that copy
-    routes.py        routes item calls at a balancer
+    cache.py         a balancer's cache of the catalogue
+    cache_feed.py    serves watch_inventory from that cache
+    routes.py        routes catalogue calls at a balancer
     spreadsheets/    reads and writes catalogue files
 """

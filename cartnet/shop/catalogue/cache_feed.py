@@ -5,13 +5,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
+from typing_extensions import override
 
 from cartnet.base.limits import WATCH_KEEPALIVE_SECONDS
+from cartnet.shop.api.feeds import Feed, FeedSubscription
 
 if TYPE_CHECKING:
     from collections.abc import Callable
 
-    from twisted.internet.interfaces import IDelayedCall, IReactorTime
+    from twisted.internet.interfaces import IReactorTime
 
     from cartnet.replication.replica.interfaces import Sink
     from cartnet.shop.catalogue.cache import CatalogueCache
@@ -22,72 +24,68 @@ TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
 _ENCODER = msgspec.json.Encoder()
 
 
-class CachedCatalogueFeed:
-    """Sends catalogue changes to all subscribers, and encodes each event only once.
+class _CacheSubscription(FeedSubscription):
+    """A subscription, with its revision and the time of its last event."""
 
-    Only a revision is kept for each subscriber. Its missing changes are computed from
-    the cache, so a slow subscriber uses no extra memory.
+    def __init__(
+        self, feed: CachedCatalogueFeed, sink: Sink, revision: int | None
+    ) -> None:
+        super().__init__(feed, sink)
+        self.revision = revision
+        self.sent_at = float("-inf")
+
+
+class CachedCatalogueFeed(Feed[_CacheSubscription]):
+    """Sends the cache's changes to all subscribers, and encodes each event only once.
+
+    :param hidden: Whether the subscribers see hidden items.
     """
+
+    keep_alive_seconds = TICK_SECONDS
 
     def __init__(
         self, catalogue: CatalogueCache, clock: IReactorTime, *, hidden: bool = False
     ) -> None:
-        """:param hidden: Whether the subscribers see hidden items."""
+        super().__init__(clock)
         self._catalogue = catalogue
         self._hidden = hidden
-        self._clock = clock
-        self._watchers: dict[_Watcher, None] = {}
         self._unlisten: Callable[[], object] | None = None
-        self._timer: IDelayedCall | None = None
+        # The last event, with the revisions that it leads from and to.
         self._encoded: tuple[int | None, int, bytes] | None = None
 
-    def subscribe(self, sink: Sink, from_revision: int | None) -> _Watcher:
-        """Send the changes since ``from_revision`` to ``sink``, and then all later
-        ones.
-        """
+    def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
+        """Send ``sink`` all past and future changes after ``from_revision``."""
         assert self._catalogue.ready
-        watcher = _Watcher(self, sink, from_revision)
-        self._watchers[watcher] = None
         if self._unlisten is None:
-            self._unlisten = self._catalogue.listen(self._changed)
-            self._timer = self._clock.callLater(TICK_SECONDS, self._tick)
-        watcher.wake()
-        return watcher
+            self._unlisten = self._catalogue.listen(self._on_change)
+        return self._add(_CacheSubscription(self, sink, from_revision))
 
-    def stop(self) -> None:
-        """End all watches."""
-        for watcher in list(self._watchers):
-            watcher.cancel()
-
-    def forget(self, watcher: _Watcher) -> None:
-        self._watchers.pop(watcher, None)
-        if not self._watchers and self._unlisten is not None:
+    @override
+    def remove(self, subscription: _CacheSubscription) -> None:
+        super().remove(subscription)
+        if not self._subscriptions and self._unlisten is not None:
             self._unlisten()
             self._unlisten = None
             self._encoded = None
-            if self._timer is not None and self._timer.active():
-                self._timer.cancel()
 
-    def news(self, from_revision: int | None) -> tuple[int, bytes]:
-        """Return the current revision and the changes since ``from_revision``."""
-        revision = self._catalogue.revision
-        if self._encoded is None or self._encoded[:2] != (from_revision, revision):
-            changes = self._catalogue.changes(from_revision, hidden=self._hidden)
-            self._encoded = (from_revision, revision, _ENCODER.encode(changes))
-        return revision, self._encoded[2]
+    @override
+    def wake(self, subscription: _CacheSubscription) -> None:
+        old, new = subscription.revision, self._catalogue.revision
+        if not subscription.sink.writable or old == new:
+            return
+        if self._encoded is None or self._encoded[:2] != (old, new):
+            changes = self._catalogue.changes(old, hidden=self._hidden)
+            self._encoded = (old, new, _ENCODER.encode(changes))
+        subscription.revision = new
+        self._send(subscription, self._encoded[2])
 
-    def is_behind(self, revision: int | None) -> bool:
-        return revision != self._catalogue.revision
+    def _on_change(self) -> None:
+        for subscription in self.subscriptions:
+            self.wake(subscription)
 
-    def seconds(self) -> float:
-        return self._clock.seconds()
-
-    def _changed(self) -> None:
-        for watcher in list(self._watchers):
-            watcher.wake()
-
-    def _tick(self) -> None:
-        self._timer = self._clock.callLater(TICK_SECONDS, self._tick)
+    @override
+    def _keep_alive(self) -> None:
+        """Send an empty event to each subscriber that has had none for a while."""
         empty: dict[str, object] = {
             "revision": self._catalogue.revision,
             "full": False,
@@ -98,37 +96,11 @@ class CachedCatalogueFeed:
             empty["stale"] = True
         event = _ENCODER.encode(empty)
         oldest = self._clock.seconds() - (WATCH_KEEPALIVE_SECONDS - TICK_SECONDS / 2)
-        for watcher in list(self._watchers):
-            watcher.keep_alive(event, oldest)
+        for subscription in self.subscriptions:
+            self.wake(subscription)
+            if subscription.sink.writable and subscription.sent_at <= oldest:
+                self._send(subscription, event)
 
-
-class _Watcher:
-    """One watcher's place in the feed: its subscription."""
-
-    def __init__(
-        self, feed: CachedCatalogueFeed, sink: Sink, from_revision: int | None
-    ) -> None:
-        self._feed = feed
-        self._sink = sink
-        self._revision = from_revision
-        self._sent_at = float("-inf")
-
-    def wake(self) -> None:
-        """Send what is new, merged into one event, if the sink takes it."""
-        if self._sink.writable and self._feed.is_behind(self._revision):
-            self._revision, event = self._feed.news(self._revision)
-            self._send(event)
-
-    def keep_alive(self, event: bytes, oldest: float) -> None:
-        """Send an empty event if the last one is older than ``oldest``."""
-        self.wake()
-        if self._sink.writable and self._sent_at <= oldest:
-            self._send(event)
-
-    def _send(self, event: bytes) -> None:
-        self._sent_at = self._feed.seconds()
-        self._sink.send(event)
-
-    def cancel(self) -> None:
-        """Send nothing more."""
-        self._feed.forget(self)
+    def _send(self, subscription: _CacheSubscription, event: bytes) -> None:
+        subscription.sent_at = self._clock.seconds()
+        subscription.sink.send(event)

@@ -10,8 +10,7 @@ from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import FEED_RETRY_SECONDS, FEED_SECONDS_MIN
-from cartnet.base.timeouts import with_timeout
-from cartnet.shop.api.poller import FeedSubscription, Subscribers
+from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.catalogue.results import CatalogueChanges
 from cartnet.shop.machines.inventory import changes
 
@@ -33,7 +32,7 @@ FEED_REVISIONS_AT_ONCE_MAX: Final = 64
 _encode = msgspec.json.Encoder().encode
 
 
-class _Watcher(FeedSubscription):
+class _CatalogueSubscription(FeedSubscription):
     """A subscription to the catalogue, with the revision that the subscriber has.
 
     :ivar revision: None until the first event, unless the watch resumed from a
@@ -44,10 +43,8 @@ class _Watcher(FeedSubscription):
         ``revision``.
     """
 
-    def __init__(
-        self, audience: Subscribers[_Watcher], sink: Sink, revision: int | None
-    ) -> None:
-        super().__init__(audience, sink)
+    def __init__(self, feed: CatalogueFeed, sink: Sink, revision: int | None) -> None:
+        super().__init__(feed, sink)
         self.revision = revision
         self.has_first_event = False
         self.catch_up_timer: IDelayedCall | None = None
@@ -63,13 +60,12 @@ class _Watcher(FeedSubscription):
             timer.cancel()
 
 
-class CatalogueFeed:
+class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
     """Sends catalogue changes to subscribers as this replica applies them.
 
     Only a revision is kept for each subscriber, so a slow one receives merged changes.
     Subscribers at the same revision share one query and one encoded event.
 
-    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     :param hidden: Whether the subscribers see hidden items.
     """
 
@@ -83,72 +79,60 @@ class CatalogueFeed:
         *,
         hidden: bool = True,
     ) -> None:
+        super().__init__(store, clock, request_timeout, logger, on_fatal_error)
         self._hidden = hidden
-        self._store = store
-        self._clock = clock
-        self._request_timeout = request_timeout
-        self._logger = logger
-        self._audience: Subscribers[_Watcher] = Subscribers(
-            clock, self._send_changes, self._keep_alive, logger, on_fatal_error
-        )
         # The changes since each revision, cached until the next entry is applied.
         self._deltas: dict[int | None, _Delta] = {}
         self._is_retrying = False
-
-    @property
-    def subscriber_count(self) -> int:
-        """The number of subscribers."""
-        return len(self._audience)
 
     def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
         """Send the changes since ``from_revision`` to ``sink``, and then all later
         ones.
         """
-        return self._audience.join(_Watcher(self._audience, sink, from_revision))
+        return self._add(_CatalogueSubscription(self, sink, from_revision))
 
-    def applied(self) -> None:
-        """Something has been applied, which may have changed the inventory."""
+    @override
+    def on_applied(self) -> None:
         self._deltas.clear()
-        self._audience.wake()
+        super().on_applied()
 
-    def stop(self) -> None:
-        """Forget all watchers; nothing is sent any more."""
-        self._audience.stop()
-
-    # --- Rounds ----------------------------------------------------------------------
-
-    async def _send_changes(self) -> float:
+    @override
+    async def _poll(self) -> float:
         """Bring each writable subscriber up to this replica's revision."""
         unknown = dict.fromkeys(
-            watcher.revision
-            for watcher in self._audience
-            if watcher.sink.writable and watcher.revision not in self._deltas
+            subscription.revision
+            for subscription in self.subscriptions
+            if subscription.sink.writable and subscription.revision not in self._deltas
         )
         revisions = tuple(unknown)[:FEED_REVISIONS_AT_ONCE_MAX]
         if len(revisions) < len(unknown):
-            self._audience.poller.due = True
+            self._poller.due = True
         deltas = dict(self._deltas)
         was_retrying, self._is_retrying = self._is_retrying, False
         if revisions:
             try:
-                deltas.update(await self._read(revisions))
+                deltas.update(await self._read_deltas(revisions))
             except ApiError as error:
                 if not was_retrying:
                     self._logger.info(
-                        "the feed waits: {message}", message=error.message
+                        "the catalogue feed cannot read the store and will "
+                        "retry: {message}",
+                        message=error.message,
                     )
-                self._audience.poller.due = self._is_retrying = True
-        if not self._audience.poller.due:
+                self._poller.due = self._is_retrying = True
+        if not self._poller.due:
             # Nothing was applied during the read, so the result is valid for later
             # polls.
             self._deltas = deltas
-        for watcher in self._audience:
-            delta = deltas.get(watcher.revision)
-            if delta is not None and watcher.sink.writable:
-                self._send(watcher, delta)
+        for subscription in self.subscriptions:
+            delta = deltas.get(subscription.revision)
+            if delta is not None and subscription.sink.writable:
+                self._send(subscription, delta)
         return FEED_RETRY_SECONDS if self._is_retrying else FEED_SECONDS_MIN
 
-    async def _read(self, revisions: tuple[int | None, ...]) -> dict[Any, _Delta]:
+    async def _read_deltas(
+        self, revisions: tuple[int | None, ...]
+    ) -> dict[Any, _Delta]:
         found = await self._query(revisions, stale=True)
         ahead = tuple(
             [revision for revision in revisions if found[revision].is_behind(revision)]
@@ -167,52 +151,51 @@ class CatalogueFeed:
         def query(tables: Tables) -> list[CatalogueChanges]:
             return [changes(tables, each, hidden=self._hidden) for each in revisions]
 
-        reading = self._store.read(query, stale=stale)
-        answers = await with_timeout(
-            self._clock, self._request_timeout, reading, _unread
-        )
+        results = await self._read(query, stale=stale)
         found = {
             revision: _Delta(result)
-            for revision, result in zip(revisions, answers, strict=True)
+            for revision, result in zip(revisions, results, strict=True)
         }
         # After these events every subscriber is at the latest revision, so cache that
         # too.
-        latest = answers[0].revision
+        latest = results[0].revision
         found.setdefault(latest, _Delta(CatalogueChanges(latest, False, (), ())))
         return found
 
-    def _send(self, watcher: _Watcher, delta: _Delta) -> None:
+    def _send(self, subscription: _CatalogueSubscription, delta: _Delta) -> None:
         latest = delta.changes.revision
-        if delta.is_behind(watcher.revision) and not delta.is_linearizable:
-            if watcher.catch_up_timer is None and self._store.leader is not None:
-                watcher.catch_up_timer = self._clock.callLater(
-                    self._request_timeout, self._audience.wake
+        if delta.is_behind(subscription.revision) and not delta.is_linearizable:
+            if subscription.catch_up_timer is None and self._store.leader is not None:
+                subscription.catch_up_timer = self._clock.callLater(
+                    self._request_timeout, self._request_poll
                 )
-            if watcher.catch_up_timer is not None and watcher.catch_up_timer.active():
+            if (
+                subscription.catch_up_timer is not None
+                and subscription.catch_up_timer.active()
+            ):
                 return
-        if watcher.revision == latest and watcher.has_first_event:
+        if subscription.revision == latest and subscription.has_first_event:
             return
-        watcher.cancel_catch_up_timer()
-        same = watcher.revision == latest
+        subscription.cancel_catch_up_timer()
+        same = subscription.revision == latest
         event = self._empty_event(latest) if same else delta.event
-        watcher.revision = latest
-        watcher.has_first_event = True
-        watcher.sink.send(event)
+        subscription.revision = latest
+        subscription.has_first_event = True
+        subscription.sink.send(event)
 
-    # --- Keeping watchers company ----------------------------------------------------
-
+    @override
     def _keep_alive(self) -> None:
         """Send each subscriber an empty event, marked stale if no leader is known."""
         events: dict[int, bytes] = {}
-        for watcher in self._audience:
-            revision = watcher.revision
-            if not watcher.has_first_event or not watcher.sink.writable:
+        for subscription in self.subscriptions:
+            revision = subscription.revision
+            if not subscription.has_first_event or not subscription.sink.writable:
                 continue
-            assert revision is not None, "the first event says which it is"
+            assert revision is not None, "the first event sets the revision"
             event = events.get(revision)
             if event is None:
                 event = events[revision] = self._empty_event(revision)
-            watcher.sink.send(event)
+            subscription.sink.send(event)
 
     def _empty_event(self, revision: int) -> bytes:
         event: dict[str, Any] = {
@@ -244,7 +227,3 @@ class _Delta:
     def is_behind(self, revision: int | None) -> bool:
         """Return whether this replica is behind a subscriber that has ``revision``."""
         return revision is not None and self.changes.revision < revision
-
-
-def _unread() -> ApiError:
-    return ApiError("unavailable", "not read in time")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from functools import partial
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
@@ -13,8 +13,10 @@ from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.definitions import writes_via
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
 from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue import stock_ledger
 from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
     ChangeItem,
@@ -25,70 +27,65 @@ from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.machines import inventory
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable
 
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.base.environment import Environment
     from cartnet.replication.objects.commands import Command
-    from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.catalogue.results import DescribedItem
+
+LEDGER_REBUILD_SECONDS: Final = 60.0
+"""The stock ledger is updated incrementally for this long, and then rebuilt."""
 
 T = TypeVar("T")
 
 
 class CatalogueHandlers:
-    """Handles catalogue calls. Any replica can serve ``watch_inventory``.
+    """Handles catalogue calls. Any replica can serve ``watch_inventory``."""
 
-    :ivar public: The handlers that any client may call, by call name.
-    :ivar internal: The handlers that only the cluster's processes may call.
-    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
-    """
-
-    dispatcher: Dispatcher
-    """Set by the owner after construction, because it is built from these handlers."""
-
-    def __init__(
-        self,
-        store: Store,
-        environment: Environment,
-        request_timeout: float,
-        logger: Logger,
-        on_fatal_error: Callable[[Failure], None],
-    ) -> None:
-        self._logger = logger
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        self._clock = dispatcher.environment.clock
+        self._ledger = stock_ledger.StockLedger()
+        self._ledger_started_at = 0.0
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
-            each: CatalogueFeed(
-                store,
-                environment.clock,
-                request_timeout,
-                logger,
-                on_fatal_error,
-                hidden=each,
+            hidden: CatalogueFeed(
+                dispatcher.store,
+                self._clock,
+                dispatcher.request_timeout,
+                dispatcher.logger,
+                dispatcher.on_fatal_error,
+                hidden=hidden,
             )
-            for each in (False, True)
+            for hidden in (False, True)
         }
-        self.public: Mapping[str, Handler] = {
-            "get_inventory": self._get_inventory,
-            "get_item": self._get_item,
-            "watch_inventory": self._watch_inventory,
-        }
-        self.internal: Mapping[str, Handler] = {
-            "find_item": self._find_item,
-            "list_items": self._list_items,
-            **dict.fromkeys(writes_via("catalogue"), self._change_catalogue),
-            "set_stock": self._set_stock,
-        }
+        dispatcher.add_public(
+            {
+                "get_inventory": self._get_inventory,
+                "get_item": self._get_item,
+                "watch_inventory": self._watch_inventory,
+            }
+        )
+        dispatcher.add_internal(
+            {
+                "find_item": self._find_item,
+                "list_items": self._list_items,
+                **dict.fromkeys(writes_via("catalogue"), self._change_catalogue),
+                "set_stock": self._set_stock,
+                "conservation": self._check_conservation,
+            }
+        )
 
-    def applied(self) -> None:
+    def on_elected(self) -> None:
+        """Discard the stock ledger, which a snapshot may have invalidated."""
+        self._ledger = stock_ledger.StockLedger()
+
+    def on_applied(self) -> None:
         """Notify the feeds that entries were applied."""
         for feed in self._feeds.values():
-            feed.applied()
+            feed.on_applied()
 
     def stop(self) -> None:
         """End all watches."""
@@ -98,7 +95,7 @@ class CatalogueHandlers:
     async def _get_inventory(self, context: RequestContext) -> object:
         hidden = await self._include_hidden(context)
         query = partial(inventory.items, hidden=hidden)
-        return await self.dispatcher.read_response(context, require_initialised(query))
+        return await self._dispatcher.read_response(context, require_initialised(query))
 
     async def _watch_inventory(self, context: RequestContext) -> object:
         from_revision = context.args.from_revision
@@ -109,12 +106,12 @@ class CatalogueHandlers:
         async def confirm() -> None:
             # A stale read is enough, and also works on a follower. The replica applies
             # a token's removal before any later change to an item.
-            await self.dispatcher.store.read(self._right_query(context), stale=True)
+            await self._dispatcher.store.read(self._right_query(context), stale=True)
 
-        clock = self.dispatcher.environment.clock
+        logger = self._dispatcher.logger
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
-                sink, feed.subscribe(from_revision, sink), confirm, clock, self._logger
+                sink, feed.subscribe(from_revision, sink), confirm, self._clock, logger
             )
         )
 
@@ -128,13 +125,13 @@ class CatalogueHandlers:
 
     async def _require_right(self, context: RequestContext) -> None:
         """Raise unless the caller has the right ``catalogue``."""
-        await self.dispatcher.read_linearizable(context, self._right_query(context))
+        await self._dispatcher.read_linearizable(context, self._right_query(context))
 
     def _right_query(self, context: RequestContext) -> Callable[[Tables], None]:
         """Return a query that raises unless the caller has the right ``catalogue``."""
         session, now = (
-            self.dispatcher.session_hash(context),
-            self.dispatcher.store.now(),
+            self._dispatcher.session_hash(context),
+            self._dispatcher.store.now(),
         )
 
         def query(tables: Tables) -> None:
@@ -148,7 +145,7 @@ class CatalogueHandlers:
 
     async def _find_item(self, context: RequestContext) -> object:
         item = context.args.item
-        found = await self.dispatcher.read(
+        found = await self._dispatcher.read(
             context, require_initialised(lambda tables: inventory.find(tables, item))
         )
         return {"item": None if found is None or found.hidden else found}
@@ -162,13 +159,13 @@ class CatalogueHandlers:
                 inventory.ITEM_UNKNOWN.raise_()
             return catalogue.with_description(tables, found)
 
-        return await self.dispatcher.read_response(context, require_initialised(query))
+        return await self._dispatcher.read_response(context, require_initialised(query))
 
     async def _list_items(self, context: RequestContext) -> object:
         if context.args.by is None:
             await self._require_right(context)
         after = context.args.after
-        return await self.dispatcher.read_linearizable(
+        return await self._dispatcher.read_linearizable(
             context,
             require_initialised(
                 lambda tables: catalogue.list_page(tables, after, ORDERS_PAGE_BYTES_MAX)
@@ -183,18 +180,33 @@ class CatalogueHandlers:
         # the rights of `by`.
         is_reset = context.request.call == "reset_inventory"
         if context.request.session is not None or not (is_reset or context.args.by):
-            session = self.dispatcher.session_hash(context)
-        command = self.dispatcher.build_command(context, session)
-        if self.dispatcher.store.version < versions.V5_ITEM_DETAILS:
+            session = self._dispatcher.session_hash(context)
+        command = self._dispatcher.build_command(context, session)
+        if self._dispatcher.store.version < versions.V5_ITEM_DETAILS:
             _reject_newer_fields(command)
-        return await self.dispatcher.propose(command, context.deadline)
+        return await self._dispatcher.propose(command, context.deadline)
 
     async def _set_stock(self, context: RequestContext) -> object:
         if context.request.session is not None:
-            raise ApiError("forbidden", "set_stock is the admin line's own")
-        return await self.dispatcher.propose(
+            raise ApiError("forbidden", "set_stock is only available on the admin line")
+        return await self._dispatcher.propose(
             SetStock(item=context.args.item, stock=context.args.stock), context.deadline
         )
+
+    async def _check_conservation(self, context: RequestContext) -> object:
+        if self._dispatcher.store.atomic_checkout:
+            raise ApiError(
+                "unavailable", "the stock check is not available on PostgreSQL"
+            )
+        now = self._clock.seconds()
+        if now - self._ledger_started_at > LEDGER_REBUILD_SECONDS:
+            self._ledger, self._ledger_started_at = stock_ledger.StockLedger(), now
+        before = self._ledger
+        query = require_initialised(lambda tables: stock_ledger.update(tables, before))
+        updated = await self._dispatcher.read_linearizable(context, query)
+        if self._ledger is before:
+            self._ledger = updated
+        return updated.balance
 
 
 def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
@@ -213,8 +225,6 @@ def _reject_newer_fields(command: Command) -> None:
     if isinstance(command, PutItem | ChangeItem) and any(
         getattr(command, name) is not None for name in (*ITEM_DETAIL_FIELDS, "by")
     ):
-        raise ApiError(
-            "unavailable",
-            "the inventory is still being upgraded: an item has no more than a name, a"
-            " price and a stock until that is done",
+        raise still_upgrading(
+            "the inventory", "items can only have a name, price and stock until then"
         )

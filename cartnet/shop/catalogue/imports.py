@@ -22,7 +22,7 @@ STAGED_SECONDS_MAX: Final = 3600
 
 PARTS_MISSING: Final = CommandRejected(
     "not_found",
-    "Not all parts of this catalogue are here: send them again, and then this.",
+    "Some parts of this import are missing: upload them again, then repeat this call.",
 )
 
 _RESULT_PART: Final = -1
@@ -84,7 +84,9 @@ def _dry_run(
     added = unchanged = 0
     for item in items:
         if item.item in seen:
-            return CommandRejected("conflict", f"The item {item.item} is there twice.")
+            return CommandRejected(
+                "conflict", f"The item {item.item} appears twice in the import."
+            )
         seen.add(item.item)
         old, new = catalogue.before_and_after(tables, 0, item)
         if old is None and (not item.name or item.price is None):

@@ -104,11 +104,15 @@ class CatalogueRoutes:
         timeout_seconds = context.deadline - self._clock.seconds()
         feed = self._feeds[await self._include_hidden(context)]
         if not await self._catalogue.wait_until_ready(self._clock, context.deadline):
-            raise ApiError("unavailable", "the inventory has not been heard of yet")
+            raise ApiError(
+                "unavailable",
+                "the catalogue has not been loaded from the inventory yet: try "
+                "again later",
+            )
         if from_revision is not None and from_revision > self._catalogue.revision:
             await self._catch_up(context)
         if not context.args.all:
-            return WatchResult(lambda sink: feed.subscribe(sink, from_revision))
+            return WatchResult(lambda sink: feed.subscribe(from_revision, sink))
 
         async def confirm() -> None:
             deadline = self._clock.seconds() + timeout_seconds
@@ -125,7 +129,7 @@ class CatalogueRoutes:
         return WatchResult(
             lambda sink: SessionCheckedSubscription(
                 sink,
-                feed.subscribe(sink, from_revision),
+                feed.subscribe(from_revision, sink),
                 confirm,
                 self._clock,
                 self._logger,
@@ -152,7 +156,7 @@ class CatalogueRoutes:
             by = await self._rights.confirm(session, "catalogue", context.deadline)
         except ApiError as error:
             if error.code == "forbidden":
-                message = "only the operator may change the inventory"
+                message = "changing the inventory requires the right catalogue"
                 raise ApiError("forbidden", message) from None
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)
@@ -168,6 +172,6 @@ class CatalogueRoutes:
         except ApiError as error:
             raise ApiError(
                 "timeout",
-                "the change is made, but what the inventory is now could not be read:"
-                " get_inventory shows it",
+                "the change was applied, but the updated inventory could not "
+                "be read: call get_inventory",
             ) from error

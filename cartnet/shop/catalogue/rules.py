@@ -26,6 +26,7 @@ from cartnet.shop.catalogue.results import (
     Item,
 )
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
+from cartnet.shop.machines.stored_rejections import stored_rejection
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
@@ -46,15 +47,15 @@ INITIAL_ITEMS: Final = (
 )
 """The sample items of a new or reset inventory. Prices are in cents."""
 
-FULL: Final = CommandRejected(
+FULL: Final = stored_rejection(
     "too_large", f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items."
 )
 """The rejection for a full catalogue in format versions below 5."""
 
-STOCK_TOO_LARGE: Final = CommandRejected(
+STOCK_TOO_LARGE: Final = stored_rejection(
     "too_large", f"The stock of an item is at most {STOCK_MAX}."
 )
-STOCK_TOO_SMALL: Final = CommandRejected(
+STOCK_TOO_SMALL: Final = stored_rejection(
     "conflict", "The stock of an item cannot fall below zero."
 )
 
@@ -91,13 +92,13 @@ class CatalogueSize(NamedTuple):
         limits.
         """
         if self.items > CATALOGUE_ITEMS_MAX:
-            return CommandRejected(
+            return stored_rejection(
                 "too_large",
                 f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items; this would"
                 f" make {self.items}.",
             )
         if self.length > CATALOGUE_BYTES_MAX:
-            return CommandRejected(
+            return stored_rejection(
                 "too_large",
                 "The names of all items, with their categories and pictures, are too"
                 f" long together: {self.length} bytes of {CATALOGUE_BYTES_MAX}.",
@@ -245,7 +246,7 @@ def before_and_after(
     blank = ItemRow(command.item, "", 0, 0, 0, 0, 0, 0)
     base = before or blank
     stock = base.stock if command.stock is None else command.stock
-    assert 0 <= stock <= STOCK_MAX, "form is checked before the log"
+    assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"
     initial, operator_changes = stock, 0
     if old is not None:
         initial = old.initial_stock
@@ -396,7 +397,7 @@ def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
     """Deduct sold units from stock. The caller has checked that there are enough."""
     for item, quantity in lines:
         old = _existing_row(tables, item)
-        assert old.stock >= quantity, "nothing is sold that is not there (S7)"
+        assert old.stock >= quantity, "stock never becomes negative (S7)"
         _write(tables, replace(old, stock=old.stock - quantity, revision=index))
 
 
@@ -439,5 +440,5 @@ def _write(tables: Tables, item: ItemRow) -> None:
 
 def _existing_row(tables: Tables, item: str) -> ItemRow:
     found = tables.get(ItemRow, item)
-    assert found is not None, "it has just been found"
+    assert found is not None, "the caller has checked that the item exists"
     return found

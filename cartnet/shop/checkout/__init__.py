@@ -1,9 +1,15 @@
-"""Checkouts and returns, which span a shard and the inventory.
+"""Checkouts and restocks, which span a shard and the inventory.
 
 Read in this order::
 
-    allocation.py   allocates stock, and computes total, shipping and tax
-    messages.py     the commands that pass between the two groups
-    saga.py         the steps of one checkout or return
+    calls.py        the API calls and their arguments
+    tables.py       the inventory's allocations, rejections and restocks
+    commands.py     the commands of both groups, and the inventory's decisions
+    results.py      the results that start a saga
+    allocation.py   allocates and restocks in the inventory's state machine
+    rejections.py   the errors of a failed checkout
+    messages.py     builds the commands that pass between the two groups
+    saga.py         the steps of one checkout or restock
     coordinator.py  runs those steps on a shard's leader
+    handlers.py     handles the calls in a shard and in the inventory
 """

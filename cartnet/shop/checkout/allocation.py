@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING, Final, assert_never
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.config.shop import parse_tax_rate
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
@@ -35,24 +34,26 @@ from cartnet.shop.checkout.tables import (
 )
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.orders.tables import InventoryCountersRow
+from cartnet.shop.pricing.quote import quote
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
+    from cartnet.shop.checkout.commands import AllocateStock, Restock
 
 OTHER_ORDER: Final = CommandRejected(
     "conflict",
-    "Another order of this shard had the same number: the shard's files or the"
-    " inventory's are an old copy.",
+    "Another order of this shard had the same id: the files of the shard or "
+    "of the inventory are an outdated copy.",
 )
 
 NOT_ALLOCATED: Final = CommandRejected(
     "conflict",
-    "This order was never taken from stock: the inventory's files are an old copy.",
+    "No stock was ever allocated to this order: the inventory's files are an "
+    "outdated copy.",
 )
 
 _ENCODER = msgspec.json.Encoder()
-_REFUSAL: msgspec.json.Decoder[OutOfStock | PriceChanged] = msgspec.json.Decoder(
+_REJECTION: msgspec.json.Decoder[OutOfStock | PriceChanged] = msgspec.json.Decoder(
     OutOfStock | PriceChanged
 )
 
@@ -67,7 +68,7 @@ def decide(
     pending.
     """
     assert command.lines, "an order has lines"
-    assert all(line.quantity > 0 for line in command.lines), "no line puts stock back"
+    assert all(line.quantity > 0 for line in command.lines), "quantities are positive"
     assert len({line.item for line in command.lines}) == len(command.lines)
     finished = _record_finished(tables, command.group_id, command.finished)
     decided = _stored_decision(tables, command.group_id, command.index)
@@ -186,14 +187,14 @@ def _stored_decision(
             allocation.tax,
         )
     rejected = _rejections(tables, group_id).get(order_index)
-    return None if rejected is None else _REFUSAL.decode(rejected.decision)
+    return None if rejected is None else _REJECTION.decode(rejected.decision)
 
 
 def _evaluate(
     tables: Tables, now: int, command: AllocateStock
 ) -> Allocated | OutOfStock | PriceChanged:
     """Decide a new order without changing anything. Stock is checked first."""
-    found: list[tuple[RequestedLine, ItemRow]] = []
+    found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
     for line in command.lines:
         item = tables.get(ItemRow, line.item)
@@ -201,55 +202,19 @@ def _evaluate(
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))
         else:
-            found.append((line, item))
+            found.append((item, line.quantity))
     if shortages:
         return OutOfStock(tuple(shortages))
     lines = tuple(
         [
-            AllocatedLine(line.item, item.name, line.quantity, item.price)
-            for line, item in found
+            AllocatedLine(item.item, item.name, quantity, item.price)
+            for item, quantity in found
         ]
     )
-    total = sum(line.quantity * line.price for line in lines)
-    shipping = shipping_of(total, command.shipping, command.shipping_free_from)
-    total += shipping or 0
+    total, shipping, tax = quote(found, command)
     if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
-    tax = _tax(found, shipping or 0, command.tax)
     return Allocated(lines, total, group.to_wall_time(tables, now), None, shipping, tax)
-
-
-def shipping_of(total: int, shipping: int | None, free_from: int | None) -> int | None:
-    """Return what it costs to send an order whose lines come to ``total``."""
-    if shipping is None or free_from is None or total < free_from:
-        return shipping
-    return 0
-
-
-def _tax(
-    lines: list[tuple[RequestedLine, ItemRow]], shipping: int, rate: int | None
-) -> int | None:
-    """Return how much of an order is tax: each rate's share of what is sold at it.
-
-    :param rate: the shop's, where an item has none of its own, or None.
-    """
-    sums: dict[int, int] = {} if rate is None else {rate: shipping}
-    for line, item in lines:
-        own = rate if item.tax is None else parse_tax_rate(item.tax)
-        if own is not None:
-            sums[own] = sums.get(own, 0) + line.quantity * item.price
-    if not sums:
-        return None
-    return sum(share_of_tax(total, each) for each, total in sums.items())
-
-
-def share_of_tax(total: int, rate: int) -> int:
-    """Return how much of a total is tax that it includes, to the nearest cent.
-
-    :param rate: in hundredths of a per cent.
-    """
-    whole = 10_000 + rate
-    return (total * rate + whole // 2) // whole
 
 
 def restock(

@@ -17,6 +17,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import Backoff, IterativeSemaphore, pause, with_timeout
 from cartnet.replication.objects.group import group_id, time_at
+from cartnet.shop.api.errors import timed_out
 from cartnet.shop.checkout.commands import (
     AllocateStock,
     Decision,
@@ -101,7 +102,7 @@ class _SagaRun:
     def end(self) -> None:
         """Pass the saga's outcome to the waiters."""
         outcome = self.saga.outcome
-        assert outcome is not None, "a settlement ends with an outcome"
+        assert outcome is not None, "a finished saga has an outcome"
         for waiter in self._pop_waiters():
             waiter.callback(outcome)
 
@@ -174,7 +175,7 @@ class Coordinator:
 
     def on_elected(self) -> None:
         """Start work. This replica has applied all entries of the previous leaders."""
-        assert not self._is_leader, "a leader is deposed before it leads again"
+        assert not self._is_leader, "a leader steps down before it is elected again"
         self._is_leader = True
         self._scan_loop = Deferred.fromCoroutine(self._scan_periodically())
         self._scan_loop.addErrback(self._on_failure)
@@ -229,7 +230,9 @@ class Coordinator:
                 await self._resume_unfinished()
             except ApiError as refused:
                 self._logger.info(
-                    "cannot see {order}: {why}", order=order, why=refused.message
+                    "cannot read the state of order {order}: {why}",
+                    order=order,
+                    why=refused.message,
                 )
                 await pause(self._clock, SETTLEMENT_RETRY_SECONDS_MIN)
         run = self._runs.get(checkout)
@@ -258,7 +261,7 @@ class Coordinator:
         # A stale read waits for the disk and has no timeout of its own.
         reading = self._store.read(lambda tables: _scan(tables, now, last), stale=True)
         scan = await with_timeout(
-            self._clock, self._request_timeout, reading, _timed_out
+            self._clock, self._request_timeout, reading, timed_out
         )
         if not self._is_leader:
             raise LeadershipLostError
@@ -276,7 +279,7 @@ class Coordinator:
 
     def _begin(self, run: _SagaRun) -> None:
         key = run.key
-        assert key not in self._runs, "one settlement of an order at a time"
+        assert key not in self._runs, "a saga runs only once at a time"
         self._runs[key] = run
         run.work = Deferred.fromCoroutine(self._run(run))
         run.work.addErrback(self._on_failure)
@@ -325,7 +328,7 @@ class Coordinator:
             case ExpireOrder() | FinishRestock():
                 saga.on_shard_result(await self._store.propose(command))
             case None:
-                raise AssertionError("a settlement ends with its outcome")
+                raise AssertionError("a saga without an outcome has a next step")
             case _:
                 assert_never(command)
 
@@ -333,7 +336,7 @@ class Coordinator:
         if self._group_id is None:
             await self._resume_unfinished()
         if self._group_id is None:
-            raise ApiError("unavailable", "the group is being founded")
+            raise ApiError("unavailable", "the group is not initialised yet")
         command = saga.next(self._group_id, self._finished_index)
         match command:
             case AllocateStock():
@@ -341,7 +344,7 @@ class Coordinator:
             case FinishCheckout():
                 saga.on_shard_result(await self._store.propose(command))
             case None:
-                raise AssertionError("a settlement ends with its outcome")
+                raise AssertionError("a saga without an outcome has a next step")
             case _:
                 assert_never(command)
 
@@ -371,15 +374,11 @@ class Coordinator:
     def _on_failure(self, failure: Failure) -> None:
         if failure.check(CancelledError, LeadershipLostError):
             return
-        self._logger.failure("the checkout coordinator broke", failure)
+        self._logger.failure("the checkout coordinator failed unexpectedly", failure)
         self._on_fatal_error(failure)
 
 
 _DECISIONS: Final = msgspec.json.Decoder[Decision](Decision)
-
-
-def _timed_out() -> ApiError:
-    return ApiError("timeout", "no answer in time")
 
 
 @dataclass(frozen=True)

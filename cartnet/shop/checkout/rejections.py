@@ -9,11 +9,12 @@ import msgspec
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.carts.results import Cart
 from cartnet.shop.checkout.commands import OutOfStock, PriceChanged
+from cartnet.shop.machines.stored_rejections import stored_rejection
 
 
 def cart_changed(cart: Cart) -> CommandRejected:
     """Build the rejection for a checkout that specified an outdated cart version."""
-    return CommandRejected(
+    return stored_rejection(
         "cart_changed",
         "The cart has changed since it was looked at; nothing was ordered.",
         {
@@ -29,7 +30,7 @@ def cart_changed(cart: Cart) -> CommandRejected:
 def out_of_stock(decision: OutOfStock) -> CommandRejected:
     """Build the rejection for a checkout with too little stock."""
     items = ", ".join(shortage.item for shortage in decision.shortages)
-    return CommandRejected(
+    return stored_rejection(
         "out_of_stock",
         f"There is not enough stock of {items}; nothing was ordered.",
         {"shortages": [_to_dict(shortage) for shortage in decision.shortages]},
@@ -38,7 +39,7 @@ def out_of_stock(decision: OutOfStock) -> CommandRejected:
 
 def price_changed(decision: PriceChanged) -> CommandRejected:
     """Build the rejection for a checkout whose total is not the expected one."""
-    return CommandRejected(
+    return stored_rejection(
         "price_changed",
         f"The total is {decision.total} by now, not what was expected;"
         " nothing was ordered.",
@@ -51,7 +52,7 @@ def price_changed(decision: PriceChanged) -> CommandRejected:
 
 def already_finished() -> CommandRejected:
     """Build the rejection for a checkout that the inventory regards as finished."""
-    return CommandRejected(
+    return stored_rejection(
         "conflict",
         "This checkout was cut off and has been undone; check out again.",
     )

@@ -88,7 +88,7 @@ class CheckoutSaga:
 
     def on_shard_result(self, result: CommandResult) -> None:
         """Record the shard's result. Another coordinator may have been first."""
-        assert self.decision is not None, "what is finished has been decided"
+        assert self.decision is not None, "the decision comes before the shard's result"
         assert self.outcome is None, "an order is finished once"
         if isinstance(result, Order | CommandRejected):
             self.outcome = result

@@ -107,7 +107,8 @@ def store_outcome(
 ) -> None:
     """Store a key's outcome: a rejection, an order's log index, or None for success.
 
-    If the user now has more than ``KEYS_PER_USER_MAX`` keys, delete the oldest.
+    If the user now has more than ``KEYS_PER_USER_MAX`` keys, delete the oldest. Build
+    any rejection that can get here with :mod:`cartnet.shop.machines.stored_rejections`.
     """
     last, fingerprints = _key_summary(tables, keyed.username)
     number = last + 1

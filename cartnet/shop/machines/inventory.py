@@ -55,6 +55,7 @@ from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.registry import InventoryCommand
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.state import INVENTORY_TABLES
+from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
     PruneSubscribers,
@@ -84,7 +85,7 @@ __all__ = [
 CatalogueCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
 """The catalogue changes whose outcome is stored under an idempotency key."""
 
-ITEM_UNKNOWN: Final = CommandRejected(
+ITEM_UNKNOWN: Final = stored_rejection(
     "not_found", "There is no such item in the inventory."
 )
 

@@ -51,6 +51,7 @@ from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.registry import ShardCommand
 from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.state import SHARD_TABLES
+from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import contacts, fulfilment
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
@@ -79,15 +80,16 @@ CartCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginChecko
 OrderCommand = MarkOrder | CancelOrder | ConfirmPayment | ConfirmRefund
 """The commands by which staff or the customer change an existing order."""
 
-UNKNOWN_ITEM: Final = CommandRejected(
+UNKNOWN_ITEM: Final = stored_rejection(
     "not_found", "There is no such item in the catalogue."
 )
-EMPTY_CART: Final = CommandRejected(
+EMPTY_CART: Final = stored_rejection(
     "empty_cart", "The cart is empty; add an item first."
 )
 NO_EMAIL: Final = CommandRejected(
     "bad_request",
-    "contact.email is missing: whoever has no account hears of an order by mail",
+    "contact.email is missing: guests need an email address for their order "
+    "confirmation",
 )
 
 _DECODER = msgspec.json.Decoder(TimestampedCommand[ShardCommand])
@@ -165,7 +167,7 @@ def _stored_result(
     if stored.order_index is None:
         return carts.find(tables, keyed.username)
     order = tables.get(OrderRow, stored.order_index)
-    assert order is not None, "a refused checkout's key answers with its refusal"
+    assert order is not None, "the key of a failed checkout stores its rejection"
     return (
         orders.to_checkout_begun(order)
         if order.placed_at is None
@@ -210,7 +212,7 @@ def _apply_cart_command(
         case AddToCart():
             if command.unknown_item:
                 return UNKNOWN_ITEM
-            assert command.quantity > 0, "form is checked before the log"
+            assert command.quantity > 0, "the leader validates quantities"
             quantity = carts.quantity_of(cart, command.item) + command.quantity
             return carts.set_quantity(tables, index, cart, command.item, quantity)
         case SetQuantity():

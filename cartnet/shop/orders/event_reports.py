@@ -11,6 +11,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.group import group_id
+from cartnet.shop.api.errors import timed_out
 from cartnet.shop.api.poller import CoalescingPoller
 from cartnet.shop.orders import events as order_events
 
@@ -63,7 +64,7 @@ class EventReporter:
         self._reported = 0
         self._poller.wake()
 
-    def applied(self) -> None:
+    def on_applied(self) -> None:
         """Schedule a report, because the applied entries may have added events."""
         if self._version != self._store.version:
             # An inventory that has just been upgraded does not know this shard's name.
@@ -93,12 +94,8 @@ class EventReporter:
         return EVENT_REPORT_SECONDS
 
     def _with_timeout(self, deferred: Deferred[T]) -> Deferred[T]:
-        return with_timeout(self._clock, self._request_timeout, deferred, _timed_out)
+        return with_timeout(self._clock, self._request_timeout, deferred, timed_out)
 
 
 def _group_id_and_event_count(tables: Tables) -> tuple[str | None, int]:
     return group_id(tables), order_events.count(tables)
-
-
-def _timed_out() -> ApiError:
-    return ApiError("timeout", "no answer in time")

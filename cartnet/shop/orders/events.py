@@ -41,7 +41,7 @@ def record(
 ) -> OrderEventRow:
     """Store the changed row of an order, and append an event for the change."""
     last = tables.get(ShardCountersRow, 1)
-    assert last is not None, "it is there from the start"
+    assert last is not None, "the row is created with its table"
     if kind not in FIRST_EVENT_KINDS:
         order = replace(order, changes=order.changes + 1)
     tables.put(order)
@@ -68,7 +68,7 @@ def record(
 def count(tables: Tables) -> int:
     """Return the number of the shard's latest event."""
     last = tables.get(ShardCountersRow, 1)
-    assert last is not None, "it is there from the start"
+    assert last is not None, "the row is created with its table"
     return last.events
 
 
@@ -107,7 +107,7 @@ def payment(tables: Tables, order: OrderRow, history: list[Change]) -> Paid | No
     if not any(change.what in ("paid", "settled") for change in history):
         return None
     paid = tables.get(PaymentRow, order.log_index)
-    assert paid is not None, "there is an event of it"
+    assert paid is not None, "every payment event has a payment row"
     refund = None
     if order.status == "cancelled":
         is_done = any(change.what == "refunded" for change in history)

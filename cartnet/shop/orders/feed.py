@@ -83,7 +83,10 @@ class OrderFeed:
         try:
             return await self._read(after, limit, deadline)
         except msgspec.MsgspecError as error:
-            raise ApiError("unavailable", f"another version answers: {error}") from None
+            raise ApiError(
+                "unavailable",
+                f"cannot decode a response, probably from another release: {error}",
+            ) from None
 
     async def _read(
         self, after: str | None, limit: int, deadline: float
@@ -138,7 +141,9 @@ class OrderFeed:
                 if found:
                     return found
         if shard is not None:
-            raise ApiError("unavailable", "the events are not there yet: try again")
+            raise ApiError(
+                "unavailable", "the shard does not have these events yet: try again"
+            )
         await self._ids.confirm_lost(deadline)
         # That shard has lost all its data, so its events have no order.
         return [msgspec.Raw(b"null")] * (through - after)
@@ -249,8 +254,13 @@ class OrderSubscription:
             return
         refused = failure.value
         if not isinstance(refused, ApiError):
-            self._logger.failure("the feed of orders broke for a watcher", failure)
-            refused = ApiError("internal", "the feed broke here: watch again")
+            self._logger.failure(
+                "a watch of the order feed failed unexpectedly", failure
+            )
+            refused = ApiError(
+                "internal",
+                "the order feed failed on this server: start the watch again",
+            )
         self._sink.end(refused)
 
     def wake(self) -> None:

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
@@ -31,24 +32,27 @@ CancelResult = orders.OrderOrSaga | CommandRejected
 
 UNKNOWN: Final = CommandRejected("not_found", "There is no such order.")
 PENDING: Final = CommandRejected(
-    "unavailable", "This order's checkout is not decided yet: try again in a moment."
+    "unavailable", "This order's checkout is still pending: try again in a moment."
 )
-CANCELLED: Final = CommandRejected("conflict", "This order is cancelled.")
-UNPAID: Final = CommandRejected(
+CANCELLED: Final = stored_rejection("conflict", "This order is cancelled.")
+UNPAID: Final = stored_rejection(
     "conflict", "This order is not paid yet: confirm its payment first."
 )
 PLACED: Final = CommandRejected(
     "conflict", "This order is placed: only the shop can cancel it now."
 )
-CHANGED_TOO_OFTEN: Final = CommandRejected(
+CHANGED_TOO_OFTEN: Final = stored_rejection(
     "too_large", f"An order takes at most {ORDER_CHANGES_MAX} changes."
 )
 OTHER_PAYMENT: Final = CommandRejected(
     "conflict", "This order was paid under another reference."
 )
-NOTHING_DUE: Final = CommandRejected(
+NOTHING_DUE: Final = stored_rejection(
     "conflict", "Nothing has to be paid back for this order."
 )
+
+_EXPIRY_NOTE: Final = "not paid in time"
+"""The note of an expired order's event. It is stored, so it must never change."""
 
 
 def mark(
@@ -97,7 +101,7 @@ def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
     """Cancel an unpaid order if its payment deadline has passed."""
     hold = tables.get(HoldRow, order.log_index)
     if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
-        _cancel(tables, now, order, None, "not paid in time", restock=True)
+        _cancel(tables, now, order, None, _EXPIRY_NOTE, restock=True)
     return orders.response_or_saga(tables, _reload(tables, order))
 
 
@@ -152,14 +156,14 @@ def confirm_payment(
         if paid.reference != command.reference:
             return OTHER_PAYMENT
         event = tables.get(OrderEventRow, paid.event)
-        assert event is not None, "events are kept for ever"
+        assert event is not None, "events are never deleted"
         return orders.order_at_event(tables, event)
     placed, kind = order, "paid"
     if order.status is None:
         kind = "settled"  # The order was placed without waiting for payment.
     elif order.status == "unpaid":
         hold = tables.get(HoldRow, order.log_index)
-        assert hold is not None, "an unpaid order has its stock for a time"
+        assert hold is not None, "an unpaid order has a hold"
         tables.remove(hold)
         placed = replace(order, status=None)
     event = record(tables, now, placed, kind, user, command.reference)
@@ -189,7 +193,7 @@ def confirm_refund(
 
 def _reload(tables: Tables, order: OrderRow) -> OrderRow:
     current = tables.get(OrderRow, order.log_index)
-    assert current is not None, "a placed order stays"
+    assert current is not None, "placed orders are never deleted"
     return current
 
 

@@ -13,6 +13,7 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.deletion import GUEST_PREFIX
 from cartnet.shop.api.definitions import writes_via
+from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.checkout.coordinator import LeadershipLostError
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.orders import rules as orders
@@ -22,39 +23,37 @@ from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.views import for_customer, for_staff
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
+    from collections.abc import Callable
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
-    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.orders.results import Orders
 
 
 class OrderHandlers:
-    """Handles the calls that read and change a shard's orders.
+    """Handles the calls that read and change a shard's orders."""
 
-    :ivar public: The handlers that any client may call, by call name.
-    :ivar internal: The handlers that only balancers may call, by call name.
-    """
-
-    def __init__(self, coordinator: Coordinator) -> None:
+    def __init__(self, dispatcher: Dispatcher, coordinator: Coordinator) -> None:
         """:param coordinator: Restocks cancelled orders."""
+        self._dispatcher = dispatcher
         self._coordinator = coordinator
-        self.public: Mapping[str, Handler] = {
-            "list_orders": self._list_orders,
-            "get_order": self._get_order,
-            "cancel_order": self._change_order,
-        }
-        self.internal: Mapping[str, Handler] = {
-            "view_order": self._view_order,
-            "find_orders": self._find_orders,
-            "list_events": self._list_events,
-            **dict.fromkeys(writes_via("order"), self._change_order),
-        }
-
-    dispatcher: Dispatcher
-    """Set by the owner after construction, because it is built from these handlers."""
+        dispatcher.add_public(
+            {
+                "list_orders": self._list_orders,
+                "get_order": self._get_order,
+                "cancel_order": self._change_order,
+            }
+        )
+        dispatcher.add_internal(
+            {
+                "view_order": self._view_order,
+                "find_orders": self._find_orders,
+                "list_events": self._list_events,
+                **dict.fromkeys(writes_via("order"), self._change_order),
+            }
+        )
 
     def _customer_query(
         self, context: RequestContext
@@ -62,16 +61,16 @@ class OrderHandlers:
         """Return a query for the calling customer, which is None for staff."""
         if context.caller.trusted and context.request.session is None:
             return lambda tables: None
-        return self.dispatcher.user_query(context)
+        return self._dispatcher.user_query(context)
 
     async def _list_orders(self, context: RequestContext) -> object:
-        user, args = self.dispatcher.user_query(context), context.args
+        user, args = self._dispatcher.user_query(context), context.args
 
         def query(tables: Tables) -> Orders:
             page = orders.list_page(tables, user(tables), args.limit, args.before)
             return replace(page, orders=tuple(map(for_customer, page.orders)))
 
-        return await self.dispatcher.read_response(context, query)
+        return await self._dispatcher.read_response(context, query)
 
     async def _get_order(self, context: RequestContext) -> object:
         user, order = self._customer_query(context), context.args.order
@@ -82,14 +81,14 @@ class OrderHandlers:
             if found is None and customer is None:
                 UNKNOWN.raise_()
             if found is None:
-                raise ApiError("not_found", "There is no such order of yours.")
+                raise ApiError("not_found", "You have no such order.")
             return for_staff(found) if customer is None else for_customer(found)
 
-        return await self.dispatcher.read_response(context, query)
+        return await self._dispatcher.read_response(context, query)
 
     async def _view_order(self, context: RequestContext) -> object:
         """Return an order to a caller who has the secret of its private link."""
-        found = await self.dispatcher.read_linearizable(
+        found = await self._dispatcher.read_linearizable(
             context, lambda tables: orders.find(tables, None, context.args.order)
         )
         # An older process on PostgreSQL leaves the key when it deletes an account.
@@ -101,11 +100,9 @@ class OrderHandlers:
 
     async def _change_order(self, context: RequestContext) -> object:
         has_internal_note = getattr(context.args, "internal_note", None) is not None
-        if has_internal_note and self.dispatcher.store.version < versions.V7:
-            raise ApiError(
-                "unavailable",
-                "this shard is still being upgraded: leave out the internal note until"
-                " that is done",
+        if has_internal_note and self._dispatcher.store.version < versions.V7:
+            raise still_upgrading(
+                "this shard", "omit the internal note until that has finished"
             )
         order = await self._propose_and_restock(context)
         return for_staff(order) if context.args.by else for_customer(order)
@@ -114,15 +111,15 @@ class OrderHandlers:
         """Propose a change to an order. If that starts a restock, wait for it to
         finish.
         """
-        session = None if context.args.by else self.dispatcher.session_hash(context)
-        command = self.dispatcher.build_command(context, session)
-        result = await self.dispatcher.propose(command, context.deadline)
+        session = None if context.args.by else self._dispatcher.session_hash(context)
+        command = self._dispatcher.build_command(context, session)
+        result = await self._dispatcher.propose(command, context.deadline)
         if not isinstance(result, RestockBegun):
             assert isinstance(result, Order)
             return result
         saga = self._coordinator.run_saga(result)
         try:
-            restocked = await self.dispatcher.wait_until(
+            restocked = await self._dispatcher.wait_until(
                 context.deadline, saga, _restock_pending
             )
         except LeadershipLostError:
@@ -132,11 +129,9 @@ class OrderHandlers:
         return restocked
 
     async def _find_orders(self, context: RequestContext) -> object:
-        if self.dispatcher.store.version < versions.V4_FULFILMENT:
-            raise ApiError(
-                "unavailable",
-                "this shard is still being upgraded: its orders can be searched once"
-                " that is done",
+        if self._dispatcher.store.version < versions.V4_FULFILMENT:
+            raise still_upgrading(
+                "this shard", "orders can be searched when that has finished"
             )
         order_filter = search.OrderFilter(**msgspec.structs.asdict(context.args))
 
@@ -149,7 +144,7 @@ class OrderHandlers:
                 ) from None
             return replace(page, orders=tuple(map(for_staff, page.orders)))
 
-        return await self.dispatcher.read_linearizable(context, query)
+        return await self._dispatcher.read_linearizable(context, query)
 
     async def _list_events(self, context: RequestContext) -> object:
         """Return the orders of the requested events that this replica has, up to a
@@ -164,12 +159,12 @@ class OrderHandlers:
             visible = found if args.with_access_keys else map(for_staff, found)
             return {"orders": orders.page_by_size(visible)}
 
-        return await self.dispatcher.read(context, query)
+        return await self._dispatcher.read(context, query)
 
 
 def _restock_pending() -> ApiError:
     return ApiError(
         "timeout",
-        "the order is cancelled, and its stock will be back without your help: asking"
-        " again finds out",
+        "the order is cancelled and will be restocked automatically: retry to "
+        "get the result",
     )

@@ -5,90 +5,53 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
+from typing_extensions import override
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import EVENT_REPORT_SECONDS, FEED_RETRY_SECONDS
-from cartnet.base.timeouts import with_timeout
-from cartnet.shop.api.poller import FeedSubscription, Subscribers
+from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
 from cartnet.shop.orders import feed_offsets
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from twisted.internet.interfaces import IReactorTime
-    from twisted.logger import Logger
-    from twisted.python.failure import Failure
-
-    from cartnet.replication.objects.store import Store
     from cartnet.replication.replica.interfaces import Sink
 
 _encode = msgspec.json.Encoder().encode
 
 
-class _Watcher(FeedSubscription):
+class _OffsetSubscription(FeedSubscription):
     """A subscription, with the last offset that was sent to it."""
 
-    def __init__(self, audience: Subscribers[_Watcher], sink: Sink) -> None:
-        super().__init__(audience, sink)
-        self.place = -1
+    def __init__(self, feed: OffsetFeed, sink: Sink) -> None:
+        super().__init__(feed, sink)
+        self.offset = -1
 
-    def tell(self, place: int) -> None:
+    def send(self, offset: int) -> None:
         if self.sink.writable:
-            self.place = place
-            self.sink.send(_encode({"place": place}))
+            self.offset = offset
+            self.sink.send(_encode({"place": offset}))
 
 
-class OffsetFeed:
-    """Sends the newest offset whenever it changes, and repeats it as a keep-alive.
+class OffsetFeed(StoreFeed[_OffsetSubscription]):
+    """Sends the newest offset whenever it changes, and repeats it as a keep-alive."""
 
-    :param on_fatal_error: Called after an unexpected failure, to stop the replica.
-    """
-
-    def __init__(
-        self,
-        store: Store,
-        clock: IReactorTime,
-        request_timeout: float,
-        logger: Logger,
-        on_fatal_error: Callable[[Failure], None],
-    ) -> None:
-        self._store = store
-        self._clock = clock
-        self._request_timeout = request_timeout
-        self._place = 0
-        self._audience: Subscribers[_Watcher] = Subscribers(
-            clock, self._send_news, self._keep_alive, logger, on_fatal_error
-        )
+    _offset = 0
 
     def subscribe(self, sink: Sink) -> FeedSubscription:
-        return self._audience.join(_Watcher(self._audience, sink))
+        return self._add(_OffsetSubscription(self, sink))
 
-    def applied(self) -> None:
-        """Something has been applied, which may have given out places."""
-        self._audience.wake()
-
-    def stop(self) -> None:
-        """Forget all watchers; nothing is sent any more."""
-        self._audience.stop()
-
-    async def _send_news(self) -> float:
-        reading = self._store.read(feed_offsets.last_offset, stale=True)
+    @override
+    async def _poll(self) -> float:
         try:
-            self._place = await with_timeout(
-                self._clock, self._request_timeout, reading, _unread
-            )
+            self._offset = await self._read(feed_offsets.last_offset)
         except ApiError:
-            self._audience.poller.due = True
+            self._poller.due = True
             return FEED_RETRY_SECONDS
-        for watcher in self._audience:
-            if watcher.place != self._place:
-                watcher.tell(self._place)
+        for subscription in self.subscriptions:
+            if subscription.offset != self._offset:
+                subscription.send(self._offset)
         return EVENT_REPORT_SECONDS
 
+    @override
     def _keep_alive(self) -> None:
-        for watcher in self._audience:
-            watcher.tell(self._place)
-
-
-def _unread() -> ApiError:
-    return ApiError("unavailable", "not read in time")
+        for subscription in self.subscriptions:
+            subscription.send(self._offset)

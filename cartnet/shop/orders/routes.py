@@ -129,7 +129,7 @@ class OrderRoutes:
 
     async def _require_right(self, context: RequestContext) -> CallerRights:
         right = CALLS[context.request.call].right
-        assert right is not None, "staff needs one for each of these"
+        assert right is not None, "every call on this route requires a right"
         return await self._rights.require(
             context.request.session, right, context.deadline
         )

@@ -74,7 +74,7 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
     if before is not None:
         index = parse_log_index(before)
         if index is None or before.rpartition("-")[0] != group.group_id(tables):
-            raise ApiError("not_found", "There is no such order to list from.")
+            raise ApiError("not_found", "The order given in before does not exist.")
         below = index
     tables.cursor.execute(
         "SELECT log_index FROM orders WHERE username = ? AND log_index < ?"
@@ -103,7 +103,7 @@ def page_by_size(found: Iterable[Order]) -> list[Order]:
 
 def _existing_row(tables: Tables, index: int) -> OrderRow:
     found = tables.get(OrderRow, index)
-    assert found is not None, "it has just been found, and a placed one stays"
+    assert found is not None, "the caller has just found this order"
     return found
 
 
@@ -153,7 +153,7 @@ def finished_index(tables: Tables) -> int:
     if oldest is not None:
         return int(oldest) - 1
     last = tables.get(ShardCountersRow, 1)
-    assert last is not None, "it is there from the start"
+    assert last is not None, "the row is created with its table"
     return last.log_index
 
 
@@ -252,7 +252,7 @@ def begin(
     command: BeginCheckout,
 ) -> OrderRow:
     """Copy the lines of a non-empty cart into a new pending order."""
-    assert cart.lines, "an empty cart has been refused"
+    assert cart.lines, "the caller rejects empty carts"
     order = OrderRow(
         index,
         f"{group_id}-{index}",
@@ -274,7 +274,7 @@ def begin(
     )
     tables.add(order)
     last = tables.get(ShardCountersRow, 1)
-    assert last is not None, "it is there from the start"
+    assert last is not None, "the row is created with its table"
     tables.put(replace(last, log_index=index))
     return order
 
@@ -294,7 +294,7 @@ def place(
     assert order.placed_at is None
     assert [(line.item, line.quantity) for line in order.lines] == [
         (line.item, line.quantity) for line in allocated.lines
-    ], "what was taken is what was ordered (S8)"
+    ], "the allocated lines match the ordered lines (S8)"
     placed = replace(
         order,
         total=allocated.total,

@@ -8,7 +8,7 @@ import msgspec
 
 from cartnet.shop.api import capabilities
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
-from cartnet.shop.checkout.allocation import shipping_of
+from cartnet.shop.pricing.quote import quote
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -34,18 +34,17 @@ def price_cart(
     """
     cart = _CART.decode(response)
     lines = []
-    total = 0
+    for_sale = []
     for line in cart.items:
         item = catalogue.get(line.item)
         if item is None or item.hidden:
             lines.append(PricedLine(line.item, None, line.quantity, None))
         else:
             lines.append(PricedLine(line.item, item.name, line.quantity, item.price))
-            total += line.quantity * item.price
-    shipping = None
-    if lines:
-        shipping = shipping_of(total, terms.shipping, terms.shipping_free_from)
-        total += shipping or 0
+            for_sale.append((item, line.quantity))
+    total, shipping = 0, None
+    if lines:  # An empty cart has no shipping cost.
+        total, shipping, _ = quote(for_sale, terms)
     accepted, offered = cart.checkout_takes, capabilities.checkout_arguments(version)
     if accepted != offered:
         accepted = tuple([name for name in accepted if name in offered])

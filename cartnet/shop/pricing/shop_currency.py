@@ -11,6 +11,7 @@ from cartnet.base.currencies import Currency, decimals_before_v7, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.logs.terminal import warn
 from cartnet.base.timeouts import with_timeout
+from cartnet.shop.api.errors import timed_out
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 
@@ -44,11 +45,19 @@ def first_version_from(inventory: Client) -> FirstVersionSource:
             if error.code == "bad_request":
                 return 0  # The inventory runs an older release.
             raise ApiError(
-                "unavailable", "the inventory does not answer: try again later"
+                "unavailable", "the inventory is not responding: try again later"
             ) from error
         return int(msgspec.json.decode(response)["version"])
 
     return fetch
+
+
+def configured_currency(shop: ShopConfig, *, created_before_v7: bool) -> Currency:
+    """Return the configured currency, with default decimals if none are set."""
+    if shop.decimals is not None:
+        return Currency(shop.currency, shop.decimals)
+    default_decimals = decimals_before_v7 if created_before_v7 else iso_decimals
+    return Currency(shop.currency, default_decimals(shop.currency))
 
 
 class ShopCurrency:
@@ -60,8 +69,8 @@ class ShopCurrency:
     """
 
     def __init__(self, shop: ShopConfig, get_first_version: FirstVersionSource) -> None:
-        self._code = shop.currency
-        self._decimals = shop.decimals
+        self._shop = shop
+        self._currency: Currency | None = None
         self._get_first_version = get_first_version
 
     async def get(self, deadline: float) -> Currency:
@@ -69,11 +78,13 @@ class ShopCurrency:
 
         :raises Refused: ``unavailable`` if the inventory is needed and is down.
         """
-        if self._decimals is None:
-            is_new = await self._get_first_version(deadline) >= versions.V7
-            table = iso_decimals if is_new else decimals_before_v7
-            self._decimals = table(self._code)
-        return Currency(self._code, self._decimals)
+        if self._currency is None:
+            is_old = (
+                self._shop.decimals is None
+                and await self._get_first_version(deadline) < versions.V7
+            )
+            self._currency = configured_currency(self._shop, created_before_v7=is_old)
+        return self._currency
 
 
 class CurrencyRecorder:
@@ -103,9 +114,7 @@ class CurrencyRecorder:
         """
         store, clock, timeout = self._store, self._clock, self._timeout
         new = await self._configured.get(clock.seconds() + timeout)
-        old = await with_timeout(
-            clock, timeout, store.read(currency.latest), _timed_out
-        )
+        old = await with_timeout(clock, timeout, store.read(currency.latest), timed_out)
         if old == new:
             return
         # Naming the currency for the first time does not change what a price means.
@@ -117,8 +126,4 @@ class CurrencyRecorder:
                 " Check all prices and shipping. Existing orders keep their currency",
             )
         proposed = store.propose(RecordCurrency(new.code, new.decimals))
-        await with_timeout(clock, timeout, proposed, _timed_out)
-
-
-def _timed_out() -> ApiError:
-    return ApiError("timeout", "no answer in time")
+        await with_timeout(clock, timeout, proposed, timed_out)

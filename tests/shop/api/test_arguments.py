@@ -123,7 +123,8 @@ class BadArgumentsTests(SynchronousTestCase):
 
     def test_errors_name_the_wrong_call_argument_or_key(self) -> None:
         item = (
-            "1 to 64 characters without control characters, and no blank at either end"
+            "1 to 64 characters without control characters or leading or trailing"
+            " spaces"
         )
         quantity = "an integer from 1 to 1000000"
         for call, args, message in [
@@ -138,7 +139,7 @@ class BadArgumentsTests(SynchronousTestCase):
             ("add_to_cart", {"item": "A", "quantity": 1, "unchecked": False},
              'add_to_cart has no argument "unchecked"; it takes: item, quantity'),
             ("add_to_cart", b'{"item":"A","quantity":1,"quantity":2}',
-             'the key "quantity" stands twice in one object'),
+             'the key "quantity" occurs twice in one object'),
             ("remove_item", {"item": ""}, f'item must be {item}, not ""'),
             ("remove_item", {"item": "A\n"}, f'item must be {item}, not "A\\n"'),
             ("remove_item", {"item": "A" * 65},

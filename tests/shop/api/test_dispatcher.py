@@ -32,9 +32,9 @@ class DispatcherTests(SynchronousTestCase):
             3.0,
             quiet(),
             self.broken.append,
-            public={"ping": self._propose, "status": self._break},
-            internal={"locate": self._answer},
         )
+        self.dispatcher.add_public({"ping": self._propose, "status": self._break})
+        self.dispatcher.add_internal({"locate": self._answer})
 
     async def _answer(self, asked: RequestContext) -> object:
         return {"username": asked.args.username}

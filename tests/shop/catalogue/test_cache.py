@@ -182,7 +182,7 @@ class FeedTests(CacheTestCase):
         self.addCleanup(self.feed.stop)
 
     def test_new_subscriber_gets_everything_and_then_changes(self) -> None:
-        self.feed.subscribe(self.watcher, None)
+        self.feed.subscribe(None, self.watcher)
         self.assertTrue(self.watcher.events[0]["full"])
         self.push(5, [item("A", 8)], ["B"])
 
@@ -192,7 +192,7 @@ class FeedTests(CacheTestCase):
     def test_resumed_subscriber_gets_only_the_missing_changes(self) -> None:
         self.push(5, [item("A", 8)])
         self.push(6, [], ["B"])
-        self.feed.subscribe(self.watcher, 5)
+        self.feed.subscribe(5, self.watcher)
 
         self.assertEqual(
             self.watcher.events,
@@ -202,11 +202,11 @@ class FeedTests(CacheTestCase):
     def test_unknown_revision_gets_everything(self) -> None:
         for revision in (0, 3, 5, 1000, -1):
             watcher = CatalogueSink()
-            self.feed.subscribe(watcher, revision)
+            self.feed.subscribe(revision, watcher)
             self.assertTrue(watcher.events[0]["full"], revision)
 
     def test_up_to_date_subscriber_soon_gets_an_empty_event(self) -> None:
-        self.feed.subscribe(self.watcher, 4)
+        self.feed.subscribe(4, self.watcher)
         self.clock.run_for(1)
 
         self.assertEqual(
@@ -215,7 +215,7 @@ class FeedTests(CacheTestCase):
         )
 
     def test_keep_alives_come_every_few_seconds(self) -> None:
-        self.feed.subscribe(self.watcher, None)
+        self.feed.subscribe(None, self.watcher)
         received: list[float] = [self.clock.seconds()]
         for _ in range(300):
             self.clock.run_for(0.1)
@@ -227,14 +227,14 @@ class FeedTests(CacheTestCase):
         self.assertGreater(min(gaps), WATCH_KEEPALIVE_SECONDS / 2)
 
     def test_keep_alive_is_marked_stale_with_the_cache(self) -> None:
-        self.feed.subscribe(self.watcher, None)
+        self.feed.subscribe(None, self.watcher)
         self.push(4, stale=True)
         self.clock.run_for(5)
 
         self.assertIs(self.watcher.events[-1]["stale"], True)
 
     def test_slow_subscriber_gets_merged_changes(self) -> None:
-        watching = self.feed.subscribe(self.watcher, None)
+        watching = self.feed.subscribe(None, self.watcher)
         self.watcher.writable = False
         for revision in range(5, 20):
             self.push(revision, [item("A", revision)])
@@ -247,7 +247,7 @@ class FeedTests(CacheTestCase):
         self.assertEqual(self.watcher.table, {"A": 19})
 
     def test_nothing_is_sent_after_cancel(self) -> None:
-        watching = self.feed.subscribe(self.watcher, None)
+        watching = self.feed.subscribe(None, self.watcher)
         watching.cancel()
         self.push(5, [item("A", 8)])
         self.clock.run_for(6)
@@ -280,7 +280,7 @@ class ConvergenceTests(SynchronousTestCase):
         table = {"A": 0}
         catalogue.advance(Inventory(1, tables_items(table)))
         watchers = [CatalogueSink(), CatalogueSink()]
-        watching = [feed.subscribe(watcher, None) for watcher in watchers]
+        watching = [feed.subscribe(None, watcher) for watcher in watchers]
         for revision, (action, target) in enumerate(steps, start=2):
             if action == "put":
                 table[target] = revision
@@ -295,7 +295,7 @@ class ConvergenceTests(SynchronousTestCase):
             elif action == "resume":
                 watching[target].cancel()
                 watching[target] = feed.subscribe(
-                    watchers[target], watchers[target].revision
+                    watchers[target].revision, watchers[target]
                 )
         for watcher, subscription in zip(watchers, watching, strict=True):
             watcher.writable = True

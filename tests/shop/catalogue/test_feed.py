@@ -60,7 +60,7 @@ class _Calls:
         self._feed = feed
 
     def on_applied(self, index: int) -> None:
-        self._feed.applied()
+        self._feed.on_applied()
 
     def on_elected(self) -> None:
         pass
@@ -286,7 +286,7 @@ class FeedTests(SynchronousTestCase):
         self.sources.set_stock("A", 1)
         self.clock.advance(WATCH_KEEPALIVE_SECONDS)
         self.assertEqual(len(self.watcher.events), 1)
-        self.assertEqual(self.feed.subscriber_count, 0)
+        self.assertEqual(self.feed.subscriptions, ())
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
     def test_failed_read_is_retried_after_a_pause(self) -> None:

@@ -1,0 +1,242 @@
+"""Handlers for ``checkout`` in a shard, and for its steps in the inventory."""
+
+from __future__ import annotations
+
+from base64 import urlsafe_b64encode
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import astuple, replace
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE, checkout_arguments
+from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.carts.results import Cart
+from cartnet.shop.checkout.commands import AllocateStock, BeginCheckout, Restock
+from cartnet.shop.checkout.coordinator import Coordinator, LeadershipLostError
+from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.checkout.saga import Superseded
+from cartnet.shop.orders import contacts
+from cartnet.shop.orders import rules as orders
+from cartnet.shop.orders.results import Contact, Order
+from cartnet.shop.orders.views import for_customer
+from cartnet.shop.pricing.shop_currency import (
+    ShopCurrency,
+)
+
+if TYPE_CHECKING:
+    from cartnet.config.shop import ShopConfig
+    from cartnet.replication.objects.machine import CommandResult
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.carts.handlers import CartHandlers
+    from cartnet.shop.checkout.saga import SagaOutcome
+
+ANY_ITEM: Final = "A"
+"""The item looked up to probe the inventory's leader. It need not exist."""
+
+ACCESS_KEY_BYTES: Final = 18
+
+
+class CheckoutHandlers:
+    """Handles ``checkout`` in a shard: begins the order, and waits for its saga."""
+
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        cart_handlers: CartHandlers,
+        coordinator: Coordinator,
+        shop: ShopConfig,
+        currency: ShopCurrency,
+    ) -> None:
+        self._dispatcher = dispatcher
+        self._store = dispatcher.store
+        self._carts = cart_handlers
+        self._coordinator = coordinator
+        self._shop = shop
+        self._currency = currency
+        dispatcher.add_public({"checkout": self._checkout})
+
+    async def _checkout(self, context: RequestContext) -> object:
+        try:
+            return await self._place_order(context)
+        except ApiError as error:
+            if (cart := error.details.get("cart")) is not None:
+                # The client replaces its cart with this one, so it must be complete.
+                accepted = checkout_arguments(self._store.version)
+                current = replace(msgspec.convert(cart, Cart), checkout_takes=accepted)
+                error.details["cart"] = msgspec.to_builtins(current)
+            raise
+
+    async def _place_order(self, context: RequestContext) -> Order:
+        session, contact = self._dispatcher.session_hash(context), context.args.contact
+        recipient = None if contact is None else Contact(*astuple(contact))
+        command = BeginCheckout(
+            session=session,
+            key=context.request.key,
+            expected_total=context.args.expected_total,
+            cart_version=context.args.version,
+            contact=None if recipient is None else contacts.encode(recipient),
+            found_by=None if recipient is None else contacts.search_text(recipient),
+        )
+        if self._store.version >= versions.V7:
+            currency = await self._currency.get(context.deadline)
+            secret = self._dispatcher.environment.token_bytes(ACCESS_KEY_BYTES)
+            command = replace(
+                command,
+                access_key=urlsafe_b64encode(secret).decode(),
+                currency=currency.code,
+                decimals=currency.decimals,
+            )
+        result: CommandResult | SagaOutcome | None = None
+        inventory_is_up = (
+            self._store.atomic_checkout or self._coordinator.has_recent_decision
+        )
+        error = self._validate(context) or await self._check_unpaid_limit(context)
+        if not inventory_is_up or error is not None:
+            # A retry gets its stored outcome, even if a new checkout would be rejected
+            # now.
+            result = await self._carts.known_result(context, command)
+            if result is None:
+                if error is not None:
+                    raise error
+                # Do not freeze the cart if the inventory cannot decide soon (L5).
+                await self._carts.find_item(context, ANY_ITEM, _inventory_down)
+        if result is None:
+            result = await self._carts.propose(context, command)
+        if isinstance(result, CheckoutBegun):
+            result = await self._run_saga(context, result)
+        if isinstance(result, Superseded):
+            result = await self._look_up_outcome(context, command)
+        if isinstance(result, CommandRejected):
+            result.raise_()
+        if not isinstance(result, Order):
+            raise _undecided()
+        return for_customer(result)
+
+    def _validate(self, context: RequestContext) -> ApiError | None:
+        """Return an error if the format version or the shop's settings rule the call
+        out.
+        """
+        args, version = context.args, self._store.version
+        accepted = checkout_arguments(version)
+        for name in CHECKOUT_ARGUMENTS_SINCE:
+            if getattr(args, name) is not None and name not in accepted:
+                # A follower of an older release could not apply it.
+                return ApiError(
+                    "bad_request",
+                    f"checkout does not accept {name} until this shard's "
+                    "upgrade has finished: omit it for now",
+                )
+        if version < versions.V4_FULFILMENT:
+            if self._shop.terms.is_customised:
+                return still_upgrading(
+                    "this shard", "it cannot apply shipping, tax or payment until then"
+                )
+            return None
+        for name in self._shop.required_fields:
+            if getattr(args.contact, name, None) is None:
+                return ApiError(
+                    "bad_request", f"contact.{name} is missing: this shop requires it"
+                )
+        return None
+
+    async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
+        """Return an error if the customer would have too many unpaid units."""
+        limit = self._shop.unpaid_pieces
+        if limit is None or not self._shop.terms.payment_seconds:
+            return None
+        user = self._dispatcher.user_query(context)
+
+        def query(tables: Tables) -> str | None:
+            units = orders.unpaid_units(tables, user(tables))
+            for line in carts.find(tables, user(tables)).lines:
+                units[line.item] += line.quantity
+            return next((item for item in sorted(units) if units[item] > limit), None)
+
+        item = await self._dispatcher.read_linearizable(context, query)
+        if item is None:
+            return None
+        return ApiError(
+            "too_large",
+            f"You can have at most {limit} unpaid units of {item}: order "
+            "fewer, or pay for your other orders first.",
+            {"item": item, "most": limit},
+        )
+
+    async def _look_up_outcome(
+        self, context: RequestContext, command: BeginCheckout
+    ) -> CommandResult | None:
+        """Look up, by its idempotency key, a checkout that another leader finished.
+
+        The checkout has begun, so a failed lookup is reported as an unknown outcome.
+        """
+        try:
+            result = await self._carts.known_result(context, command)
+        except ApiError:
+            raise _undecided() from None
+        return None if result == accounts.UNAUTHENTICATED else result
+
+    async def _run_saga(
+        self, context: RequestContext, begun: CheckoutBegun
+    ) -> SagaOutcome:
+        saga = self._coordinator.run_saga(begun)
+        try:
+            return await self._dispatcher.wait_until(context.deadline, saga, _undecided)
+        except LeadershipLostError:
+            # The next leader finishes the checkout.
+            raise _undecided() from None
+
+
+class AllocationHandlers:
+    """Handles the calls by which shards allocate and restock in the inventory."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        dispatcher.add_internal({"take": self._allocate, "take_back": self._restock})
+
+    async def _allocate(self, context: RequestContext) -> object:
+        args = context.args
+        terms = {}
+        if self._dispatcher.store.version >= versions.V4_FULFILMENT:
+            names = ("numbered", "shipping", "shipping_free_from", "tax")
+            terms = {name: getattr(args, name) for name in names}
+        elif args.shipping:
+            raise still_upgrading(
+                "the inventory", "it cannot charge shipping until then"
+            )
+        return await self._dispatcher.propose(
+            AllocateStock(
+                group_id=args.group_id,
+                index=args.index,
+                lines=args.lines,
+                expected_total=args.expected_total,
+                finished=args.finished,
+                **terms,
+            ),
+            context.deadline,
+        )
+
+    async def _restock(self, context: RequestContext) -> object:
+        command = Restock(context.args.group_id, context.args.index)
+        return await self._dispatcher.propose(command, context.deadline)
+
+
+def _inventory_down() -> ApiError:
+    return ApiError(
+        "unavailable",
+        "the inventory is not responding: nothing was ordered, try again later",
+    )
+
+
+def _undecided() -> ApiError:
+    return ApiError(
+        "timeout",
+        "the checkout is still pending and will finish automatically: retry "
+        "with the same key to get the result",
+    )

@@ -1,0 +1,57 @@
+"""Rejections whose message is part of the replicated state, and must never change.
+
+A state machine stores the rejection of a keyed command, including its message, so that
+a retry gets the same result. Replicas compare digests of their tables. If a release
+changed such a message, a group with members on both releases would diverge.
+
+To improve the wording for callers, add an entry to ``_REWORDINGS`` instead.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.replication.objects.commands import CommandRejected
+
+if TYPE_CHECKING:
+    from cartnet.base.errors import Code
+
+_REWORDINGS: Final = {
+    r"The cart has changed since it was looked at; nothing was ordered\.": (
+        "The cart has changed since you last saw it; nothing was ordered."
+    ),
+    r"The total is (\d+) by now, not what was expected; nothing was ordered\.": (
+        r"The total is now \1, which is not the expected total; nothing was ordered."
+    ),
+    r"This checkout was cut off and has been undone; check out again\.": (
+        "This checkout was interrupted and nothing was ordered; check out again."
+    ),
+    r"An order takes at most (\d+) changes\.": (
+        r"An order can be changed at most \1 times."
+    ),
+    r"Nothing has to be paid back for this order\.": "No refund is due for this order.",
+    r"The names of all items, .* too long together: (\d+) bytes of (\d+)\.": (
+        r"The catalogue is too large: its names, categories and picture URLs would take"
+        r" \1 bytes, and the limit is \2."
+    ),
+}
+"""Patterns of stored messages, and the text that callers get instead."""
+
+
+def stored_rejection(
+    code: Code, message: str, details: dict[str, Any] | None = None
+) -> CommandRejected:
+    """Build a rejection that may be stored. Never change the arguments of a call.
+
+    That includes the values of any limits that the message quotes.
+    """
+    return CommandRejected(code, message, details or {})
+
+
+def reword(message: str) -> str:
+    """Return the text that callers get for a message. Most are returned unchanged."""
+    for pattern, replacement in _REWORDINGS.items():
+        if match := re.fullmatch(pattern, message):
+            return match.expand(replacement)
+    return message

@@ -1,0 +1,153 @@
+"""The inventory's handlers for order feed subscribers and undelivered mail."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import ENTRIES_LOST_MAX
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED
+from cartnet.shop.notifications import rules as undelivered
+from cartnet.shop.notifications.commands import (
+    PruneSubscribers,
+    RetryMail,
+    UpdateSubscriber,
+)
+from cartnet.shop.notifications.results import (
+    Receivers,
+    ReceiverState,
+    UndeliveredMail,
+    UndeliveredMails,
+)
+from cartnet.shop.orders import feed_offsets
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.notifications.tables import SubscriberRow
+
+MAILS_LISTED_MAX: Final = 100
+
+
+class SubscriberHandlers:
+    """Lets staff inspect and resume deliveries, and keeps the subscriber list current.
+
+    :param configured: The names of the subscribers in the configuration.
+    """
+
+    def __init__(self, dispatcher: Dispatcher, configured: tuple[str, ...]) -> None:
+        self._dispatcher = dispatcher
+        self._configured = configured
+        self._are_registered = False
+        dispatcher.add_internal(
+            {
+                "list_receivers": self._list_subscribers,
+                "resume_receiver": self._resume_subscriber,
+                "list_undelivered_mail": self._list_undelivered_mail,
+                "retry_mail": self._retry_mail,
+            }
+        )
+
+    def on_elected(self) -> None:
+        """Register the subscribers again, in case another leader pruned them."""
+        self._are_registered = False
+
+    async def sync_with_configuration(self) -> None:
+        """Delete unconfigured subscribers, and register new ones."""
+        store, clock = self._dispatcher.store, self._dispatcher.environment.clock
+        deadline = clock.seconds() + self._dispatcher.request_timeout
+        reading = store.read(feed_offsets.subscribers)
+        subscribers = await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
+        if any(each.name not in self._configured for each in subscribers):
+            await self._dispatcher.propose(PruneSubscribers(self._configured), deadline)
+        if store.version >= versions.V7:
+            await self.register_new(deadline)
+
+    async def register_new(self, deadline: float) -> None:
+        """Give each new subscriber its starting offset, before any event gets an
+        offset.
+
+        On replicas, the handler that assigns offsets calls this first. PostgreSQL
+        assigns them together with the order, so a new shop registers its subscribers
+        before it opens.
+        """
+        if self._are_registered or not self._configured:
+            return
+        reading = self._dispatcher.store.read(feed_offsets.subscribers)
+        subscribers = await self._dispatcher.wait_until(
+            deadline, reading, NOT_BOOTSTRAPPED.to_error
+        )
+        for name in sorted(set(self._configured) - {each.name for each in subscribers}):
+            await self._dispatcher.propose(UpdateSubscriber(name), deadline)
+        self._are_registered = True
+
+    async def _list_subscribers(self, context: RequestContext) -> object:
+        def query(tables: Tables) -> Receivers:
+            subscribers = feed_offsets.subscribers(tables)
+            return Receivers(tuple(_describe(tables, each) for each in subscribers))
+
+        return await self._dispatcher.read_linearizable(context, query)
+
+    async def _resume_subscriber(self, context: RequestContext) -> object:
+        name = context.args.name
+        subscribers = await self._dispatcher.read_linearizable(
+            context, feed_offsets.subscribers
+        )
+        for each in subscribers:
+            if each.name == name and not each.stopped:
+                return await self._list_subscribers(context)
+            if each.name == name:
+                command = UpdateSubscriber(name, each.place)
+                await self._dispatcher.propose(command, context.deadline)
+                return await self._list_subscribers(context)
+        raise ApiError(
+            "not_found", "There is no webhook or mail subscriber with this name."
+        )
+
+    async def _list_undelivered_mail(self, context: RequestContext) -> object:
+        order, now = context.args.order, self._dispatcher.store.now()
+        mails = await self._dispatcher.read_linearizable(
+            context, lambda tables: undelivered.of_order(tables, order)
+        )
+        return UndeliveredMails(
+            tuple(
+                UndeliveredMail(
+                    mail.name,
+                    mail.order_id,
+                    mail.number,
+                    mail.event,
+                    mail.first_tried_at,
+                    mail.why,
+                    retry_at=None if mail.failed else max(mail.due_at, now),
+                )
+                for mail in reversed(mails[-MAILS_LISTED_MAX:])
+            )
+        )
+
+    async def _retry_mail(self, context: RequestContext) -> object:
+        await self._dispatcher.propose(RetryMail(context.args.order), context.deadline)
+        return await self._list_undelivered_mail(context)
+
+
+def _describe(tables: Tables, subscriber: SubscriberRow) -> ReceiverState:
+    """Describe a subscriber. It counts as failing if it has deferred mails."""
+    mails = undelivered.of_subscriber(tables, subscriber.name)
+    deferred = [mail for mail in mails if not mail.failed]
+    since, why = subscriber.failing_since, subscriber.why
+    if since is None and deferred:
+        since, why = deferred[0].first_tried_at, deferred[0].why
+    return ReceiverState(
+        subscriber.name,
+        # The modulo removes the gap in the offsets that a recovery leaves.
+        (feed_offsets.last_offset(tables) - subscriber.place) % ENTRIES_LOST_MAX,
+        since,
+        why,
+        bool(subscriber.stopped),
+        blocked=subscriber.failing_since is not None,
+        deferred=len(deferred),
+        failed=len(mails) - len(deferred),
+    )

@@ -1,0 +1,97 @@
+"""The inventory's handlers for the offsets of the order feed."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
+from cartnet.replication.replica.interfaces import WatchResult
+from cartnet.shop.orders import feed_offsets
+from cartnet.shop.orders.commands import AssignOffsets
+from cartnet.shop.orders.offset_feed import OffsetFeed
+from cartnet.shop.orders.results import OffsetRanges
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.notifications.handlers import SubscriberHandlers
+
+
+class OffsetHandlers:
+    """Assigns feed offsets to the events that shards report, and serves them."""
+
+    def __init__(self, dispatcher: Dispatcher, subscribers: SubscriberHandlers) -> None:
+        self._dispatcher = dispatcher
+        self._subscribers = subscribers
+        self._feed = OffsetFeed(
+            dispatcher.store,
+            dispatcher.environment.clock,
+            dispatcher.request_timeout,
+            dispatcher.logger,
+            dispatcher.on_fatal_error,
+        )
+        dispatcher.add_internal(
+            {
+                "place_events": self._assign_offsets,
+                "list_places": self._list_offsets,
+                "watch_places": self._watch_offsets,
+                "list_shards": self._list_shards,
+            }
+        )
+
+    def on_applied(self) -> None:
+        """Notify the offset feed that entries were applied."""
+        self._feed.on_applied()
+
+    def stop(self) -> None:
+        """End all watches."""
+        self._feed.stop()
+
+    async def _assign_offsets(self, context: RequestContext) -> object:
+        await self._subscribers.register_new(context.deadline)
+        args, version = context.args, self._dispatcher.store.version
+        shard = args.shard if version >= versions.V7 else None
+        command = AssignOffsets(args.group_id, args.events, shard)
+        return await self._dispatcher.propose(command, context.deadline)
+
+    async def _list_offsets(self, context: RequestContext) -> object:
+        after, limit = context.args.after, context.args.limit
+
+        def query(tables: Tables) -> OffsetRanges:
+            feed_id = group_id(tables) or NOT_BOOTSTRAPPED.raise_()
+            offset = 0 if after is None else _parse_cursor(after, feed_id)
+            if offset > feed_offsets.last_offset(tables):
+                raise _unknown_cursor()
+            return OffsetRanges(
+                feed_id, feed_offsets.ranges_after(tables, offset, limit)
+            )
+
+        return await self._dispatcher.read_linearizable(context, query)
+
+    async def _watch_offsets(self, context: RequestContext) -> object:
+        return WatchResult(self._feed.subscribe)
+
+    async def _list_shards(self, context: RequestContext) -> object:
+        names = await self._dispatcher.read_linearizable(
+            context, feed_offsets.shards_with_orders
+        )
+        return {"shards": names}
+
+
+def _parse_cursor(cursor: str, feed_id: str) -> int:
+    """Return the offset in a cursor, which must belong to this feed."""
+    prefix, _, digits = cursor.rpartition("-")
+    if prefix != feed_id or not (digits.isascii() and digits.isdecimal()):
+        raise _unknown_cursor()
+    return int(digits[:19])
+
+
+def _unknown_cursor() -> ApiError:
+    return ApiError(
+        "not_found",
+        "the order feed has no such cursor, perhaps because the shop was "
+        "restored from a backup: omit it to start from the beginning",
+    )
