@@ -120,7 +120,7 @@ class ConsoleDispatcher:
         self._call_listeners.append(listener)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle a request and fire with its result (Struct, dict, Raw or Watching).
+        """Handle a request; fire with its result (Struct, dict, Raw or WatchResult).
 
         Errors are reported as :class:`~cartnet.base.errors.ApiError`. If an operation
         on replicas misses its deadline, the call fails with ``timeout`` but the

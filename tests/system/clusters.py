@@ -245,9 +245,7 @@ class ProcessCluster:
             self.processes.pop(name).wait()
 
     def stop(self, *names: str) -> None:
-        """Send SIGTERM to the named processes (default: all) and check for a clean
-        exit.
-        """
+        """Stop the named processes, or all, and check for a clean exit."""
         self.terminate(*names)
         self.wait_for_exit(*names)
 
@@ -388,9 +386,7 @@ class ProcessCluster:
         eventually(lambda: self._is_caught_up(group), f"{group} is caught up")
 
     def wait_until_upgraded(self, *names: str) -> None:
-        """Wait until the named replicas (default: all) report the newest format
-        version.
-        """
+        """Wait until the named replicas, or all, have the newest format version."""
 
         def is_upgraded(name: str) -> bool:
             with (
@@ -449,9 +445,7 @@ class ProcessCluster:
 
     @contextlib.contextmanager
     def crowd(self, count: int) -> Iterator[ShopperGroup]:
-        """Run ``count`` shoppers in the background, and stop them even if the test
-        fails.
-        """
+        """Run ``count`` shoppers in the background until the block ends."""
         crowd = ShopperGroup(self.balancers, self.operator_password())
         crowd.open(count)
         try:

@@ -145,9 +145,7 @@ class Hosts:
         )
 
     def intrude(self) -> None:
-        """Connect as s1r2 with the right secret, but with one other setting wrong each
-        time.
-        """
+        """Connect as s1r2 with the right secret but one wrong setting each time."""
         assert self.on_fourth("-c", MEMBER_CALL, "cartnet.ini", "all") == "answered\n"
         print("with s1r2's certificate and secret: answered")
         assert (
@@ -179,9 +177,7 @@ class Hosts:
             )
 
     def join(self, own: Path, reason: str) -> str:
-        """Start a replica on the fourth host and return the logged reason for rejecting
-        it.
-        """
+        """Start a replica on the fourth host; return why it was rejected."""
         self.cluster.start(
             "fourth",
             *("--config", "wrong.ini", "--replica", "s1r2", "--host", HOSTS[2]),

@@ -103,9 +103,7 @@ class Shopper(ClientThread):
         return self.units, len(self.orders)
 
     def verify(self) -> int:
-        """Check that each acknowledged write took effect once; return the units
-        ordered.
-        """
+        """Check that each write took effect once; return the units ordered."""
         self.check()
         with self.customer as customer:
             assert customer.call("whoami")["user"] == customer.user

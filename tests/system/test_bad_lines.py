@@ -219,9 +219,7 @@ class BadLineTests(SynchronousTestCase):
             return
 
     def test_untrusted_client_cannot_act_as_member(self) -> None:
-        """A client without the cluster secret cannot join a group or make internal
-        calls.
-        """
+        """Without the secret, a client cannot join or make internal calls."""
         hello = {
             "version": 1,
             "cluster": "test",

@@ -138,9 +138,7 @@ class BadStartTests(SynchronousTestCase):
                 path.rmdir()
 
     def test_admin_port_held_by_same_cluster_is_skipped(self) -> None:
-        """A second process skips the admin port that the first holds, unless --admin is
-        set.
-        """
+        """A second process starts without the admin port, unless --admin is set."""
         with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start("first", "--replica", "lb0", "--replica", "s1r0")
             cluster.wait_for_output("first", "serving")
@@ -161,9 +159,7 @@ class BadStartTests(SynchronousTestCase):
             cluster.stop()
 
     def test_wrong_database_file_is_rejected(self) -> None:
-        """Another replica's database, or a non-database file, is rejected and left
-        intact.
-        """
+        """A file that is not this replica's database is rejected and kept."""
         with temporary_cluster(
             Path(self.mktemp()), {"lb": 1, "s1": 2, "it": 1}
         ) as cluster:

@@ -27,9 +27,7 @@ class FullCatalogueTests(SynchronousTestCase):
     """A catalogue of the maximum size, with names in three scripts and pictures."""
 
     def test_import_and_export_round_trip(self) -> None:
-        """A full catalogue survives import and export; an oversized one is rejected
-        whole.
-        """
+        """A full catalogue survives a round trip; an oversized one is rejected."""
         with temporary_cluster(
             Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 3}
         ) as cluster:
@@ -108,9 +106,7 @@ class KilledImportTests(SynchronousTestCase):
         return {item["id"]: item["price"] for item in items}
 
     def last_request(self, cluster: ProcessCluster, killed_at: int) -> str:
-        """Run an import, kill it during request number ``killed_at``, and name that
-        call.
-        """
+        """Kill an import during request ``killed_at``; return that call's name."""
         count = 0
 
         def relay_request(request: dict[str, Any]) -> dict[str, Any] | None:

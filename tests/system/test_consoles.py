@@ -19,9 +19,7 @@ class StandaloneConsoleTests(SynchronousTestCase):
     """``--role console``, with the replicas in another process."""
 
     def test_commands_work_through_console(self) -> None:
-        """``ctl`` and ``import-catalog`` work through a console and report errors in a
-        line.
-        """
+        """``ctl`` and ``import-catalog`` work through a console's URL."""
         with temporary_cluster(Path(self.mktemp()), console=True) as cluster:
             cluster.start("cluster", "--role", "all", "--console", "none")
             cluster.start("console", "--role", "console")

@@ -43,8 +43,7 @@ class FailoverTests(SynchronousTestCase):
             cluster.stop()
 
     def test_no_acknowledgement_without_majority(self) -> None:
-        """A leader without a majority acknowledges no write and serves only stale
-        reads.
+        """A leader without a majority serves only stale reads.
 
         Retrying the write later with its idempotency key applies it once.
         """

@@ -68,9 +68,7 @@ class FaultTests(SynchronousTestCase):
         )
 
     def test_processes_of_one_replica(self) -> None:
-        """Fault commands work on single-replica processes, and connections survive
-        them.
-        """
+        """Fault commands work on processes that run a single replica."""
         with temporary_cluster(Path(self.mktemp()), FEW, extra=CHAOS) as cluster:
             cluster.start("lb0", "--replica", "lb0")
             for name in ("s1r0", "s1r1", "s1r2", "it0"):

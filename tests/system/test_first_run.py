@@ -70,9 +70,7 @@ class FirstRunTests(SynchronousTestCase):
 
     @pytest.mark.quick
     def test_shop(self) -> None:
-        """A session, cart and order are visible at every balancer and survive a
-        restart.
-        """
+        """Every balancer sees the same session, cart and order, after restarts too."""
         with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             first, second, third = cluster.balancers
@@ -117,9 +115,7 @@ class FirstRunTests(SynchronousTestCase):
             self.assertEqual(caught.exception.code, "unauthenticated")
 
     def test_inventory_watch(self) -> None:
-        """An inventory watch delivers a full snapshot, then changes until it is
-        cancelled.
-        """
+        """An inventory watch delivers a full snapshot, and then the changes."""
         with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with (

@@ -57,9 +57,7 @@ class LiveCheckTests(SynchronousTestCase):
             return list(connection.execute(f"SELECT * FROM {table}"))
 
     def test_clean(self) -> None:
-        """A healthy cluster passes, both files are written, and other data is
-        untouched.
-        """
+        """A healthy cluster passes, and the check leaves other data untouched."""
         with temporary_cluster(
             self.folder(), {"lb": 3, "s1": 3, "s2": 1, "it": 3}
         ) as cluster:

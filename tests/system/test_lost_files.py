@@ -48,9 +48,7 @@ class LostFileTests(SynchronousTestCase):
     def _run_with_corruption(
         self, corrupt: Callable[[ProcessCluster], None], logged: str
     ) -> ProcessCluster:
-        """Run a cluster, corrupt it2's file while it is down, and check that it
-        rejoins.
-        """
+        """Corrupt it2's file while it is down, and check that it rejoins."""
         with temporary_cluster(
             Path(self.mktemp()), INVENTORY_OF_THREE, extra=TIMING
         ) as cluster:
@@ -172,9 +170,7 @@ class RepairTests(SynchronousTestCase):
             self._repair(cluster, "it0", "it1")
 
     def test_different_tables(self) -> None:
-        """If all replicas differ, the operator keeps one file and the others are
-        rebuilt.
-        """
+        """If all files differ, the operator keeps one and the rest are rebuilt."""
         with self._running(INVENTORY_OF_THREE) as cluster:
             for name in ("it1", "it2"):
                 own = f"UPDATE items SET name = '{name}'"

@@ -15,9 +15,7 @@ GROUPS = {"lb": 1, "s1": 3, "it": 1}
 
 class AddressChangeTests(SynchronousTestCase):
     def test_host_by_host(self) -> None:
-        """A moved replica rejoins while the new configuration is rolled out host by
-        host.
-        """
+        """A moved replica rejoins during a rolling configuration change."""
         with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_each()
             with RetryingClient("ada", cluster.balancers) as ada:
@@ -68,9 +66,7 @@ class AddressChangeTests(SynchronousTestCase):
             cluster.stop()
 
     def test_configured_non_member_is_not_counted(self) -> None:
-        """A replica that is only in the configuration does not count towards a
-        majority.
-        """
+        """A replica that is configured but not a member is not counted."""
         with temporary_cluster(Path(self.mktemp()), GROUPS) as cluster:
             cluster.start_all()
             cluster.stop()

@@ -99,9 +99,7 @@ class ProxyTests(SynchronousTestCase):
         self.assertEqual(self.receive(), b'{"id":1}\n')
 
     def test_one_way(self) -> None:
-        """Holding one direction leaves the other open, and healing delivers the
-        messages.
-        """
+        """Messages held in one direction are delivered when the fault ends."""
         self.send()
         self.receive()
         for direction, times in ((TO_SERVER, 1), (TO_CLIENT, 3)):

@@ -20,9 +20,7 @@ class RaceTests(SynchronousTestCase):
     """Exactly one wins (S5, S7, S9)."""
 
     def test_last_item(self) -> None:
-        """One of fifty concurrent checkouts gets the last unit; other carts are
-        unchanged.
-        """
+        """Exactly one of fifty concurrent checkouts gets the last unit."""
         with temporary_cluster(Path(self.mktemp())) as cluster:
             cluster.start_all()
             with cluster.operator() as operator:

@@ -105,9 +105,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(self.outages.without_majority("lb"), [])
 
     def test_healed_replica_counts_as_back(self) -> None:
-        """A healed replica with its file counts as back soon; any other only once it
-        votes.
-        """
+        """A healed replica counts as back soon, a wiped one only once it votes."""
         self.at(1).begin("kill", "s1r0")
         self.at(1).begin("pause", "s1r2")
         self.at(3).heal("s1r0")
@@ -174,9 +172,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertEqual(window, Window(10, 12.5 + ELECTION_SECONDS_MAX))
 
     def test_balancers(self) -> None:
-        """Calls to a faulty balancer are ignored; losing a healthy one's is a
-        violation.
-        """
+        """A lost connection is a violation only if the balancer had no fault."""
         self.at(5).begin("isolate", "lb0")
         self.at(6).end("lb0")
         self.assertEqual(self.judge(4, 9, LOST), "")

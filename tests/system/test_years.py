@@ -15,8 +15,7 @@ from tests.system.years.scenario import MaintenanceScenario, cluster_lines
 
 class YearsTests(SynchronousTestCase):
     def test_new_hosts_and_a_recovery(self) -> None:
-        """A TLS cluster moves to new hosts under load, then recovers from a single
-        host.
+        """A TLS cluster moves to new hosts, then recovers from a single host.
 
         Leaders are killed meanwhile, and the two hosts that return are fenced.
         """

@@ -458,9 +458,7 @@ class ClusterTests(ConsoleTestCase):
         )
 
     def test_late(self) -> None:
-        """A slow command returns ``timeout``, continues, and is audited when it
-        finishes.
-        """
+        """A slow command gets ``timeout``, but finishes and is then audited."""
         self.control("kill")
         self.small.starting["s1r1"] = started = Deferred[None]()
         args = {"replica": "s1r1", "command": "start"}

@@ -185,9 +185,7 @@ def _one_of(name: str, value: str, choices: tuple[str, ...]) -> str:
 
 
 def _search_arguments(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str, Any]:
-    """Build the arguments of ``find_orders``. Both ends of the date range are
-    inclusive.
-    """
+    """Build the arguments of ``find_orders``, with an inclusive date range."""
     search: dict[str, Any] = {"limit": ORDERS_PER_EXPORT_PAGE}
     for name, value in query.items():
         search[name] = value

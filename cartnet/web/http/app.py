@@ -70,7 +70,7 @@ PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
 NOT_FOUND: Final = "404.html"
 FAVICON: Final = "icon.svg"
 
-_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
+_LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
 
 
 class HttpApp:
@@ -190,7 +190,9 @@ class HttpApp:
         if isinstance(error, MethodNotAllowed):
             # A literal path may also match a pattern such as /inventory/{item}. Report
             # only the literal path's methods.
-            methods = _METHODS.get(request.path) or error.valid_methods or ()
+            methods = (
+                _LITERAL_PATH_METHODS.get(request.path) or error.valid_methods or ()
+            )
             allowed = ", ".join(sorted(methods))
             api_error = HttpStatusError(
                 405,
@@ -364,9 +366,7 @@ class HttpApp:
         return respond(request, b"", 308, {"Location": "/operator"})
 
     def _not_found(self, request: HttpRequest, page: StaticFile) -> bytes:
-        """Respond with the HTML 404 page. Clients that do not accept HTML get JSON
-        instead.
-        """
+        """Respond with the HTML page for 404, which browsers get instead of JSON."""
         _, headers, body = page.render(header(request, "Accept-Encoding") or "", "")
         headers |= {"Cache-Control": "no-store", "Vary": "Accept, Accept-Encoding"}
         return respond(request, body, 404, headers)

@@ -74,7 +74,7 @@ class ConsoleHistory:
             self._write_sample()
             self._sample_started_at = report.at
         self._last_report_at = report.at
-        self._pending_values.append(_values(report))
+        self._pending_values.append(_chart_values(report))
         if report.at - self._sample_started_at >= HISTORY_SAMPLE_SECONDS:
             self._write_sample()
 
@@ -136,7 +136,7 @@ class ConsoleHistory:
         self._sample_started_at, self._pending_values = self._last_report_at, []
 
 
-def _values(report: ClusterReport) -> dict[str, float]:
+def _chart_values(report: ClusterReport) -> dict[str, float]:
     load = report.load
     values: dict[str, float | None] = {
         "requests": load.requests_per_second,

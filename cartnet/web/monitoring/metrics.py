@@ -32,7 +32,7 @@ bounded.
 """
 
 _METHODS: Final = frozenset({"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"})
-_SECONDS: Final = (
+_LATENCY_BUCKETS: Final = (
     *(0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1),
     *(0.25, 0.5, 1.0, 2.5, 5.0),
 )
@@ -55,7 +55,7 @@ class ConsoleMetrics:
             "cartnet_http_request_seconds",
             "Time from the first byte of an HTTP request to its response.",
             ("route", "method"),
-            buckets=_SECONDS,
+            buckets=_LATENCY_BUCKETS,
             registry=registry,
         )
         self._calls = Counter(
@@ -68,7 +68,7 @@ class ConsoleMetrics:
             "cartnet_call_seconds",
             "Time taken to handle a call.",
             ("call",),
-            buckets=_SECONDS,
+            buckets=_LATENCY_BUCKETS,
             registry=registry,
         )
         self._elections = Counter(

@@ -37,9 +37,7 @@ class ItemPage:
     async def render(
         self, request: HttpRequest, path_params: Mapping[str, str]
     ) -> tuple[int, dict[str, str], bytes]:
-        """Return the status, headers and body. An unknown item gets the page with a
-        404.
-        """
+        """Return the status, headers and body. An unknown item has status 404."""
         item, status = await self._find(request, unquote(path_params["item"])), 200
         if item is None:
             status, item = 404, {}

@@ -53,7 +53,7 @@ LOGGED_OUT: Final = 4401
 IDLE: Final = 4408
 """WebSocket close codes (RFC 6455, 7.4). Those from 4000 up are cartnet's own."""
 
-_BOUNDS: Final = ConnectionLimits(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
+_LIMITS: Final = ConnectionLimits(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
 
 _SESSION_WATCHES: Final = frozenset({"watch_cart", "watch_cluster"})
 """The watches that end when the session that started them ends."""
@@ -76,9 +76,7 @@ class SocketOwner(RequestService, Protocol):
 
 
 class _ErrorOnlyLogger:
-    """A logger for Autobahn that passes only errors. Bad client input is logged
-    separately.
-    """
+    """Passes on only Autobahn's errors. Bad client input is logged elsewhere."""
 
     error = Logger(namespace="autobahn").error
 
@@ -109,7 +107,7 @@ class WebSocketConnection(WebSocketServerProtocol):
         self._is_secure = is_secure
         self.unread_bytes = 0
         self._server = server
-        self._dispatcher = RequestDispatcher(server, self, _BOUNDS)
+        self._dispatcher = RequestDispatcher(server, self, _LIMITS)
         # Received messages that wait for the client to read, or for earlier requests to
         # finish.
         self._queued: deque[bytes] = deque()
@@ -238,8 +236,7 @@ class WebSocketConnection(WebSocketServerProtocol):
             self.sendCloseFrame(code, reason.encode())
 
     def on_logout(self, session: str) -> None:
-        """Close the socket if it uses ``session``; otherwise end that session's
-        watches.
+        """Close the socket if it uses ``session``, or end that session's watches.
 
         The socket that sent the logout stays open without a session.
         """
@@ -335,9 +332,7 @@ class WebSocketConnection(WebSocketServerProtocol):
             self._dispatch_queued()
 
     def _dispatch_queued(self) -> None:
-        """Dispatch queued messages while there is room, and pause reading if any
-        remain.
-        """
+        """Dispatch queued messages, and pause reading if some have to wait."""
         if self._dispatching:
             return  # An immediate response re-enters this method.
         self._dispatching = True

@@ -93,7 +93,7 @@ class WebSocketServer:
         self._calls = calls
         self._token_bytes = environment.token_bytes
         self._load = load
-        self._refusals = RejectionLog(logger, environment.clock)
+        self._rejection_log = RejectionLog(logger, environment.clock)
         # A dict serves as an insertion-ordered set.
         self._sockets: dict[WebSocketConnection, None] = {}
         self._in_flight = 0
@@ -152,7 +152,7 @@ class WebSocketServer:
     def finish_request(self) -> None:
         self._in_flight -= 1
         if not self._in_flight:
-            _fire(self._drain_waiters)
+            _fire_waiters(self._drain_waiters)
 
     # --- Connections ---
 
@@ -196,11 +196,11 @@ class WebSocketServer:
             if self._sweep_timer is not None:
                 self._sweep_timer.cancel()
                 self._sweep_timer = None
-            _fire(self._close_waiters)
+            _fire_waiters(self._close_waiters)
 
     def log_rejection(self, address: str, reason: str) -> None:
         """Log that a client was rejected or disconnected."""
-        self._refusals.log(address, reason)
+        self._rejection_log.log(address, reason)
 
     def exceeds_buffer_limit(self, unread_bytes: int) -> bool:
         """Return whether a client with this much unread output must be disconnected."""
@@ -296,7 +296,7 @@ class _WebSocketFactory(WebSocketServerFactory):
         return socket
 
 
-def _fire(waiting: list[Deferred[None]]) -> None:
+def _fire_waiters(waiting: list[Deferred[None]]) -> None:
     while waiting:
         waiter = waiting.pop()
         if not waiter.called:

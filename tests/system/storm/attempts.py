@@ -133,9 +133,7 @@ class RecordingClient(RetryingClient):
             )
 
     def _groups(self, call: str, session: str) -> frozenset[str]:
-        """Return the groups that a call needs. A session token's prefix names its
-        shard.
-        """
+        """Return the groups that a call needs, given its session token."""
         session_group = (
             frozenset({session.partition(".")[0]}) if session else frozenset()
         )

@@ -66,9 +66,7 @@ class FaultInjector(abc.ABC):
         self._cluster.stop()
 
     def live_check_wrapper(self) -> list[str]:
-        """Return the command prefix that routes the live check through the faulty
-        network.
-        """
+        """Return the prefix that attaches the live check to the faulty network."""
         return []
 
     def clear(self) -> None:  # noqa: B027 # optional hook

@@ -84,8 +84,7 @@ class LinkFaults:
                 return _both(name, others), NONE
 
     def _heal(self, directions: list[Direction], fault: LinkFault) -> None:
-        """End a fault, either delivering the held messages or resetting the
-        connections.
+        """End a fault, and deliver its held messages or reset its connections.
 
         Never reset after damage, because the receiver has to close those connections
         itself.

@@ -89,9 +89,7 @@ class FaultyNetwork(Protocol):
     def end(
         self, directions: Iterable[Direction], fault: LinkFault, *, resets: bool
     ) -> None:
-        """End a fault. Deliver the held messages, or reset the connections if
-        ``resets``.
-        """
+        """End a fault. Deliver its held messages, or drop them if ``resets``."""
 
     def clear(self) -> None:
         """End all faults."""

@@ -225,8 +225,7 @@ class OutageLog:
     def partitioned(
         self, groups: Set[str], cpu_clock: Callable[[float], float] = float
     ) -> list[Window]:
-        """Return the intervals in which two of ``groups`` were partitioned or
-        recovering.
+        """Return the intervals in which two of ``groups`` were partitioned.
 
         The balancers always count as one of the groups.
         """

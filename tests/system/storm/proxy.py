@@ -101,9 +101,7 @@ class FaultProxy:
         self.loop.close()
 
     def wrapper(self, dialer: str) -> list[str]:
-        """Return the command prefix that routes a process's connections through the
-        proxy.
-        """
+        """Return the command prefix that routes a process through the proxy."""
         return [sys.executable, proxy_launcher.__file__, self._hosts[dialer]]
 
     def entrances(self, names: Iterable[str]) -> dict[str, str]:
@@ -131,9 +129,7 @@ class FaultProxy:
     def end(
         self, directions: Iterable[Direction], fault: LinkFault, *, resets: bool
     ) -> None:
-        """End a fault. Deliver the held messages, or reset the connections if
-        ``resets``.
-        """
+        """End a fault. Deliver its held messages, or drop them if ``resets``."""
 
         async def end() -> None:
             ended = set(directions)

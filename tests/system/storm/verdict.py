@@ -102,9 +102,7 @@ class AvailabilityChecker:
         return max(waits, default=0.0)
 
     def excused_seconds(self, attempt: Attempt) -> float:
-        """Return the part of an attempt during which a needed group may have had no
-        leader.
-        """
+        """Return the seconds of an attempt that overlap its groups' outages."""
         sent, ended = self._cpu_clock(attempt.sent), self._cpu_clock(attempt.ended)
         return sum(
             min(window.end, ended) - max(window.begin, sent)

@@ -130,9 +130,7 @@ class MaintenanceScenario:
             self._lose_leader()
 
     def recover(self) -> None:
-        """Recover from one host, and check that the other two are fenced on their
-        return.
-        """
+        """Recover from one host, and check that the other two are fenced."""
         cluster, hosts = self._cluster, self._hosts
         left, first, second = hosts.numbers
         # Kill them one by one, so that the last host has all data and any loss is a

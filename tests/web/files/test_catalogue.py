@@ -147,9 +147,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(broken.status_and_code, (400, "bad_request"))
 
     def test_large_file(self) -> None:
-        """An upload may exceed the normal body limit, but concurrent uploads are
-        limited.
-        """
+        """Uploads may exceed the normal body limit, but only a few at once."""
         rows = "".join(f"i{n};Becher {n};8,59;{'x' * 80}\n" for n in range(900))
         self.assertGreater(len(rows), HTTP_BODY_BYTES_MAX)
         with patch.object(upload_limits, "HTTP_UPLOADS_MAX", 1):

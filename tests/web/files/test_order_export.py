@@ -197,9 +197,7 @@ class OrderExportTests(SynchronousTestCase):
         self.assertTrue(self.whole)
 
     def test_cut_off(self) -> None:
-        """An error in mid-download aborts the connection, so the file is visibly
-        incomplete.
-        """
+        """An error in the middle of a download aborts the connection."""
         self.order(5)
         self.console.calls.holds = "find_orders"
 

@@ -140,9 +140,7 @@ class AccountTests(ApiTestCase):
         self.assertEqual(statuses("192.0.2.8", **proxied), {401, 429})
 
     def test_whoami(self) -> None:
-        """GET /session accepts a cookie or a token, and returns null without a valid
-        one.
-        """
+        """GET /session returns the user of a cookie or token, or else null."""
         token = self.console.token()
 
         by_cookie = self.api("GET", "/session", Cookie=f"cartnet_session={token}")
@@ -323,9 +321,7 @@ class CartTests(ApiTestCase):
         self.assertEqual(self.request("POST", "/checkout").status, 201)
 
     def test_idempotency_key(self) -> None:
-        """Repeating an idempotency key repeats the result, and reusing it is a
-        conflict.
-        """
+        """A retry gets the same result; another call with its key conflicts."""
         self.request("POST", "/cart/items", {"item": "A", "quantity": 1})
 
         first = self.request("POST", "/checkout", {}, Idempotency_Key="my order 1")
@@ -374,9 +370,7 @@ class CartTests(ApiTestCase):
             self.assertEqual(login.status, 200)
 
     def test_business_errors(self) -> None:
-        """Business errors have status 409 or 404 and carry the details that a page
-        needs.
-        """
+        """A failed checkout has status 409 and the details that a page needs."""
         empty = self.request("POST", "/checkout")
         self.request("POST", "/cart/items", {"item": "A", "quantity": 101})
         short = self.request("POST", "/checkout")

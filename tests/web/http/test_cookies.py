@@ -33,9 +33,7 @@ class BrowserTests(SynchronousTestCase):
             self.assertFalse(is_loopback_host(host), host)
 
     def test_own_origins(self) -> None:
-        """An origin that matches the Host is accepted, with or without the default
-        port.
-        """
+        """An origin matches the Host with or without the default port."""
         for origin, host, secure in (
             ("http://shop.example", "shop.example", False),
             ("http://shop.example", "shop.example:80", False),
@@ -67,9 +65,7 @@ class BrowserTests(SynchronousTestCase):
             self.assertTrue(is_cross_origin(origin, host, secure=secure), origin)
 
     def test_cookies(self) -> None:
-        """The session is read from the ``__Host-`` cookie over TLS, else from the plain
-        one.
-        """
+        """The ``__Host-`` cookie counts over TLS, and the plain one otherwise."""
         cookies = "a=b; cartnet_session=s1.plain;  __Host-cartnet_session=s1.secure; c"
         self.assertEqual(session_from_cookies(cookies, secure=False), "s1.plain")
         self.assertEqual(session_from_cookies(cookies, secure=True), "s1.secure")

@@ -329,9 +329,7 @@ class LimitTests(SiteTestCase):
         self.assertEqual(self.console.api("GET", "/inventory").status, 200)
 
     def test_http_1_0(self) -> None:
-        """An HTTP/1.0 request needs no Host, and its connection closes after the
-        response.
-        """
+        """An HTTP/1.0 request needs no Host, and its connection is then closed."""
         wire = self.console.connect()
         wire.send_raw(b"GET /healthz HTTP/1.0\r\n\r\n")
 
@@ -362,9 +360,7 @@ class LimitTests(SiteTestCase):
         self.assertFalse(self.console.connect().is_open)
 
     def test_few_descriptors(self) -> None:
-        """When descriptors run out, the oldest idle connection is dropped, never a busy
-        one.
-        """
+        """When descriptors run out, the oldest idle connection is dropped."""
         busy = self.login()  # Creating its account left one idle connection.
         idle = [
             self.console.connect()

@@ -44,9 +44,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual((group.alive, group.majority, group.quorum), (1, 1, "full"))
 
     def test_healthy_group(self) -> None:
-        """A healthy group's report takes its commit index and latencies from the
-        leader.
-        """
+        """A healthy group's report has the leader's commit index and latencies."""
         group = self.summarise(
             status(
                 A,
@@ -200,9 +198,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(rate, 0.0)
 
     def test_falling_commit_index(self) -> None:
-        """A falling commit index restarts the measurement instead of giving a negative
-        rate.
-        """
+        """A falling commit index gives a write rate of zero, not a negative one."""
         self.summarise(status(A, commit=1000))
 
         self.assertEqual(self.summarise(status(A, commit=3)).writes_per_second, 0.0)

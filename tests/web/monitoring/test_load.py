@@ -22,9 +22,7 @@ class LoadTests(SynchronousTestCase):
         self.assertEqual(self.load.report(), LoadReport())
 
     def test_calls(self) -> None:
-        """Calls are counted in a sliding window, and only server faults count as
-        errors.
-        """
+        """Recent calls are counted, and only server faults count as errors."""
         self.clock.advance(100)
         for _ in range(LATENCY_WINDOW_SECONDS):
             for _ in range(8):

@@ -32,9 +32,7 @@ class MonitorTests(SynchronousTestCase):
         self.assertEqual(self.request("GET", "/healthz").status, 200)
 
     def test_ready(self) -> None:
-        """/readyz succeeds if all groups serve, and otherwise names the groups and
-        causes.
-        """
+        """/readyz fails with the groups that cannot serve, and the causes."""
         ready = self.request("GET", "/readyz")
         self.console.observer.leaders = {"lb": None, "s1": "s1r0", "it": None}
         without = self.request("GET", "/readyz")

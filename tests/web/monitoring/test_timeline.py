@@ -72,9 +72,7 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(self.timeline.since(0), ())
 
     def test_failover(self) -> None:
-        """A failover produces events for the death, the lack of a leader and the
-        successor.
-        """
+        """A failover produces ``died``, ``no_leader`` and ``leader`` events."""
         self.become("s1r0", "dead")
         self.lead(None, 3)
         self.lead("s1r1", 4)
@@ -232,9 +230,7 @@ class TimelineTests(SynchronousTestCase):
         self.assertEqual(self.timeline.since(0), (done,))
 
     def test_unrelated_changes_have_no_user(self) -> None:
-        """Changes to other replicas, or at other times, are not attributed to the
-        operator.
-        """
+        """Unrelated changes are not attributed to the operator."""
         self.become("s1r2", "dead")
         self.become("s1r1", "dead")
         self.become("s1r1", "alive")

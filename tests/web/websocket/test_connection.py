@@ -212,9 +212,7 @@ class MessageTests(SocketTestCase):
         return bytes(data[: random.randrange(1, len(data) + 1)])
 
     def test_frames_that_close(self) -> None:
-        """A binary, invalid or oversized frame closes the socket with the matching
-        code.
-        """
+        """A binary, invalid or oversized frame closes the socket with a code."""
         large = b" " * (WEBSOCKET_FRAME_BYTES_MAX + 1)
         request = b'{"id":1,"call":"whoami"}'
         for name, data, code in (
@@ -253,7 +251,7 @@ class MessageTests(SocketTestCase):
             client.disconnect()
 
         (line,) = self.harness.warnings()
-        self.assertIn("turned 192.0.2.1 away: ", line)
+        self.assertIn("rejected a connection from 192.0.2.1: ", line)
         self.assertIn("mask", line)
         self.assertEqual([e for e in others if "autobahn" in e["log_namespace"]], [])
 
@@ -337,9 +335,7 @@ class MessageTests(SocketTestCase):
         self.assertEqual(self.source.subscriptions, [])
 
     def test_errors(self) -> None:
-        """API errors are passed on, and unexpected ones are logged and sent as
-        ``internal``.
-        """
+        """An unexpected error is logged and sent as ``internal``."""
         self.calls.answers["whoami"] = refuse("unauthenticated")
         client = self.harness.open()
         client.request(1, "whoami")
@@ -496,9 +492,7 @@ class BackpressureTests(SocketTestCase):
         self.assertEqual(other.codes(), [(1, "ok")])
 
     def test_total_unread_limit(self) -> None:
-        """The total unread output is limited, and a client that catches up frees its
-        share.
-        """
+        """The unread output of all clients together is limited."""
         megabytes = WEBSOCKETS_UNREAD_BYTES_MAX // 1_000_000
         large = {"items": "x" * 1_000_000}
         clients = [self.harness.open() for _ in range(megabytes // 4 + 1)]

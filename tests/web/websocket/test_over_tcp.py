@@ -301,9 +301,7 @@ class TlsTests(TcpTestCase):
         return SSL4ClientEndpoint(reactor, "127.0.0.1", self.number, contexts)
 
     async def test_responses(self) -> None:
-        """The HTTPS origin and the ``__Host-`` cookie apply, and large responses
-        arrive.
-        """
+        """Over TLS, the HTTPS origin and the ``__Host-`` cookie apply."""
         items = ["x" * 100] * 5_000
         self.calls.answers["get_inventory"] = lambda _: {"items": items}
         self.calls.answers["whoami"] = lambda request: {"user": request.session}
