@@ -69,7 +69,7 @@ class CatalogueFileTests(SynchronousTestCase):
                 "change": "added",
             },
         )
-        self.assertIn("a stock of 0", checked["notices"][-1]["text"])
+        self.assertIn("they start with 0", checked["notices"][-1]["text"])
 
         done = self.send(PRICES, "name=preise.csv&stock=7").json
 
