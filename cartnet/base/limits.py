@@ -1,14 +1,17 @@
 """Size, count and time limits that several modules share.
 
-A name gives the unit and ends in ``_MAX`` or ``_MIN`` if the value is a bound. The
-assertions at the end of the file check how the limits relate to each other.
+A limit that only one module uses is defined in that module, unless an assertion at the
+end of this file relates it to another limit. ``docs/limits.md`` lists the limits that
+users can reach.
+
+A name gives the unit, and ends in ``_MAX`` or ``_MIN`` if the value is a bound.
 """
 
 from __future__ import annotations
 
 from typing import Final
 
-# --- Lines (replica ports) -----------------------------------------------------------
+# --- Requests -------------------------------------------------------------------------
 
 LINE_BYTES_MAX: Final = 1024 * 1024
 """The longest line of the JSON protocol. A longer one gets an error and closes the
@@ -20,6 +23,13 @@ UNAUTHENTICATED_LINE_BYTES_MAX: Final = 64 * 1024
 handshake.
 """
 
+HTTP_BODY_BYTES_MAX: Final = 64 * 1024
+"""The largest HTTP request body, except for uploads. A larger one is ``too_large``."""
+
+WEBSOCKET_FRAME_BYTES_MAX: Final = 64 * 1024
+"""The largest WebSocket message from a client. A larger one closes the WebSocket with
+code 1009. Larger responses are fragmented.
+"""
 
 JSON_DELIMITERS_MAX: Final = 2_000
 """The most quotes, commas and brackets in one request. More are a ``bad_request``."""
@@ -38,45 +48,28 @@ CALL_CHARACTERS_MAX: Final = 64
 SESSION_CHARACTERS_MAX: Final = 256
 """The longest session token in a request. A longer one is a ``bad_request``."""
 
-
-QUOTED_CHARACTERS_MAX: Final = 60
-"""The most characters of untrusted input that an error message or log line quotes."""
-
-
-HELLO_MEMBERS_MAX: Final = 64
-"""The most group members that a handshake may list."""
+KEY_CHARACTERS_MAX: Final = 64
+"""The longest idempotency key."""
 
 RESPONSE_BACKSTOP_SECONDS: Final = 0.7
 """The grace period after the request timeout. A request that is still unanswered then
 fails with ``timeout``.
 """
 
-IDLE_SECONDS_MAX: Final = 600.0
-"""A client connection is closed after it has been idle for this long."""
+QUOTED_CHARACTERS_MAX: Final = 60
+"""The most characters of untrusted input that an error message or log line quotes."""
 
-UNFINISHED_LINE_SECONDS_MAX: Final = 10.0
-"""A connection is closed if a line takes longer than this to arrive in full."""
-
-
-CHALLENGE_BYTES: Final = 16
-"""The length of the random challenge in a handshake."""
-
-LISTENER_SWEEP_SECONDS: Final = 0.25
-"""The interval between checks for expired connections, lines and requests."""
-
-HELLO_SECONDS_MAX: Final = 5.0
-"""A connection is closed if its handshake takes longer than this."""
-
-CONNECTIONS_PER_ADDRESS_MAX: Final = 256
-"""The most connections to one port from one client address. Further ones are closed at
-once. Loopback is exempt.
-"""
+# --- Connections ----------------------------------------------------------------------
 
 CONNECTIONS_MAX: Final = 4_000
 """The most connections to one port. A further one replaces the oldest unauthenticated
 connection, or is closed if there is none.
 """
 
+CONNECTIONS_PER_ADDRESS_MAX: Final = 256
+"""The most connections to one port from one client address. Further ones are closed at
+once. Loopback is exempt.
+"""
 
 UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX: Final = 16
 """When only reserved file descriptors are left, a port with this many unauthenticated
@@ -86,26 +79,55 @@ connections closes the oldest one for each new one.
 REQUESTS_PER_CONNECTION_MAX: Final = 1_024
 """The most requests in flight on one connection. Further ones get ``overloaded``."""
 
-
-CLOSE_SECONDS_MAX: Final = 1.0
-"""A closing connection is aborted if its peer does not read the remaining data within
-this time.
-"""
-
-
 PENDING_RESPONSE_BYTES_MAX: Final = 4 * 1024 * 1024
 """The estimated total size of the responses to one client's in-flight requests. Beyond
 this, further requests wait, so that a client that reads its responses never overflows
 its send buffer.
 """
 
-
 SEND_BUFFER_BYTES_MAX: Final = 8 * 1024 * 1024
 """The most unsent bytes on one connection. Beyond this a client is disconnected, and
 messages to a peer are dropped.
 """
 
-# --- The shop ------------------------------------------------------------------------
+WEBSOCKETS_UNREAD_BYTES_MAX: Final = 64 * 1024 * 1024
+"""The most unsent bytes on all of a console's WebSockets together. Beyond this, a
+client that does not read what it is sent is disconnected.
+"""
+
+IDLE_SECONDS_MAX: Final = 600.0
+"""A client connection is closed after it has been idle for this long."""
+
+UNFINISHED_LINE_SECONDS_MAX: Final = 10.0
+"""A connection is closed if a line takes longer than this to arrive in full."""
+
+CLOSE_SECONDS_MAX: Final = 1.0
+"""A closing connection is aborted if its peer does not read the remaining data within
+this time.
+"""
+
+LISTENER_SWEEP_SECONDS: Final = 0.25
+"""The interval between checks for expired connections, lines and requests."""
+
+CONNECT_SECONDS_MAX: Final = 1.0
+"""The timeout for connecting to a peer."""
+
+UNACKNOWLEDGED_SECONDS_MAX: Final = 2.0
+"""The ``TCP_USER_TIMEOUT`` of outgoing connections (RFC 5482, Linux only): a connection
+is closed when its data stays unacknowledged or unsendable for this long. Without it,
+TCP's exponential backoff would make a one-minute partition last two minutes.
+"""
+
+HELLO_SECONDS_MAX: Final = 5.0
+"""A connection is closed if its handshake takes longer than this."""
+
+HELLO_MEMBERS_MAX: Final = 64
+"""The most group members that a handshake may list."""
+
+CHALLENGE_BYTES: Final = 16
+"""The length of the random challenge in a handshake."""
+
+# --- Accounts -------------------------------------------------------------------------
 
 USERNAME_CHARACTERS_MAX: Final = 64
 """The longest username."""
@@ -113,6 +135,38 @@ USERNAME_CHARACTERS_MAX: Final = 64
 PASSWORD_CHARACTERS_MIN: Final = 8
 PASSWORD_CHARACTERS_MAX: Final = 128
 """The shortest and the longest password."""
+
+SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
+"""A session expires this long after login, in log time."""
+
+SESSIONS_CACHED_MAX: Final = 20_000
+"""The most sessions in each in-memory cache, such as that of their users or of their
+last use. Other sessions are read from the tables again.
+"""
+
+SESSIONS_ENDED_AT_ONCE_MAX: Final = 256
+"""The most expired sessions that one log entry deletes, at most once per second of log
+time. The rest already count as expired and are deleted later.
+"""
+
+LOGIN_DELAY_SECONDS_MAX: Final = 60.0
+"""The longest delay imposed after repeated failed logins."""
+
+LOGIN_FAILURES_REMEMBERED_MAX: Final = 10_000
+"""The most client addresses and accounts whose failed logins are tracked. The oldest
+are evicted first.
+"""
+
+KEYS_PER_USER_MAX: Final = 1_000
+"""The most idempotency keys remembered per user. The oldest are evicted first."""
+
+KEY_SECONDS_MAX: Final = 24 * 3600
+"""An idempotency key expires after this long, in log time."""
+
+# --- Catalogue, carts and orders ------------------------------------------------------
+
+CATALOGUE_ITEMS_MAX: Final = 4_000
+"""The most items in the catalogue."""
 
 ITEM_ID_CHARACTERS_MAX: Final = 64
 """The longest item id."""
@@ -123,39 +177,154 @@ ITEM_NAME_CHARACTERS_MAX: Final = 100
 DESCRIPTION_CHARACTERS_MAX: Final = 5_000
 """The longest item description."""
 
-
 PICTURE_CHARACTERS_MAX: Final = 500
 """The longest URL or file name of an item's picture."""
 
-KEY_CHARACTERS_MAX: Final = 64
-"""The longest idempotency key."""
-
-QUANTITY_MAX: Final = 1_000_000
-"""The most units of one item in a cart."""
-
-STOCK_MAX: Final = 1_000_000_000
-"""The most units of one item in stock."""
+UPLOADED_PICTURE_BYTES_MAX: Final = 1024 * 1024
+"""The largest picture that can be uploaded."""
 
 PRICE_MAX: Final = 90_000_000
 """The highest price, in the currency's smallest unit."""
 
-CATALOGUE_ITEMS_MAX: Final = 4_000
-"""The most items in the catalogue."""
-
-
-STAGED_ITEMS_MAX: Final = 100
-"""The most items in one part of a staged catalogue import."""
-
+STOCK_MAX: Final = 1_000_000_000
+"""The most units of one item in stock."""
 
 CART_LINES_MAX: Final = 100
 """The most distinct items in a cart."""
 
+QUANTITY_MAX: Final = 1_000_000
+"""The most units of one item in a cart."""
 
 ORDER_CHANGES_MAX: Final = 100
 """The most changes to one order. Further ones are ``too_large``, except for payments
 and a cancellation.
 """
 
+ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
+"""The encoded size of one page of orders. Orders that do not fit go on the next page.
+"""
+
+# --- Catalogue imports ----------------------------------------------------------------
+
+IMPORT_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
+"""The largest catalogue file. A larger one is rejected unread."""
+
+IMPORT_HEADER_ROWS_MAX: Final = 50
+"""The number of rows that are searched for a catalogue file's column headers."""
+
+IMPORT_SHOWN_ITEMS_MAX: Final = 20
+"""The most new and changed items that an import report lists. Further ones are only
+counted.
+"""
+
+STAGED_ITEMS_MAX: Final = 100
+"""The most items in one part of a staged catalogue import."""
+
+IMPORT_PART_BYTES_MAX: Final = 48 * 1024
+"""The largest part of a staged catalogue import."""
+
+IMPORT_PART_DELIMITERS_MAX: Final = 1_800
+"""The most quotes, commas and brackets in one part of a staged catalogue import."""
+
+# --- Feeds and notifications ----------------------------------------------------------
+
+FEED_SECONDS_MIN: Final = 0.02
+"""The shortest interval between two polls of a feed. Changes within it are merged."""
+
+FEED_RETRY_SECONDS: Final = 1.0
+"""The delay before a feed retries after it could not read its tables."""
+
+WATCH_KEEPALIVE_SECONDS: Final = 4.0
+"""A watch gets an empty keep-alive event after this long without a change."""
+
+FEED_SILENCE_SECONDS_MAX: Final = 6.5
+"""A watch moves to another member when its current one has been silent for this long.
+"""
+
+EVENT_REPORT_SECONDS: Final = 0.5
+"""The interval at which a shard reports its new order events to the inventory's feed.
+"""
+
+DELIVERY_CONNECT_SECONDS_MAX: Final = 5.0
+"""The timeout for connecting to a webhook or mail server."""
+
+DELIVERY_RETRY_SECONDS_MIN: Final = 1.0
+DELIVERY_RETRY_SECONDS_MAX: Final = 300.0
+"""The bounds of the exponential backoff before a failed delivery is retried."""
+
+# --- Replication ----------------------------------------------------------------------
+
+TICK_SECONDS: Final = 0.025
+"""The length of a Raft tick, the unit of heartbeat intervals and election timeouts."""
+
+PROPOSAL_BYTES_MAX: Final = 256 * 1024
+"""The largest encoded command. A larger one is ``too_large``."""
+
+PROPOSALS_WAITING_MAX: Final = 8_192
+"""The most uncommitted proposals on a leader. Further ones get ``overloaded``."""
+
+APPEND_ENTRIES_MAX: Final = 1_024
+"""The most entries in one AppendEntries message."""
+
+APPEND_BYTES_MAX: Final = 512 * 1024
+"""The most bytes of entries in one AppendEntries message."""
+
+WINDOW_ENTRIES_MAX: Final = 8_192
+"""The most unacknowledged entries in flight to one follower."""
+
+WINDOW_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The most bytes of unacknowledged entries in flight to one follower."""
+
+CACHE_ENTRIES_MAX: Final = 16_384
+"""The most recent log entries kept in memory. Older ones are read from disk."""
+
+CACHE_BYTES_MAX: Final = 8 * 1024 * 1024
+"""The most bytes of recent log entries kept in memory."""
+
+APPLY_ENTRIES_MAX: Final = 2_048
+"""The most committed entries that one transaction applies."""
+
+APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
+"""The most bytes of committed entries that one transaction applies."""
+
+OBJECTS_CACHED_MAX: Final = 400_000
+"""The most objects, including their lines, in a replica's cache. The cache is cleared
+when it grows beyond this.
+"""
+
+STARTUP_SCRUB_BYTES_MAX: Final = 8 * 1024 * 1024
+"""A database up to this size is scrubbed before the replica starts, which takes a
+fraction of a second. A larger one is scrubbed later, in the background.
+"""
+
+CLOCK_SKEW_SECONDS_MIN: Final = 60
+"""Log time must be this far ahead of the clocks before the skew is recorded in the log.
+"""
+
+# --- Clients of a group ---------------------------------------------------------------
+
+CALLS_PER_LINK_MAX: Final = 1_000
+"""The most calls in flight on one connection to a member. Further ones are queued."""
+
+LEADER_SEARCH_SECONDS_MIN: Final = 0.02
+LEADER_SEARCH_SECONDS_MAX: Final = 0.05
+"""The bounds of the random delay between two searches for a group's leader."""
+
+RETRY_SECONDS_MIN: Final = 0.02
+RETRY_SECONDS_MAX: Final = 0.5
+"""The bounds of the exponential backoff before a call that failed temporarily is
+retried.
+"""
+
+RESPONSE_GRACE_SECONDS: Final = 0.5
+"""A call is not retried after its deadline, but an attempt in flight may take this much
+longer.
+"""
+
+SWEEP_SECONDS: Final = 0.05
+"""The interval at which in-flight calls are checked against their deadlines."""
+
+# --- Gaps after a restore or recovery -------------------------------------------------
 
 REVISIONS_BEHIND_MAX: Final = 500_000_000
 """A client that is more than this many revisions behind gets the whole catalogue
@@ -182,97 +351,7 @@ ORDERS_PER_DAY_MAX: Final = 100_000
 order numbers.
 """
 
-
-KEYS_PER_USER_MAX: Final = 1_000
-"""The most idempotency keys remembered per user. The oldest are evicted first."""
-
-KEY_SECONDS_MAX: Final = 24 * 3600
-"""An idempotency key expires after this long, in log time."""
-
-SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
-"""A session expires this long after login, in log time."""
-
-
-SESSIONS_CACHED_MAX: Final = 20_000
-"""The most sessions in each in-memory cache, such as that of their users or of their
-last use. Other sessions are read from the tables again.
-"""
-
-
-SESSIONS_ENDED_AT_ONCE_MAX: Final = 256
-"""The most expired sessions that one log entry deletes, at most once per second of log
-time. The rest already count as expired and are deleted later.
-"""
-
-ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
-"""The encoded size of one page of orders. Orders that do not fit go on the next page.
-"""
-
-# --- Passwords -----------------------------------------------------------------------
-
-
-LOGIN_DELAY_SECONDS_MAX: Final = 60.0
-"""The longest delay imposed after repeated failed logins."""
-
-
-LOGIN_FAILURES_REMEMBERED_MAX: Final = 10_000
-"""The most client addresses and accounts whose failed logins are tracked. The oldest
-are evicted first.
-"""
-
-
-# --- Replication ---------------------------------------------------------------------
-
-TICK_SECONDS: Final = 0.025
-"""The length of a Raft tick, the unit of heartbeat intervals and election timeouts."""
-
-
-APPEND_ENTRIES_MAX: Final = 1_024
-"""The most entries in one AppendEntries message."""
-
-APPEND_BYTES_MAX: Final = 512 * 1024
-"""The most bytes of entries in one AppendEntries message."""
-
-WINDOW_ENTRIES_MAX: Final = 8_192
-"""The most unacknowledged entries in flight to one follower."""
-
-WINDOW_BYTES_MAX: Final = 4 * 1024 * 1024
-"""The most bytes of unacknowledged entries in flight to one follower."""
-
-
-PROPOSALS_WAITING_MAX: Final = 8_192
-"""The most uncommitted proposals on a leader. Further ones get ``overloaded``."""
-
-
-PROPOSAL_BYTES_MAX: Final = 256 * 1024
-"""The largest encoded command. A larger one is ``too_large``."""
-
-
-CACHE_ENTRIES_MAX: Final = 16_384
-"""The most recent log entries kept in memory. Older ones are read from disk."""
-
-CACHE_BYTES_MAX: Final = 8 * 1024 * 1024
-"""The most bytes of recent log entries kept in memory."""
-
-
-APPLY_ENTRIES_MAX: Final = 2_048
-"""The most committed entries that one transaction applies."""
-
-APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
-"""The most bytes of committed entries that one transaction applies."""
-
-
-OBJECTS_CACHED_MAX: Final = 400_000
-"""The most objects, including their lines, in a replica's cache. The cache is cleared
-when it grows beyond this.
-"""
-
-
-STARTUP_SCRUB_BYTES_MAX: Final = 8 * 1024 * 1024
-"""A database up to this size is scrubbed before the replica starts, which takes a
-fraction of a second. A larger one is scrubbed later, in the background.
-"""
-
+# --- PostgreSQL -----------------------------------------------------------------------
 
 DATABASE_CONNECT_SECONDS_MAX: Final = 2
 """The timeout for connecting to PostgreSQL."""
@@ -281,21 +360,31 @@ DATABASE_SILENCE_SECONDS_MAX: Final = 3
 """A PostgreSQL connection is dropped after the other end has been silent for this long.
 """
 
-
 DATABASE_RETRY_SECONDS: Final = 0.05
 """The delay before retrying after a PostgreSQL connection is lost."""
 
+# --- Administration and shutdown ------------------------------------------------------
 
-CONNECT_SECONDS_MAX: Final = 1.0
-"""The timeout for connecting to a peer."""
-
-
-UNACKNOWLEDGED_SECONDS_MAX: Final = 2.0
-"""The ``TCP_USER_TIMEOUT`` of outgoing connections (RFC 5482, Linux only): a connection
-is closed when its data stays unacknowledged or unsendable for this long. Without it,
-TCP's exponential backoff would make a one-minute partition last two minutes.
+ADMIN_COMMAND_SECONDS_MAX: Final = 40.0
+"""The timeout of an admin command. A command that times out may still have taken
+effect.
 """
 
+SUPERVISE_REPLY_SECONDS: Final = 0.1
+"""A replica that is killed through its own port keeps running for this long, so that it
+can send the reply.
+"""
+
+OBSERVE_TIMEOUT_SECONDS: Final = 0.1
+"""A replica that does not report its status within this time is shown with its previous
+status, so that it does not delay the others.
+"""
+
+LOG_LINES_DEFAULT: Final = 200
+"""The default number of lines shown from a replica's log."""
+
+CHECK_FINDINGS_SHOWN_MAX: Final = 20
+"""The most findings that a check lists per guarantee. Further ones are only counted."""
 
 DRAIN_SECONDS_MAX: Final = 3.5
 """The longest that a graceful shutdown waits for in-flight requests."""
@@ -308,177 +397,40 @@ can finish its requests.
 STOP_SECONDS_MAX: Final = 4.0
 """Replicas that have not shut down within this time are killed."""
 
-# --- Supervision and the admin line --------------------------------------------------
-
-
-SUPERVISE_REPLY_SECONDS: Final = 0.1
-"""A replica that is killed through its own port keeps running for this long, so that it
-can send the reply.
-"""
-
-
-ADMIN_COMMAND_SECONDS_MAX: Final = 40.0
-"""The timeout of an admin command. A command that times out may still have taken
-effect.
-"""
-
-
-# --- The console's calls and WebSockets ----------------------------------------------
-
-
-WEBSOCKET_FRAME_BYTES_MAX: Final = 64 * 1024
-"""The largest WebSocket message from a client. A larger one closes the WebSocket with
-code 1009. Larger responses are fragmented.
-"""
-
-
-WEBSOCKETS_UNREAD_BYTES_MAX: Final = 64 * 1024 * 1024
-"""The most unsent bytes on all of a console's WebSockets together. Beyond this, a
-client that does not read what it is sent is disconnected.
-"""
-
-
-# --- Tools ---------------------------------------------------------------------------
-
-
-IMPORT_FILE_BYTES_MAX: Final = 16 * 1024 * 1024
-"""The largest catalogue file. A larger one is rejected unread."""
-
-
-IMPORT_HEADER_ROWS_MAX: Final = 50
-"""The number of rows that are searched for a catalogue file's column headers."""
-
-
-IMPORT_SHOWN_ITEMS_MAX: Final = 20
-"""The most new and changed items that an import report lists. Further ones are only
-counted.
-"""
-
-IMPORT_PART_BYTES_MAX: Final = 48 * 1024
-"""The largest part of a staged catalogue import."""
-
-IMPORT_PART_DELIMITERS_MAX: Final = 1_800
-"""The most quotes, commas and brackets in one part of a staged catalogue import."""
-
-CHECK_FINDINGS_SHOWN_MAX: Final = 20
-"""The most findings that a check lists per guarantee. Further ones are only counted."""
-
-
-# --- HTTP ----------------------------------------------------------------------------
-
-
-HTTP_BODY_BYTES_MAX: Final = 64 * 1024
-"""The largest HTTP request body, except for uploads. A larger one is ``too_large``."""
-
-
-UPLOADED_PICTURE_BYTES_MAX: Final = 1024 * 1024
-"""The largest picture that can be uploaded."""
-
-
-# --- Checkouts -----------------------------------------------------------------------
-
-
-CLOCK_SKEW_SECONDS_MIN: Final = 60
-"""Log time must be this far ahead of the clocks before the skew is recorded in the log.
-"""
-
-
-# --- The process --------------------------------------------------------------------
-
-
-# --- Feeds ---------------------------------------------------------------------------
-
-
-FEED_SECONDS_MIN: Final = 0.02
-"""The shortest interval between two polls of a feed. Changes within it are merged."""
-
-
-DELIVERY_CONNECT_SECONDS_MAX: Final = 5.0
-"""The timeout for connecting to a webhook or mail server."""
-
-DELIVERY_RETRY_SECONDS_MIN: Final = 1.0
-DELIVERY_RETRY_SECONDS_MAX: Final = 300.0
-"""The bounds of the exponential backoff before a failed delivery is retried."""
-
-
-EVENT_REPORT_SECONDS: Final = 0.5
-"""The interval at which a shard reports its new order events to the inventory's feed.
-"""
-
-FEED_RETRY_SECONDS: Final = 1.0
-"""The delay before a feed retries after it could not read its tables."""
-
-
-WATCH_KEEPALIVE_SECONDS: Final = 4.0
-"""A watch gets an empty keep-alive event after this long without a change."""
-
-# --- Monitoring ----------------------------------------------------------------------
-
-
-OBSERVE_TIMEOUT_SECONDS: Final = 0.1
-"""A replica that does not report its status within this time is shown with its previous
-status, so that it does not delay the others.
-"""
-
-
-# --- Configuration and logs ----------------------------------------------------------
-
-
-LOG_LINES_DEFAULT: Final = 200
-"""The default number of lines shown from a replica's log."""
-
-
-# --- Clients of a group -------------------------------------------------------------
-
-
-CALLS_PER_LINK_MAX: Final = 1_000
-"""The most calls in flight on one connection to a member. Further ones are queued."""
-
-LEADER_SEARCH_SECONDS_MIN: Final = 0.02
-LEADER_SEARCH_SECONDS_MAX: Final = 0.05
-"""The bounds of the random delay between two searches for a group's leader."""
-
-RETRY_SECONDS_MIN: Final = 0.02
-RETRY_SECONDS_MAX: Final = 0.5
-"""The bounds of the exponential backoff before a call that failed temporarily is
-retried.
-"""
-
-
-RESPONSE_GRACE_SECONDS: Final = 0.5
-"""A call is not retried after its deadline, but an attempt in flight may take this much
-longer.
-"""
-
-SWEEP_SECONDS: Final = 0.05
-"""The interval at which in-flight calls are checked against their deadlines."""
-
-FEED_SILENCE_SECONDS_MAX: Final = 6.5
-"""A watch moves to another member when its current one has been silent for this long.
-"""
-
+# --- Relations between the limits -----------------------------------------------------
 
 # The largest request is a checkout's list of lines, sent to the inventory.
 assert 12 * CART_LINES_MAX < JSON_DELIMITERS_MAX
 assert UNAUTHENTICATED_LINE_BYTES_MAX < LINE_BYTES_MAX
-assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX
-assert WINDOW_BYTES_MAX >= APPEND_BYTES_MAX
+
 # Each part of a catalogue import must fit in one request.
 assert IMPORT_PART_BYTES_MAX < HTTP_BODY_BYTES_MAX
 assert IMPORT_PART_DELIMITERS_MAX < JSON_DELIMITERS_MAX
+
 # An order's total must be an exact number in JavaScript.
 assert CART_LINES_MAX * QUANTITY_MAX * PRICE_MAX < INTEGER_MAX
+
+# An append must fit in a line and in the window, and the window in the log's cache.
+assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX
+assert WINDOW_BYTES_MAX >= APPEND_BYTES_MAX
 assert CACHE_ENTRIES_MAX >= WINDOW_ENTRIES_MAX
 assert CACHE_BYTES_MAX >= WINDOW_BYTES_MAX
-assert PROPOSALS_WAITING_MAX >= REQUESTS_PER_CONNECTION_MAX
-assert WATCH_KEEPALIVE_SECONDS < 5
-assert SEND_BUFFER_BYTES_MAX > PENDING_RESPONSE_BYTES_MAX + LINE_BYTES_MAX
+
+# One well-behaved connection must not hit the limits of the layer behind it.
 assert CALLS_PER_LINK_MAX < REQUESTS_PER_CONNECTION_MAX
-assert RESPONSE_GRACE_SECONDS + 2 * SWEEP_SECONDS < 1
+assert PROPOSALS_WAITING_MAX >= REQUESTS_PER_CONNECTION_MAX
+assert SEND_BUFFER_BYTES_MAX > PENDING_RESPONSE_BYTES_MAX + LINE_BYTES_MAX
+assert WEBSOCKETS_UNREAD_BYTES_MAX > SEND_BUFFER_BYTES_MAX
+
+# A healthy watch gets an event at least every five seconds.
+assert WATCH_KEEPALIVE_SECONDS < 5
 assert FEED_SILENCE_SECONDS_MAX > 5
+
+# Every request gets a response within one second after the request timeout.
+assert RESPONSE_GRACE_SECONDS + 2 * SWEEP_SECONDS < 1
 assert RESPONSE_GRACE_SECONDS < RESPONSE_BACKSTOP_SECONDS
 assert RESPONSE_BACKSTOP_SECONDS + LISTENER_SWEEP_SECONDS < 1
-assert WEBSOCKETS_UNREAD_BYTES_MAX > SEND_BUFFER_BYTES_MAX
+
 # A complete shutdown must take less than five seconds.
 assert CONSOLE_DRAIN_SECONDS_MAX + STOP_SECONDS_MAX < 4.8
 assert DRAIN_SECONDS_MAX + CLOSE_SECONDS_MAX < 4.8

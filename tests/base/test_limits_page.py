@@ -1,0 +1,140 @@
+"""Checks that ``docs/limits.md`` matches the constants and their docstrings.
+
+Run with ``CARTNET_REWRITE=1`` to regenerate its table.
+"""
+
+from __future__ import annotations
+
+import ast
+import os
+from importlib import import_module
+from pathlib import Path
+from typing import Final
+
+ROOT: Final = Path(__file__).resolve().parents[2]
+PAGE: Final = ROOT / "docs" / "limits.md"
+SHARED_LIMITS: Final = ROOT / "cartnet" / "base" / "limits.py"
+HEADER: Final = "| value | meaning | constant |\n|---|---|---|\n"
+
+LISTED: Final = {
+    "Catalogue": """
+        CATALOGUE_ITEMS_MAX CATALOGUE_BYTES_MAX ITEM_ID_CHARACTERS_MAX
+        ITEM_NAME_CHARACTERS_MAX DESCRIPTION_CHARACTERS_MAX CATEGORY_CHARACTERS_MAX
+        PICTURE_CHARACTERS_MAX UPLOADED_PICTURE_BYTES_MAX PRICE_MAX STOCK_MAX
+    """,
+    "Catalogue imports": """
+        IMPORT_FILE_BYTES_MAX IMPORT_UNZIPPED_BYTES_MAX IMPORT_WORKBOOK_CELLS_MAX
+        IMPORT_ROWS_MAX IMPORT_COLUMNS_MAX IMPORT_CELL_CHARACTERS_MAX
+        IMPORT_HEADER_ROWS_MAX WORKBOOK_SECONDS_MAX STAGED_ITEMS_MAX STAGED_SECONDS_MAX
+    """,
+    "Carts and orders": """
+        CART_LINES_MAX QUANTITY_MAX CONTACT_CHARACTERS_MAX ADDRESS_CHARACTERS_MAX
+        NOTE_CHARACTERS_MAX ORDER_CHANGES_MAX ORDERS_PER_PAGE_MAX ORDERS_PAGE_BYTES_MAX
+    """,
+    "Accounts": """
+        USERNAME_CHARACTERS_MAX PASSWORD_CHARACTERS_MIN SESSIONS_PER_USER_MAX
+        SESSION_SECONDS_MAX STAFF_MAX TOKENS_MAX TOKEN_DAYS_MAX RESET_SECONDS_MAX
+        RESETS_PER_USER_MAX OPEN_ORDER_SECONDS_MAX
+    """,
+    "Rate limits": """
+        REGISTRATIONS_PER_MINUTE_MAX LOGIN_FAILURES_BEFORE_DELAY LOGIN_DELAY_SECONDS_MAX
+        LOGIN_FAILURES_PER_MINUTE_MAX LOGIN_FAILURES_SECONDS_MAX
+        RESET_REQUESTS_PER_MINUTE_MAX RESET_MAILS_PER_HOUR_MAX
+    """,
+    "Requests": """
+        JSON_DEPTH_MAX JSON_DELIMITERS_MAX INTEGER_MAX REQUEST_ID_CHARACTERS_MAX
+        KEY_CHARACTERS_MAX KEYS_PER_USER_MAX KEY_SECONDS_MAX
+    """,
+    "Connections": """
+        CONNECTIONS_MAX CONNECTIONS_PER_ADDRESS_MAX SEND_BUFFER_BYTES_MAX
+    """,
+    "Line protocol": """
+        LINE_BYTES_MAX UNAUTHENTICATED_LINE_BYTES_MAX UNFINISHED_LINE_SECONDS_MAX
+        IDLE_SECONDS_MAX REQUESTS_PER_CONNECTION_MAX WATCHES_PER_CONNECTION_MAX
+        REQUESTS_PER_REPLICA_MAX
+    """,
+    "HTTP": """
+        HTTP_BODY_BYTES_MAX HTTP_LINE_BYTES_MAX HTTP_HEAD_BYTES_MAX HTTP_HEADERS_MAX
+        HTTP_REQUEST_SECONDS_MAX HTTP_IDLE_SECONDS_MAX HTTP_REQUESTS_MAX
+        HTTP_UPLOADS_MAX HTTP_UPLOADS_PER_ADDRESS_MAX HTTP_UPLOAD_SECONDS_MAX
+    """,
+    "WebSockets": """
+        WEBSOCKETS_MAX WEBSOCKETS_PER_ADDRESS_MAX WEBSOCKETS_PER_SESSION_MAX
+        WEBSOCKET_FRAME_BYTES_MAX REQUESTS_PER_WEBSOCKET_MAX WATCHES_PER_WEBSOCKET_MAX
+        WEBSOCKET_PONG_SECONDS_MAX
+    """,
+    "Webhooks and mail": """
+        DELIVERY_SECONDS_MAX DELIVERY_RETRY_SECONDS_MIN DELIVERY_SUSPEND_SECONDS
+    """,
+    "Administration": """
+        ADMIN_CONNECTIONS_MAX ADMIN_LINE_BYTES_MAX ADMIN_COMMAND_SECONDS_MAX
+        FAULT_SECONDS_MAX LOG_LINES_MAX LOG_FILE_BYTES_MAX AUDIT_FILE_BYTES_MAX
+        LOG_FILES_KEPT HISTORY_SECONDS_MAX
+    """,
+}
+"""The limits that users can reach, by topic. A ``_MIN`` includes its ``_MAX``."""
+
+UNITS: Final = {
+    "BYTES": (("MiB", 1024**2), ("KiB", 1024), ("bytes", 1)),
+    "SECONDS": (("d", 86_400), ("h", 3_600), ("min", 60), ("s", 1)),
+    "DAYS": (("d", 1),),
+    "CHARACTERS": (("characters", 1),),
+}
+
+
+def find_constants() -> dict[str, list[tuple[Path, str]]]:
+    """Return the file and docstring of each definition of a documented constant.
+
+    Consecutive constants, such as a minimum and a maximum, share one docstring.
+    """
+    found: dict[str, list[tuple[Path, str]]] = {}
+    for path in sorted((ROOT / "cartnet").rglob("*.py")):
+        names: list[str] = []
+        for node in ast.parse(path.read_text("utf-8")).body:
+            match node:
+                case ast.AnnAssign(target=ast.Name(id=name)):
+                    names.append(name)
+                    continue
+                case ast.Expr(value=ast.Constant(value=str(docstring))):
+                    for name in names:
+                        found.setdefault(name, []).append((path, docstring))
+            names = []
+    return found
+
+
+def format_value(path: Path, name: str) -> str:
+    """Format a constant in the largest unit that divides it."""
+    module = ".".join(path.relative_to(ROOT).with_suffix("").parts)
+    value = getattr(import_module(module), name)
+    units = next((UNITS[word] for word in name.split("_") if word in UNITS), ())
+    for unit, size in units:
+        if value % size == 0:
+            return f"{int(value // size):,} {unit}"
+    return f"{value:,}"
+
+
+def generate_table() -> str:
+    constants = find_constants()
+    table = HEADER
+    for topic, names in LISTED.items():
+        table += f"| | **{topic}** | |\n"
+        for name in names.split():
+            # A shared limit takes precedence over a local one of the same name.
+            shared = [each for each in constants[name] if each[0] == SHARED_LIMITS]
+            ((path, docstring),) = shared or constants[name]
+            value = format_value(path, name)
+            if name.endswith("_MIN"):
+                value += f" to {format_value(path, name.removesuffix('MIN') + 'MAX')}"
+            meaning = " ".join(docstring.split()).replace("``", "`")
+            link = f"[`{name}`](../{path.relative_to(ROOT).as_posix()})"
+            table += f"| {value} | {meaning} | {link} |\n"
+    return table
+
+
+def test_table_matches_the_constants() -> None:
+    text = PAGE.read_text("utf-8")
+    expected = text.partition(HEADER)[0] + generate_table()
+    if os.environ.get("CARTNET_REWRITE") == "1":
+        PAGE.write_text(expected, "utf-8")
+    else:
+        assert text == expected, "CARTNET_REWRITE=1 regenerates the table"
