@@ -34,13 +34,13 @@ def run(
     :raises ToolError: the cluster could not be checked.
     """
 
-    async def live(reactor: Any) -> Observations:
+    async def run_check(reactor: Any) -> Observations:
         return await LiveRun(
             reactor, configuration, operator_password, options, progress
         ).run()
 
     with prepare_output(report_path) as report, prepare_output(history_path) as history:
-        observations = command_reactor.run_reactor(live)
+        observations = command_reactor.run_reactor(run_check)
         if history is not None:
             with history.open() as file:
                 history_file.write(observations, file)

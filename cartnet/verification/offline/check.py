@@ -49,8 +49,8 @@ def run(configuration: Configuration, progress: Progress) -> CheckReport:
         )
         report["files"].summary = count(len(files), "file")
         for group in configuration.topology.groups:
-            gone = {*empty, *_lost_members(configuration.topology, group, paths)}
-            _check_majority(group, files, gone, report["S1"])
+            lost = {*empty, *_lost_members(configuration.topology, group, paths)}
+            _check_majority(group, files, lost, report["S1"])
         _check(configuration, files, report, progress)
     return report
 
@@ -72,23 +72,23 @@ def _lost_members(
 
 
 def _check_majority(
-    group: Group, files: list[ReplicaFile], gone: set[str], section: ReportSection
+    group: Group, files: list[ReplicaFile], missing: set[str], section: ReportSection
 ) -> None:
     """Report a lost majority as an error, and a merely absent majority as a note."""
     members = current_files(
         [one for one in files if one.group == group], ReportSection()
     )
     is_new = members and not any(file.last[0] for file in members)
-    if is_new and (gone.isdisjoint(group.names) or not _has_served(group, files)):
+    if is_new and (missing.isdisjoint(group.names) or not _has_served(group, files)):
         return  # The group is new and has not acknowledged any write.
     names = voters(members) if members else group.names
     admitted = {file.replica for file in admitted_files(members)}
     new = {file.replica for file in members} - admitted
-    lost = [name for name in names if name in gone | new]
+    lost = [name for name in names if name in missing | new]
     if len(names) - len(lost) < majority(len(names)):
         section.problems.append(
             f"{group.name} has lost its majority: the files of {', '.join(lost)} are"
-            " gone or new; see `Repairing a stopped group` in docs/operations.md"
+            " missing or new; see `Repairing a stopped group` in docs/repair.md"
         )
     elif len(admitted) < majority(len(names)):
         section.notes.append(

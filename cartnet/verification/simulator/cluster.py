@@ -402,8 +402,8 @@ class SimulatedCluster:
                 return self.old_release.adapter.clients(
                     self._configuration_text, environment, host
                 )
-        book = self._membership_view(host, self._plan)
-        return group_clients(self.configuration, environment, host, book=book)
+        view = self._membership_view(host, self._plan)
+        return group_clients(self.configuration, environment, host, book=view)
 
     def environment(self, host: str) -> Environment:
         """Return the environment of a customer's host."""

@@ -132,18 +132,18 @@ class Simulation:
         self._random = world.random("pauses")
 
     def _apply_clock_drift(self) -> None:
-        share = self._options.drift
-        if share:
+        drift = self._options.drift
+        if drift:
             random = self.cluster.world.random("drift")
             for name in self.cluster.topology.names:
-                rate = random.uniform(1 - share, 1 + share)
+                rate = random.uniform(1 - drift, 1 + drift)
                 self.cluster.world.hosts[name].set_clock_rate(rate)
-            self.tally.faults["clock drift (a run)"] += 1
+            self.tally.faults["clock drift (for a whole run)"] += 1
 
     def run(self, minutes: float) -> RunResult:
         """Inject faults for ``minutes``, then heal them and run the final checks.
 
-        Failures are returned in the outcome, never raised.
+        Failures are returned in the result, never raised.
         """
         message, status = "", 0
         gc.collect()  # Do not blame this run for an earlier run's unhandled errors.
@@ -257,8 +257,8 @@ class Simulation:
             healed,
         )
         if self.rollout is not None:
-            raised = "S4 all groups reach the newest format version"
-            self._wait_until(raised, UPGRADE_SECONDS_MAX, self._outdated_replicas)
+            upgraded = "S4 all groups reach the newest format version"
+            self._wait_until(upgraded, UPGRADE_SECONDS_MAX, self._outdated_replicas)
         equal = "S4 S8 O4 replicas converge and no order is pending"
         # The last checkouts' holds are in the tables only after convergence.
         self._wait_until(

@@ -206,9 +206,9 @@ class Device(WorkloadClient):
     async def _check_out(self) -> None:
         args: dict[str, Any] = {}
         if self.random.random() < 0.3:
-            seen = await self.call(self.user, "get_cart")
-            if seen.outcome == "ok":
-                total = seen.response["total"]
+            cart = await self.call(self.user, "get_cart")
+            if cart.outcome == "ok":
+                total = cart.response["total"]
                 args["expected_total"] = total + self._shipping(total)
         if self._checkout_accepts_version and self.random.random() < 0.5:
             # Another device may have changed the cart since this one last saw it.
@@ -346,8 +346,8 @@ class Device(WorkloadClient):
         cart = await self._call_with_retries("get_cart", {}, None)
         for line in cart.response["items"] if cart.outcome == "ok" else ():
             if line["item"] != keep:
-                gone = {"item": line["item"]}
-                await self._call_with_retries("remove_from_cart", gone, self.new_key())
+                args = {"item": line["item"]}
+                await self._call_with_retries("remove_from_cart", args, self.new_key())
 
     async def _call_with_retries(
         self, call: str, args: dict[str, Any], key: str | None

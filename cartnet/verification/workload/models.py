@@ -168,15 +168,17 @@ def _apply_cart_write(call: str, args: dict[str, Any], cart: Cart) -> Cart:
 
 def _read_cart_step(response: Any) -> Step:
     lines = tuple((line["item"], line["quantity"]) for line in response["items"])
-    seen = response["version"], lines
-    return lambda cart: cart if cart == seen else None
+    observed = response["version"], lines
+    return lambda cart: cart if cart == observed else None
 
 
-def _apply_checkout(ordered: Lines | None, seen: int | None, cart: Cart) -> Cart | None:
+def _apply_checkout(
+    ordered: Lines | None, expected_version: int | None, cart: Cart
+) -> Cart | None:
     version, lines = cart
     if not lines or (ordered is not None and ordered != lines):
         return None
-    if seen not in (None, version):
+    if expected_version not in (None, version):
         return None
     return version + 1, ()
 
@@ -259,15 +261,15 @@ def _import_steps(
 
 
 def _read_inventory_step(response: Any) -> Step:
-    seen = tuple(
+    observed = tuple(
         (each["id"], each["price"], each["stock"]) for each in response["items"]
     )
-    return lambda stock: stock if stock == seen else None
+    return lambda stock: stock if stock == observed else None
 
 
 def sale_step(order: Any) -> Step:
     """Return a step that removes an order's lines from stock at the current prices."""
-    wanted = {
+    ordered = {
         line["item"]: (line["quantity"], line["price"]) for line in order["lines"]
     }
 
@@ -275,12 +277,12 @@ def sale_step(order: Any) -> Step:
         left = []
         found = 0
         for item, price, count in stock:
-            quantity, paid = wanted.get(item, (0, price))
-            found += item in wanted
+            quantity, paid = ordered.get(item, (0, price))
+            found += item in ordered
             if count < quantity or paid != price:
                 return None
             left.append((item, price, count - quantity))
-        return tuple(left) if found == len(wanted) else None
+        return tuple(left) if found == len(ordered) else None
 
     return step
 

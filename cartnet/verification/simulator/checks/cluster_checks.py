@@ -206,7 +206,7 @@ class ClusterChecks:
         replayed = {}
         for name, committed_log in self._committed_logs.items():
             replayed[name] = self._replay(committed_log, group_models[name])
-            self._requests[name].check_refused()
+            self._requests[name].check_rejected()
         tables.check_allocations(inventory, replayed["it"], self._tally)
         tables.check_feed_offsets(inventory, replayed["it"], self._tally)
         self._check_reads(inventory, workload)
@@ -214,7 +214,7 @@ class ClusterChecks:
             tables.check_orders(model, replayed[name], self._tally)
             tables.check_events(model, replayed[name], self._tally)
             order_history.check_transitions(model, self._tally)
-            self._check_placed(model, inventory)
+            self._check_allocations(model, inventory)
         self._check_end_state(replayed)
         unacknowledged = operations.check(
             workload.history, self._tally, shards, inventory
@@ -310,7 +310,7 @@ class ClusterChecks:
                     model.at(revision),
                 )
 
-    def _check_placed(self, model: ShardModel, inventory: InventoryModel) -> None:
+    def _check_allocations(self, model: ShardModel, inventory: InventoryModel) -> None:
         """Check that a shard's placed orders match the inventory's allocations."""
         require = self._tally.require
         for number, order in model.orders.known.items():

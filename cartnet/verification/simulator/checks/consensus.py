@@ -30,32 +30,35 @@ class ConsensusChecker:
         # For each index, the term of the first replica seen to have committed it. The
         # entry was committed in that term or an earlier one.
         self._committed_in: dict[int, int] = {}
-        self._seen: dict[str, _ObservedState] = {}
+        self._observed: dict[str, _ObservedState] = {}
 
     def on_step(self, name: str, raft: Raft) -> None:
         """Check a replica's Raft state after one of its steps.
 
         :raises GuaranteeViolation: an invariant does not hold.
         """
-        seen = self._seen.get(name)
-        if seen is None or seen.raft is not raft:
-            seen = self._seen[name] = _ObservedState(
+        observed = self._observed.get(name)
+        if observed is None or observed.raft is not raft:
+            observed = self._observed[name] = _ObservedState(
                 raft, self._members.check_log(name, raft, 0)
             )
-        before = seen.configuration
-        if seen.end != (end := (raft.log.last_index, raft.log.last_term)):
-            seen.end = end
-            seen.configuration = self._members.check_log(name, raft, seen.commit_index)
-        self._members.check_voters(name, raft, seen.configuration)
+        before = observed.configuration
+        if observed.end != (end := (raft.log.last_index, raft.log.last_term)):
+            observed.end = end
+            observed.configuration = self._members.check_log(
+                name, raft, observed.commit_index
+            )
+        self._members.check_voters(name, raft, observed.configuration)
         if raft.is_leader:
-            self._check_leader(name, raft, seen)
+            self._check_leader(name, raft, observed)
             # No isinstance() here: an old release has its own Leader class.
             self._check_followers(name, raft, cast("Leader", raft.role))
         changed = (
-            raft.commit_index != seen.commit_index or raft.applied_index != seen.applied
+            raft.commit_index != observed.commit_index
+            or raft.applied_index != observed.applied
         )
         if changed:
-            self._check_progress(name, raft, seen)
+            self._check_progress(name, raft, observed)
         # Check on every step: the log can be truncated while both indexes stay the
         # same.
         self._tally.require(
@@ -70,32 +73,36 @@ class ConsensusChecker:
             raft.log.last_index,
         )
         if changed:
-            self._check_commits(name, raft, seen, before)
+            self._check_commits(name, raft, observed, before)
         if raft.is_leader:
-            seen.led_term, seen.last = raft.term, _last_entry(raft)
+            observed.led_term, observed.last = raft.term, _last_entry(raft)
         else:
-            seen.led_term = 0
+            observed.led_term = 0
 
-    def _check_progress(self, name: str, raft: Raft, seen: _ObservedState) -> None:
+    def _check_progress(self, name: str, raft: Raft, observed: _ObservedState) -> None:
         self._tally.require(
             "R8 commit and applied index never decrease",
-            raft.commit_index >= seen.commit_index
-            and raft.applied_index >= seen.applied,
+            raft.commit_index >= observed.commit_index
+            and raft.applied_index >= observed.applied,
             name,
             ": commit ",
-            seen.commit_index,
+            observed.commit_index,
             " -> ",
             raft.commit_index,
             ", applied ",
-            seen.applied,
+            observed.applied,
             " -> ",
             raft.applied_index,
         )
 
     def _check_commits(
-        self, name: str, raft: Raft, seen: _ObservedState, before: ClusterConfiguration
+        self,
+        name: str,
+        raft: Raft,
+        observed: _ObservedState,
+        before: ClusterConfiguration,
     ) -> None:
-        if seen.led_term == raft.term and raft.commit_index > seen.commit_index:
+        if observed.led_term == raft.term and raft.commit_index > observed.commit_index:
             self._tally.require(
                 "R4 a leader only commits up to an entry of its own term",
                 raft.log.term(raft.commit_index) == raft.term,
@@ -107,7 +114,7 @@ class ConsensusChecker:
                 " in ",
                 raft.term,
             )
-        first = max(seen.commit_index, raft.log.base_index) + 1
+        first = max(observed.commit_index, raft.log.base_index) + 1
         for index in range(first, raft.commit_index + 1):
             entries = raft.log.slice(index, 1, 0)
             if entries is None:
@@ -117,10 +124,12 @@ class ConsensusChecker:
             command = bytes(entry.command)
             if self._committed_log.record_commit(name, index, entry.term, command):
                 self._committed_in[index] = raft.term
-                self._check_durable(name, index, entry.term, before, seen.configuration)
-        seen.commit_index, seen.applied = raft.commit_index, raft.applied_index
+                self._check_durable(
+                    name, index, entry.term, before, observed.configuration
+                )
+        observed.commit_index, observed.applied = raft.commit_index, raft.applied_index
         self._committed_log.applied_index = max(
-            self._committed_log.applied_index, seen.applied
+            self._committed_log.applied_index, observed.applied
         )
 
     def _check_durable(
@@ -161,7 +170,7 @@ class ConsensusChecker:
         """Check that followers keep acknowledged entries for the rest of the term."""
         for member in raft.others:
             match_index = role.progress[member].match_index
-            follower = self._seen.get(member)
+            follower = self._observed.get(member)
             if (
                 follower is None
                 or follower.raft.term != raft.term
@@ -186,7 +195,7 @@ class ConsensusChecker:
                 follower.raft.log.last_index,
             )
 
-    def _check_leader(self, name: str, raft: Raft, seen: _ObservedState) -> None:
+    def _check_leader(self, name: str, raft: Raft, observed: _ObservedState) -> None:
         leader = self._leaders.setdefault(raft.term, name)
         self._tally.require(
             "R1 S2 one leader per term",
@@ -197,14 +206,14 @@ class ConsensusChecker:
             " lead term ",
             raft.term,
         )
-        if seen.led_term == raft.term:
+        if observed.led_term == raft.term:
             # Any truncation or overwrite would include the last entry.
             self._tally.require(
                 "R2 a leader never truncates its own log",
-                seen.last is None or _has_entry(raft, seen.last),
+                observed.last is None or _has_entry(raft, observed.last),
                 name,
                 ", whose log ended with ",
-                seen.last,
+                observed.last,
                 ", now has a different entry there or ends at ",
                 raft.log.last_index,
             )
@@ -226,20 +235,20 @@ class ConsensusChecker:
                 " of ",
                 term,
             )
-        if seen.configuration.index:
-            self._check_elected(name, raft, seen)
+        if observed.configuration.index:
+            self._check_elected(name, raft, observed)
 
-    def _check_elected(self, name: str, raft: Raft, seen: _ObservedState) -> None:
+    def _check_elected(self, name: str, raft: Raft, observed: _ObservedState) -> None:
         voted = [
             v
-            for v in seen.configuration.members
+            for v in observed.configuration.members
             if self._files.has_durable_vote(v, raft.term, name)
         ]
         self._tally.require(
             "R9 S2 a leader has the votes of a majority of its voters",
-            _are_majority(voted, seen.configuration),
+            _are_majority(voted, observed.configuration),
             f"{name} leads {raft.term} with the votes of {voted} in "
-            f"{seen.configuration}",
+            f"{observed.configuration}",
         )
 
 

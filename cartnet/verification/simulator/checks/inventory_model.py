@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING, Any, Final, NamedTuple
 from cartnet.base.limits import STOCK_MAX
 from cartnet.verification.simulator.checks.log_model import LogModel
 from cartnet.verification.simulator.checks.order_model import Purchase
-from cartnet.verification.workload import scope as share
+from cartnet.verification.workload import scope
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.watcher import Table
 
 INITIAL_TABLE: Final = {
-    item: (price, stock) for item, price, stock in share.INITIAL_STOCK
+    item: (price, stock) for item, price, stock in scope.INITIAL_STOCK
 }
 """The price and stock of each item in a new inventory."""
 
@@ -218,11 +218,11 @@ class InventoryModel(LogModel):
             return
         if index <= self._finished[group_id] or order in self._refused:
             return
-        wanted = [(line["item"], line["quantity"]) for line in lines]
-        if any(self.table.get(item, (0, 0))[1] < count for item, count in wanted):
+        requested = [(line["item"], line["quantity"]) for line in lines]
+        if any(self.table.get(item, (0, 0))[1] < count for item, count in requested):
             self._refused.add(order)
             return
-        priced = [(item, count, self.table[item][0]) for item, count in wanted]
+        priced = [(item, count, self.table[item][0]) for item, count in requested]
         total = sum(count * price for _, count, price in priced)
         if shipping and shipping_free_from is not None and total >= shipping_free_from:
             shipping = 0

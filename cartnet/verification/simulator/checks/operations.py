@@ -96,18 +96,18 @@ def _check_account(
 def _check_order(
     operation: Operation, tally: Tally, orders: Mapping[str, OrderModel]
 ) -> None:
-    answer = operation.response
-    order = orders.get(answer["id"])
+    response = operation.response
+    order = orders.get(response["id"])
     tally.require(
         "O1 O2 an acknowledged order exists and matches its response",
         order is not None
         and (order.user, order.key) == (operation.user, operation.key)
-        and order.purchase == _purchase(answer),
+        and order.purchase == _purchase(response),
         operation,
         ", but ",
         order,
     )
-    check_total(operation, answer["total"], tally)
+    check_total(operation, response["total"], tally)
 
 
 def _purchase(order: dict[str, Any]) -> Purchase:

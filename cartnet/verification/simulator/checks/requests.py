@@ -31,7 +31,7 @@ class RequestChecker:
         self._committed_log = committed_log
         self._tally = tally
         self._proposed: Counter[bytes] = Counter()
-        self._refused: Counter[bytes] = Counter()
+        self._rejected: Counter[bytes] = Counter()
         self._last_probe = "", 0
         self._violation: GuaranteeViolation | None = None
 
@@ -126,33 +126,30 @@ class RequestChecker:
             self._proposed[proposal] += 1
 
             def failed(reason: Failure) -> Failure:
-                refused = reason.value
-                if (
-                    isinstance(refused, ApiError)
-                    and refused.code not in OUTCOME_UNKNOWN
-                ):
-                    self._refused[proposal] += 1
+                error = reason.value
+                if isinstance(error, ApiError) and error.code not in OUTCOME_UNKNOWN:
+                    self._rejected[proposal] += 1
                 return reason
 
             return result.addErrback(failed)
 
         return propose
 
-    def check_refused(self) -> None:
+    def check_rejected(self) -> None:
         """Check that no proposal reported as not executed is in the committed log."""
         committed: Counter[bytes] = Counter()
         for _, payload in self._committed_log.committed.values():
             if payload.startswith(b"["):
                 committed[bytes(msgspec.json.decode(payload, type=_Stamped)[1])] += 1
-        for proposal, refused in self._refused.items():
+        for proposal, rejected in self._rejected.items():
             self._tally.require(
                 "S10 a rejected proposal is not in the log",
-                committed[proposal] <= self._proposed[proposal] - refused,
+                committed[proposal] <= self._proposed[proposal] - rejected,
                 proposal,
                 " was proposed ",
                 self._proposed[proposal],
                 " times, rejected ",
-                refused,
+                rejected,
                 " times, and committed ",
                 committed[proposal],
                 " times",

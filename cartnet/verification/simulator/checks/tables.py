@@ -113,14 +113,14 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
         " != ",
         model.table,
     )
-    gone = {item: count for item, _, _, _, count in rows if count}
+    removed_units = {item: count for item, _, _, _, count in rows if count}
     tally.require(
         "S7 I2 I6 initial + changes - stock = sold, at every index",
-        gone == _sold(model),
+        removed_units == _sold(model),
         "after ",
         index,
         ": ",
-        gone,
+        removed_units,
         " left the stock, but the model sold ",
         dict(model.sold),
     )

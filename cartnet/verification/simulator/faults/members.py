@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 MEMBERS_MAX: Final = 5
-PLACES_MAX: Final = 12
+SLOTS_MAX: Final = 12
 
 CHANGE_PROBABILITY: Final = 0.7
 """The probability that a nemesis step also changes a group's members."""
@@ -98,7 +98,7 @@ class MemberChanges:
     def _change(self, group: str, leader: str) -> None:
         cluster = self._cluster
         configuration = cluster.committed_configuration(group)
-        has_room = configuration.places < PLACES_MAX
+        has_room = configuration.places < SLOTS_MAX
         if has_room and self._random.uniform(1, MEMBERS_MAX) > len(
             configuration.members
         ):

@@ -1,0 +1,45 @@
+"""Tests that the simulator's checks really inspect the replicas of an old release."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from cartnet.verification.simulator.release import UnsupportedRelease, load
+from cartnet.verification.simulator.run import Simulation
+from tests.released import RELEASES, source
+from tests.simulator.profiles import DEFAULTS
+
+CHECKS = {
+    "R1 S2 one leader per term",
+    "R3 S1 a follower keeps the entries that it acknowledged",
+    "R7 S2 a vote is on disk before it is sent",
+    "R12 a read sees every entry applied before it began",
+    "S1 R9 a majority of admitted files has synced each committed entry",
+    "S4 an old release never commits an upgrade that it does not support",
+}
+"""A sample of checks that read Raft's state, wrap a replica's methods or read files."""
+
+
+@pytest.mark.standard
+@pytest.mark.parametrize("release", RELEASES)
+def test_checks_run_on_a_cluster_of_only_old_replicas(release: str) -> None:
+    simulation = Simulation(1, replace(DEFAULTS, former=source(release)))
+    cluster = simulation.cluster
+    cluster.old_hosts.update(cluster.topology.names)
+
+    cluster.start()
+    cluster.run_until_serving()
+    simulation.workload.start()
+    cluster.run_for(2)
+    simulation.workload.check()
+
+    assert CHECKS - simulation.tally.checks.keys() == set()
+    assert cluster.is_fully_joined("s1")
+
+
+def test_unknown_source_layout_is_rejected(tmp_path: Path) -> None:
+    with pytest.raises(UnsupportedRelease, match="cannot simulate an upgrade"):
+        load(tmp_path)
