@@ -71,7 +71,8 @@ class FulfilmentFiles(ClusterFiles):
         begun = self.begin("ann", "s1", None)
         decision = self.take("s1", begun)
         finish = FinishCheckout(begun.order, decision, PAYMENT_SECONDS)
-        return self.shard.propose(finish).id
+        order_id: str = self.shard.propose(finish).id
+        return order_id
 
     def pay(self, order: str) -> None:
         total = 2 * 100 + 2 * 250 + 40
