@@ -102,7 +102,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="cartnet",
-        description="Tools for a cartnet cluster. To run a cluster, use twistd cartnet.",
+        description="Tools for a cartnet cluster. To run one, use twistd cartnet.",
     )
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
     common, data, web = _shared_options()
@@ -252,8 +252,8 @@ def _parser() -> argparse.ArgumentParser:
         "certs",
         parents=[common],
         help="create TLS certificates for the cluster's processes",
-        description="Create a certificate authority, a certificate for each replica and "
-        "one for the consoles. Existing files are kept. Give each host "
+        description="Create a certificate authority, a certificate for each replica and"
+        " one for the consoles. Existing files are kept. Give each host "
         "authority.pem, the files of its own replicas and the console's "
         "files. Keep authority-key.pem secret.",
     )

@@ -58,8 +58,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         "--upgrade-from",
         type=Path,
         metavar="FOLDER",
-        help="the source folder of an older release; a third of the clusters start on it"
-        " and are upgraded during the run",
+        help="the source folder of release 0.1.0 or 0.5.0; a third of the clusters"
+        " start on it and are upgraded during the run",
     )
     parser.add_argument(
         "--trace", action="store_true", help="print a line for each event"

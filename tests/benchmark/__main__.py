@@ -28,7 +28,7 @@ NAMES: Final = (*LOADS, *events.ROWS, "failover")
 def parse() -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         prog="python -m tests.benchmark",
-        description="Benchmark cartnet against PostgreSQL and etcd, if they are installed.",
+        description="Benchmark cartnet against PostgreSQL and etcd, if installed.",
     )
     option = parser.add_argument
     option(

@@ -64,7 +64,7 @@ class ChildProcessesTests(TestCase):
             await work
         except ApiError as refused:
             return refused.code, refused.message
-        raise AssertionError("it was not refused")
+        raise AssertionError("the operation did not fail")
 
     async def test_start_kill_and_restart(self) -> None:
         """A child can be started, killed, and started again as a new process."""
@@ -159,7 +159,7 @@ class ChildProcessesTests(TestCase):
 
         self.assertTrue(self.is_dead("s1r0"))
         formats = [event.get("log_format") for event in events]
-        self.assertIn("{name} ended by itself: {how}", formats)
+        self.assertIn("{name} exited unexpectedly: {how}", formats)
 
     def ended(self, waited: Deferred[None]) -> Deferred[None]:
         done: Deferred[None] = Deferred()

@@ -141,7 +141,7 @@ class FaultTests(SynchronousTestCase):
             ("s1", "s1r9"): ("not_found", "no replica is called s1r9"),
             ("s1", "lb0"): (
                 "bad_request",
-                "lb0 is no member of s1; its members are s1r0, s1r1, s1r2",
+                "lb0 is not a member of s1; its members are s1r0, s1r1, s1r2",
             ),
             ("s1", "s1r0"): ("conflict", "s1r0 leads s1 already"),
             ("s1", "s1r1"): ("conflict", "s1r1 is paused"),

@@ -84,13 +84,13 @@ class MainTests(SynchronousTestCase):
                 "check", "--config", str(self.ini), *option
             )
             self.assertEqual(status, 2)
-            self.assertIn(f"error: {option[0]} is for check --live\n", text)
+            self.assertIn(f"error: {option[0]} requires --live\n", text)
         for wrong in (("--seconds", "0"), ("--seconds", "1e9"), ("--users", "11")):
             self.assertEqual(self.run_until_exit("check", "--live", *wrong)[0], 2)
         status, text = self.run_until_exit("check", "--help")
         self.assertEqual(status, 0)
         self.assertIn("cartnet check --live --seconds 60 --chaos", text)
-        self.assertIn("how long they shop, 1 to 3600 [default: 30]", text)
+        self.assertIn("how long to shop, 1 to 3600 [default: 30]", text)
         self.assertIn("how many accounts, 1 to 10 [default: 3]", text)
 
     def test_check_live_one_file(self) -> None:
@@ -103,7 +103,7 @@ class MainTests(SynchronousTestCase):
             "check", "--live", "--config", str(self.ini), *options
         )
         self.assertEqual(status, 2)
-        self.assertIn("--report and --history are to be two files", text)
+        self.assertIn("--report and --history must be different files", text)
         self.assertEqual(kept.read_text(), "as it was")
 
     def test_audit(self) -> None:
@@ -120,7 +120,8 @@ class MainTests(SynchronousTestCase):
         log.unlink()
         log.mkdir()
         self.assertRegex(
-            self.run_tool("restore", file)[2], "no line in.*\n.*cannot read"
+            self.run_tool("restore", file)[2],
+            "cannot write to the audit log.*\n.*cannot read",
         )
 
     def test_no_password(self) -> None:
@@ -186,7 +187,7 @@ class MainTests(SynchronousTestCase):
         for tool, expected in (("databases", 1), ("check", 2)):
             status, out, err = self.run_tool(tool, "--data", str(data))
             self.assertEqual((status, out), (expected, ""))
-            self.assertRegex(err, r"\Acartnet: .*lb0.db cannot be looked at: .*\n\Z")
+            self.assertRegex(err, r"\Acartnet: .*lb0.db cannot be accessed: .*\n\Z")
 
     def write(self, name: str, text: str) -> str:
         """Write a file and return its path."""
@@ -217,7 +218,7 @@ class MainTests(SynchronousTestCase):
                 f"imported 1 item from {apples}; the inventory is at revision 1",
                 "1 new",
                 "read as CSV with commas, UTF-8: id, name, price, stock",
-                "A will cost 1.00. Should it be 100.00?",
+                "A will cost 1.00. Did you mean 100.00?",
                 "  if that is not what you mean, import it with --prices whole",
             ],
         )
@@ -226,7 +227,7 @@ class MainTests(SynchronousTestCase):
             "read as CSV with semicolons, UTF-8: id (Nr), name (Titel), price (Preis)",
             "columns left out: Farbe",
             "rows left out: 2: it is a total",
-            "new, and with a stock of 0, since the file names none: B",
+            "The file gives no stock for these new items, so they start with 0: B",
             "  if that is not what you mean, import it with --stock N",
         ]
         shown = "+ B  Bi\u00f6rds  8.59  stock 0"
@@ -281,13 +282,17 @@ class MainTests(SynchronousTestCase):
                 f"id,name,price,stock\n{rows}",
                 (),
                 [
-                    'row 2, price: "cheap" is no number',
+                    'row 2, price: "cheap" is not a number',
                     'row 3, name: it must be .*, not "\\\\u001b\\[31m"',
                     "and [0-9]+ more",
                     "nothing was imported",
                 ],
             ),
-            ("mug,Mug\n", (), ["line 1: expected the columns .*, not mug,Mug; .*"]),
+            (
+                "mug,Mug\n",
+                (),
+                ["line 1: expected a header row such as .*, not mug,Mug; .*"],
+            ),
             ("id,price\nA,1\n", ("--columns", "name=X"), ['there is no column "X".*']),
         ):
             catalogue = self.write("items.csv", text)
@@ -296,6 +301,6 @@ class MainTests(SynchronousTestCase):
             for line in expected:
                 self.assertRegex(err, f"(?m)^cartnet: {catalogue}: {line}$")
         status, _, err = self.run_tool("import-catalog", "--columns", "x", catalogue)
-        self.assertRegex(err, "^cartnet: --columns: expected such as name=Titel")
+        self.assertRegex(err, "^cartnet: --columns: expected a list such as name=Titel")
         status, _, err = self.run_tool("import-catalog", f"{catalogue}x")
         self.assertRegex(err, "^cartnet: .*: No such file or directory\n$")

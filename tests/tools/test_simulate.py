@@ -61,7 +61,7 @@ class SimulateTests(SynchronousTestCase):
         _, out, _ = self.run_tool("--seed", "5", "--minutes", "0.02", "--trace")
 
         self.assertRegex(out, r"(?m)^[0-9]+\.[0-9]{3} it[0-9] term=[0-9]+ leads$")
-        self.assertRegex(out, r"(?m)^[0-9.]+ - all is healed$")
+        self.assertRegex(out, r"(?m)^[0-9.]+ - all faults are healed$")
 
     def test_failure(self) -> None:
         """A failed seed is printed with its failure and the command that replays it."""

@@ -209,7 +209,7 @@ class FaultCommands(AdminTests):
         self.assertEqual(self.type("leader s1"), "s1r1\n")
         self.assertEqual(
             self.type("transfer s1 it0"),
-            "error: it0 is no member of s1; its members are s1r0, s1r1, s1r2\n",
+            "error: it0 is not a member of s1; its members are s1r0, s1r1, s1r2\n",
         )
         self.assertEqual(
             self.type("transfer s1"), "error: usage: transfer GROUP NAME\n"
@@ -231,7 +231,7 @@ class StockCommands(AdminTests):
         """A stock that is not an integer within the limits is rejected."""
         for quantity in ("-1", "1.5", "1000000001", "\u0663", "lots"):
             self.assertIn(
-                "error: a stock is a whole number from 0 to 1000000000, not ",
+                "error: the stock must be a whole number from 0 to 1000000000, not ",
                 self.type(f"stock A {quantity}"),
             )
         self.assertEqual(self.ports.stock["A"], 96)
@@ -249,7 +249,7 @@ class StockCommands(AdminTests):
             self.type(command), "the operator's new password: new password\n"
         )
         self.ports.password = None
-        self.assertIn("the configured one again", self.type(command))
+        self.assertIn("the one in the configuration", self.type(command))
 
     def test_refusal(self) -> None:
         """An error from the inventory is printed as an error line."""
@@ -311,7 +311,8 @@ class OtherCommands(AdminTests):
         self.ports.refusal = RuntimeError("secret")
 
         self.assertEqual(
-            self.type("stock"), "error: that failed for a reason that the log has\n"
+            self.type("stock"),
+            "error: the command failed with an internal error: see the log\n",
         )
         self.assertEqual(len(self.flushLoggedErrors(RuntimeError)), 1)
 
@@ -371,7 +372,7 @@ class OtherCommands(AdminTests):
         lines = [formatEvent(event) for event in events]
         self.assertEqual(
             lines,
-            ["admin 127.0.0.1:40000: no command (not logged): bad_request"] * 4,
+            ["admin 127.0.0.1:40000: unknown command (not logged): bad_request"] * 4,
         )
 
 
@@ -520,7 +521,7 @@ class Connections(AdminTests):
 
         self.assertEqual(
             self.read(),
-            "error: no answer in time: it may or may not have been done\n> ",
+            "error: the command timed out: it may or may not have taken effect\n> ",
         )
         self.assertEqual(self.type("leader it"), "it0\n")
 
@@ -641,7 +642,8 @@ class Password(AdminTests):
         self.type("password correct horse")
         self.assertEqual(
             self.type("exit"),
-            "error: this stops all replicas of this process; to go ahead: exit demo\n",
+            "error: this stops all replicas of this process; to confirm, type:"
+            " exit demo\n",
         )
 
         self.assertEqual(self.send(b"exit demo\n"), "stopping\n")

@@ -103,10 +103,10 @@ class LossTests(SynchronousTestCase):
         self.assertGreater(self.value("it0", "SELECT places FROM order_counts"), 3)
         # The group keeps its id, or it could not fence its former members.
         self.assertEqual(self.value("it0", "SELECT group_id FROM machine"), "id-of-it")
-        report_lines = self.settle("was not taken")
+        report_lines = self.settle("has no allocation")
         self.assertRegex(report_lines, f"{cancelled} .* is cancelled")
         self.assertRegex(
-            report_lines, f"{stands} .* stands.*2 x D too few; 1 x A too few"
+            report_lines, f"{stands} .* is kept.*2 x D too few; 1 x A too few"
         )
         stock = self.value("it0", "SELECT stock FROM items WHERE item = 'B'")
         self.assertEqual(stock, 70 - 7 * 2)
@@ -117,4 +117,6 @@ class LossTests(SynchronousTestCase):
         self.files.register("dan", "s2")
         self.recover("lb0")
 
-        self.assertIn("4 users", self.settle("dan is on s2, but has no home"))
+        self.assertIn(
+            "4 users", self.settle("dan is on s2, but is missing from the directory")
+        )

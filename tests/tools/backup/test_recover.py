@@ -101,11 +101,11 @@ class ChoiceTests(FilesCase):
         (self.data / "s1r0.db").write_text("no database")
         with closing(sqlite.connect(self.data / "s1r2.db")) as connection, connection:
             connection.execute("UPDATE log SET checksum = 1 WHERE idx = 2")
-        with self.assertRaisesRegex(ToolError, "cannot go on from s1r2"):
+        with self.assertRaisesRegex(ToolError, "cannot be recovered from s1r2"):
             self.recover("s1r2")
         output = self.recover()
         self.assertIn("s1r2.db is newer, up to entry 5", output)
-        self.assertIn("What only s1r0, s1r2 held is lost", output)
+        self.assertIn("Writes that only s1r0, s1r2 held will be lost", output)
         self.assertEqual(self.roster("s1r1").voters, ("s1r1",))
 
     def test_new_file(self) -> None:
@@ -115,14 +115,14 @@ class ChoiceTests(FilesCase):
         new = Storage(path, InlineDisk(), machine_for("shard"), file_owner, bytes)
         done(new.open())
         done(new.close())
-        with self.assertRaisesRegex(ToolError, "s1r0: name a sound file"):
+        with self.assertRaisesRegex(ToolError, "s1r0: name an intact file"):
             self.recover("s1r0")
         self.assertIn("the file of s1r0 is new", self.recover())
 
     def test_set_aside(self) -> None:
         (self.data / "s1r2.db").rename(self.data / "s1r2.db.set-aside-1")
         (self.data / "s1r2.db").touch()
-        self.assertIn("go on from s1r2.db.set-aside-1", self.recover())
+        self.assertIn("recovered from s1r2.db.set-aside-1", self.recover())
         self.assertEqual(self.roster("s1r2").voters, ("s1r2",))
 
     def test_set_aside_before_a_restore(self) -> None:
@@ -134,10 +134,10 @@ class ChoiceTests(FilesCase):
             owner.save(connection.cursor(), "file_id", founders["s1r2"])
             owner.save_founders(connection.cursor(), founders)
         output = self.recover()
-        self.assertIn("go on from s1r1.db,", output)
+        self.assertIn("recovered from s1r1.db,", output)
         self.assertIn(f"{aside.name} is left out", output)
         self.assertNotIn("is newer", output)
-        self.assertIn(f"go on from {aside.name}", self.recover(aside.name))
+        self.assertIn(f"recovered from {aside.name}", self.recover(aside.name))
 
     def test_second_recovery_wins(self) -> None:
         """A second recovery gets a higher epoch even if the clock has not advanced."""

@@ -254,7 +254,7 @@ class RestoreTests(SynchronousTestCase):
             self.backup.write_bytes(damaged)
             self.assertIn("damaged", self.restore_error(), part)
         self.backup.write_bytes(whole[: len(whole) // 2])
-        self.assertIn("no backup", self.restore_error())
+        self.assertIn("is not a backup", self.restore_error())
 
     def test_other_groups(self) -> None:
         """A restore fails if the configuration lacks one of the backup's groups."""

@@ -80,7 +80,7 @@ def test_truncated(files: ClusterFiles, capsys: Output) -> None:
     back_up(files)
     BACKUP.write_bytes(BACKUP.read_bytes()[:-30])
 
-    assert "is no backup, or damaged" in refusal(capsys)
+    assert "is damaged, or is not a backup" in refusal(capsys)
 
 
 def test_altered(files: ClusterFiles, capsys: Output) -> None:
