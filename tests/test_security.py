@@ -45,17 +45,16 @@ EVIDENCE = {
     9: "replication/replica/test_listener.py test_line_too_long",
     10: "replication/rpc/test_framing.py test_endless_line_is_not_kept"
     " replication/replica/test_listener.py test_unfinished_lines_of_one_address",
-    11: "replication/rpc/test_requests.py test_what_is_no_request"
+    11: "replication/rpc/test_requests.py test_invalid_fields"
     " test_bad_lines_are_not_slow",
-    12: "replication/rpc/test_requests.py test_what_is_no_json_object",
-    13: "replication/rpc/test_requests.py test_what_is_no_request",
+    12: "replication/rpc/test_requests.py test_not_a_json_object",
+    13: "replication/rpc/test_requests.py test_invalid_fields",
     14: "shop/api/test_arguments.py test_integers_reject_other_types_and_huge_values",
-    15: "replication/rpc/test_requests.py test_what_is_no_json_object"
-    " test_what_is_no_request",
-    16: "replication/rpc/test_requests.py test_what_is_no_request"
+    15: "replication/rpc/test_requests.py test_not_a_json_object test_invalid_fields",
+    16: "replication/rpc/test_requests.py test_invalid_fields"
     " shop/api/test_arguments.py test_errors_name_the_wrong_call_argument_or_key"
     " replication/replica/test_listener.py test_errors",
-    17: "replication/rpc/test_requests.py test_garbage_is_refused_in_order"
+    17: "replication/rpc/test_requests.py test_garbage_is_rejected"
     " replication/rpc/test_raft_messages.py test_garbage_is_a_bad_message"
     " replication/rpc/test_replies.py test_garbage"
     " replication/rpc/test_handshake.py test_garbage"
@@ -71,7 +70,7 @@ EVIDENCE = {
     22: "replication/rpc/test_handshake.py test_replay_is_rejected",
     23: "replication/replica/test_listener.py test_messages_need_a_proof"
     " test_rejected_member"
-    " replication/replica/test_bootstrap.py test_a_lost_file",
+    " replication/replica/test_bootstrap.py test_new_file_is_not_admitted",
     24: "ruff S102 S301 S302 S307",
     25: "replication/replica/test_listener.py test_http test_tls"
     " ops/admin/test_protocol.py test_http_request test_other_protocols"
@@ -143,7 +142,8 @@ EVIDENCE = {
     54: "shop/api/test_dispatcher.py"
     " test_internal_call_is_forbidden_to_untrusted_callers"
     " system/test_bad_lines.py test_untrusted_client_cannot_act_as_member",
-    55: "shop/orders/test_routes.py test_unpaid_units_are_limited test_not_paid",
+    55: "shop/orders/test_routes.py test_unpaid_units_are_limited"
+    " test_unpaid_order_is_restocked",
     56: "shop/machines/test_idempotency.py"
     " test_reusing_a_key_for_another_call_is_a_conflict"
     " test_two_users_may_use_the_same_key"
@@ -172,8 +172,8 @@ EVIDENCE = {
     " web/http/test_site.py test_in_flight_limit"
     " shop/api/test_rate_limits.py test_address_limits_apply_per_call_and_in_total"
     " test_account_limit_spans_addresses",
-    68: "replication/replica/test_pending.py test_bounded"
-    " replication/replica/test_listener.py test_too_much_in_the_replica",
+    68: "replication/replica/test_pending.py test_pending_limit"
+    " replication/replica/test_listener.py test_replica_request_limit",
     69: "web/http/test_app.py test_bad_queries",
     # Files, logs, releases
     70: "system/test_storm.py test_process_each"
@@ -184,7 +184,7 @@ EVIDENCE = {
     " test_control_characters_are_escaped",
     72: "system/test_first_run.py test_terminal"
     " replication/storage/test_storage.py test_the_files_are_private"
-    " replication/rpc/tls/test_cluster.py test_open_key",
+    " replication/rpc/tls/test_cluster.py test_world_readable_key",
     73: "tools/backup/test_restore.py test_whole test_without_credentials test_damaged",
     74: "ruff S608",
     75: "ruff TID251",

@@ -22,7 +22,7 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
             f"{configuration.source}: [cluster] engine selects a database, so "
             "there are no replica files"
         )
-    found: dict[str, Path] = {}
+    files: dict[str, Path] = {}
     for name in configuration.topology.names:
         path = configuration.data / f"{name}.db"
         try:
@@ -34,10 +34,10 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
                 f"{path} cannot be accessed: {error.strerror}; run this as the "
                 "cluster's user, or name another folder with --data"
             ) from None
-        found[name] = path
-    if not found:
+        files[name] = path
+    if not files:
         raise no_files_error(configuration.data)
-    return found
+    return files
 
 
 def no_files_error(data: Path) -> ToolError:

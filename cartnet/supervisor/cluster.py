@@ -143,7 +143,7 @@ class Cluster:
         one with the higher term is reported as leader.
         """
         selected = self.everyone.names if names is None else names
-        found = await gatherResults(
+        statuses = await gatherResults(
             [Deferred.fromCoroutine(self._status(name)) for name in selected]
         )
         return demote_stale_leaders(
@@ -151,7 +151,7 @@ class Cluster:
                 msgspec.structs.replace(status, removed=True)
                 if self._membership.is_removed(status.name)
                 else status
-                for status in found
+                for status in statuses
             ]
         )
 
@@ -171,22 +171,22 @@ class Cluster:
 
     async def _status(self, name: str) -> Status:
         if name in self.local_names:
-            known = self._supervisor.status(name)
-            if known is not None:
-                return known
+            local_status = self._supervisor.status(name)
+            if local_status is not None:
+                return local_status
         return await self._probe_status(name)
 
     async def _probe_status(self, name: str) -> Status:
         """Query a replica on its own port, or report it as dead or unreachable."""
         # Keep the topology now, because the replica may be removed during the wait.
-        known = self.everyone
+        topology = self.everyone
         response = await self._try_status(name)
         if response is not None:
             return response
         # The request can fail in the same way whether the replica is dead or hung, so
         # probe the port with a new connection.
-        dead = await self._is_port_closed(name)
-        return not_alive(known, name, "dead" if dead else "unreachable")
+        is_dead = await self._is_port_closed(name)
+        return not_alive(topology, name, "dead" if is_dead else "unreachable")
 
     async def _try_status(self, name: str) -> Status | None:
         """Query a replica on its own port, and return None if that fails."""
@@ -341,7 +341,11 @@ class Cluster:
         for _, outcome in outcomes:
             if isinstance(outcome, Failure) and not outcome.check(ApiError):
                 outcome.raiseException()
-        return [name for name, (done, _) in zip(names, outcomes, strict=True) if done]
+        return [
+            name
+            for name, (succeeded, _) in zip(names, outcomes, strict=True)
+            if succeeded
+        ]
 
     async def transfer(self, group_name: str, target: str) -> None:
         """Transfer a group's leadership to ``target`` gracefully.
@@ -406,11 +410,11 @@ class Cluster:
         requests = [
             Deferred.fromCoroutine(self._status_via(other, name)) for other in others
         ]
-        found: Any = await DeferredList(
+        result: Any = await DeferredList(
             requests, fireOnOneCallback=True, consumeErrors=True
         )
         # DeferredList gives a tuple for the first success, or a list if all failed.
-        return others[found[1]] if isinstance(found, tuple) else None
+        return others[result[1]] if isinstance(result, tuple) else None
 
     async def _send_deferred_command(self, command: str, name: str) -> None:
         if await self._try_status(name) is None:

@@ -214,8 +214,8 @@ class InProcessSupervisor:
     def start(self, name: str) -> Deferred[None]:
         return Deferred.fromCoroutine(self._start(name))
 
-    async def _start(self, name: str, waits: str | None = None) -> None:
-        """Start a replica. If ``waits`` gives a reason to wait, back off first."""
+    async def _start(self, name: str, wait_reason: str | None = None) -> None:
+        """Start a replica. If there is a ``wait_reason``, back off first."""
         require_hosted(name, self.names)
         slot = self._slots[name]
         if slot.is_start_delayed:
@@ -239,7 +239,7 @@ class InProcessSupervisor:
         try:
             replica = slot.replica = self._make(name)
             replica.claim()
-            replica.waits = waits
+            replica.waits = wait_reason
             await self._start_and_wait(slot, replica, name)
         except Exception as error:
             if slot.replica is replica:
@@ -361,15 +361,15 @@ class InProcessSupervisor:
             slot = self._slots[name]
             if slot.replica is replica:
                 is_exception = isinstance(reason, Failure)
-                why = reason.getErrorMessage() if is_exception else reason
-                stopped = f"{name} stopped itself: {why}"
+                message = reason.getErrorMessage() if is_exception else reason
+                stopped = f"{name} stopped itself: {message}"
                 self._logger.error("{stopped}", stopped=stopped)
                 self._crash(slot, stopped)
                 if replica.restart_at_once:
                     self.start(name).addErrback(self._log_failure)
                 elif replica.restart_later:
-                    waits = Deferred.fromCoroutine(self._start(name, str(why)))
-                    waits.addErrback(lambda failure: failure.trap(ApiError))
+                    restarted = Deferred.fromCoroutine(self._start(name, str(message)))
+                    restarted.addErrback(lambda failure: failure.trap(ApiError))
                 else:
                     self._notify_if_empty(stopped)
 
@@ -388,13 +388,13 @@ class InProcessSupervisor:
         """
         slot.started = started = Deferred[None]()
 
-        def done(result: Any) -> None:
+        def on_started(result: Any) -> None:
             if not started.called:
                 started.callback(result)
 
         def run() -> None:
             replica.waits = None
-            self._run(name, replica).addBoth(done)
+            self._run(name, replica).addBoth(on_started)
 
         if replica.waits is None:
             run()

@@ -125,22 +125,24 @@ class MembershipAdmin:
         """Return the name of the member at ``address``, or the next unused name."""
         membership, source = self._membership, self._plan.configuration.source
         group = membership.topology.group(group_name)
-        free = group.name_at(group.slot_count)
+        next_name = group.name_at(group.slot_count)
         for name in membership.combined.names:
-            at = membership.combined.member(name).address
-            same = normalise_address(*split(at)) == normalise_address(*split(address))
-            if name == free and not same:
+            listed_address = membership.combined.member(name).address
+            is_same = normalise_address(*split(listed_address)) == normalise_address(
+                *split(address)
+            )
+            if name == next_name and not is_same:
                 raise ApiError(
                     "conflict",
-                    f"{free} is next to be added, and {source} listed it at "
-                    f"{at} when this process started: add that address first, "
-                    "or correct the file and restart",
+                    f"{next_name} is next to be added, and {source} listed it at"
+                    f" {listed_address} when this process started: add that address"
+                    " first, or correct the file and restart",
                 )
-            if same and not membership.is_removed(name):
-                if name not in (*group.names, free):
+            if is_same and not membership.is_removed(name):
+                if name not in (*group.names, next_name):
                     raise ApiError("conflict", f"{address} is the address of {name}")
                 return name
-        return free
+        return next_name
 
     async def _call_leader(self, group: str, call: str, **args: str) -> None:
         try:

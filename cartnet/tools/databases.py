@@ -33,9 +33,9 @@ def describe(configuration: Configuration, rows_max: int) -> Iterator[str]:
     :param rows_max: the number of rows to show per table.
     :raises ToolError: if there are no files, or the folder cannot be read.
     """
-    found = find_replica_files(configuration)
+    files = find_replica_files(configuration)
     for name in configuration.topology.names:
-        if (path := found.get(name)) is not None:
+        if (path := files.get(name)) is not None:
             yield f"{path}  {path.stat().st_size} bytes"
             yield from _describe_file(path, rows_max)
         else:

@@ -105,12 +105,12 @@ def _parser() -> argparse.ArgumentParser:
         description="Tools for a cartnet cluster. To run one, use twistd cartnet.",
     )
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
-    common, data, web = _shared_options()
+    common, data, console = _shared_options()
     tools = parser.add_subparsers(required=True, metavar="TOOL")
 
     tool = tools.add_parser(
         "ctl",
-        parents=[common, data, web],
+        parents=[common, data, console],
         help="run one admin command, such as: list, kill s1r0",
     )
     tool.add_argument(
@@ -165,11 +165,11 @@ def _parser() -> argparse.ArgumentParser:
         description=COPY_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    way = tool.add_mutually_exclusive_group(required=True)
-    way.add_argument(
+    direction = tool.add_mutually_exclusive_group(required=True)
+    direction.add_argument(
         "--to", metavar="URL", help="copy the replica files into this empty database"
     )
-    way.add_argument(
+    direction.add_argument(
         "--from",
         dest="source",
         metavar="URL",
@@ -240,7 +240,7 @@ def _parser() -> argparse.ArgumentParser:
 
     tool = tools.add_parser(
         "import-catalog",
-        parents=[common, data, web],
+        parents=[common, data, console],
         help="import items from a CSV file (id,name,price,stock), a spreadsheet or "
         "another shop's export",
         description=catalogue_options.DESCRIPTION,
@@ -269,7 +269,7 @@ def _parser() -> argparse.ArgumentParser:
 
     tool = tools.add_parser(
         "export-catalog",
-        parents=[common, data, web],
+        parents=[common, data, console],
         help="export the catalogue as a CSV file that can be imported again",
     )
     catalogue_options.add_export_options(tool)
@@ -306,18 +306,18 @@ def _shared_options() -> tuple[
         metavar="DIR",
         help="the folder of the database files [default: as configured]",
     )
-    web = argparse.ArgumentParser(add_help=False)
-    web.add_argument(
+    console = argparse.ArgumentParser(add_help=False)
+    console.add_argument(
         "--url", metavar="URL", help="connect over HTTP to the console at this address"
     )
-    web.add_argument(
+    console.add_argument(
         "--password-file",
         type=Path,
         metavar="FILE",
         help="a file with the operator's password [default: the configured "
         "password, or the file in the data folder]",
     )
-    return common, data, web
+    return common, data, console
 
 
 def _configuration(parsed: argparse.Namespace) -> Configuration:
@@ -357,9 +357,9 @@ def _certs(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
     topology, folder = configuration.topology, parsed.folder
     names = (*topology.names, "console")
-    made = certificates.make(folder, topology.cluster, names, parsed.days)
+    created = certificates.make(folder, topology.cluster, names, parsed.days)
     sys.stdout.write(
-        f"made in {folder}: {' '.join(made) or 'nothing, all are there'}\n"
+        f"made in {folder}: {' '.join(created) or 'nothing, all are there'}\n"
         "add this to [cluster] in cartnet.ini on every host, and once all have it,"
         " change offered to required:\n"
         f"tls = offered\ntls_certificate = {folder}/{{replica}}.pem\n"
@@ -379,8 +379,8 @@ def _databases(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
 
 def _check(parsed: argparse.Namespace, configuration: Configuration) -> int:
-    if (wrong := live_options.usage_error(parsed)) is not None:
-        parsed.misused(wrong)
+    if (problem := live_options.usage_error(parsed)) is not None:
+        parsed.misused(problem)
     if parsed.live:
         return _check_live(parsed, configuration, _progress)
     from cartnet.verification.offline import check
@@ -419,7 +419,7 @@ def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
     try:
         if parsed.to is not None:
             copied = copying.into_database(configuration, parsed.to, _progress)
-            where = "into the database"
+            destination = "into the database"
         else:
             copied = copying.into_files(
                 configuration,
@@ -427,10 +427,10 @@ def _copy(parsed: argparse.Namespace, configuration: Configuration) -> int:
                 _progress,
                 os.urandom,  # noqa: TID251 (commands use the real system)
             )
-            where = f"into {configuration.data}"
+            destination = f"into {configuration.data}"
     finally:
         _progress("")
-    sys.stdout.write(f"copied {where}: {copied}\n")
+    sys.stdout.write(f"copied {destination}: {copied}\n")
     return 0
 
 
@@ -536,7 +536,7 @@ def _recover(parsed: argparse.Namespace, configuration: Configuration) -> int:
     with audited(
         configuration.logs, _warn, "recover", group=parsed.group, source=parsed.source
     ):
-        group = recover.stopped_group(configuration, parsed.group)
+        group = recover.require_leaderless_group(configuration, parsed.group)
         for line in recover.run(
             configuration, group, parsed.source, confirm, _progress, now_ms
         ):

@@ -22,20 +22,20 @@ def find_listening_cluster(endpoint: str) -> str | None:
     This connects and reads the greeting. It blocks briefly, so call it before the
     reactor starts.
     """
-    place = parse_endpoint(endpoint)
-    if place.port is None:
+    listener = parse_endpoint(endpoint)
+    if listener.port is None:
         return None
-    address = (place.host or "localhost", place.port)
+    address = (listener.host or "localhost", listener.port)
     try:
         with (
             socket.create_connection(address, ADMIN_HOLDER_SECONDS_MAX) as plain,
-            _start_tls(plain) if place.encrypted else plain as connection,
+            _start_tls(plain) if listener.encrypted else plain as connection,
         ):
             greeting = connection.recv(1024)
     except OSError:
         return None
-    found = _GREETING.match(greeting)
-    return found[1].decode("utf-8", "replace") if found else None
+    match = _GREETING.match(greeting)
+    return match[1].decode("utf-8", "replace") if match else None
 
 
 def _start_tls(connection: socket.socket) -> ssl.SSLSocket:

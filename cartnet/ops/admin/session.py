@@ -175,10 +175,10 @@ class AdminSession:
     async def _run_with_timeout(
         self, words: list[str]
     ) -> tuple[Reply, ConnectionAction]:
-        done = Deferred.fromCoroutine(self._run(words))
-        done.addTimeout(ADMIN_COMMAND_SECONDS_MAX, self._clock)
+        pending = Deferred.fromCoroutine(self._run(words))
+        pending.addTimeout(ADMIN_COMMAND_SECONDS_MAX, self._clock)
         try:
-            return await done
+            return await pending
         except DeferredTimeoutError:
             raise ApiError(
                 "timeout", "the command timed out: it may or may not have taken effect"

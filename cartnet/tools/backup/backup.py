@@ -252,11 +252,11 @@ def _copy_files(
 
     Return the time of the last command in any of them, which dates the backup.
     """
-    found, times = find_replica_files(configuration), set()
+    files, times = find_replica_files(configuration), set()
     for group in groups_in_copy_order(configuration.topology):
         with (
             TemporaryDirectory(prefix="cartnet-backup-") as folder,
-            open_group(configuration, group, found, Path(folder), progress) as copy,
+            open_group(configuration, group, files, Path(folder), progress) as copy,
         ):
             _write(copy, group, writer)
             writer.epoch = max(writer.epoch, owner.epoch(owner.read(copy.cursor)))

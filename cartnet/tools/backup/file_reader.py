@@ -54,17 +54,17 @@ def read_files(
 def open_group(
     configuration: Configuration,
     group: Group,
-    found: Mapping[str, Path],
+    files: Mapping[str, Path],
     folder: Path,
     progress: Progress,
 ) -> Iterator[GroupCopy]:
     """Yield a working copy of a group, migrated to the newest format version.
 
-    :param found: the paths of the existing files, by replica name.
+    :param files: the paths of the existing files, by replica name.
     :param folder: a temporary folder for the copy.
     :raises ToolError: if there are too few files, or they are damaged.
     """
-    path, index = _copy_newest_file(configuration, group, found, folder, progress)
+    path, index = _copy_newest_file(configuration, group, files, folder, progress)
     dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
@@ -78,16 +78,16 @@ def open_group(
 def _copy_newest_file(
     configuration: Configuration,
     group: Group,
-    found: Mapping[str, Path],
+    paths: Mapping[str, Path],
     folder: Path,
     progress: Progress,
 ) -> tuple[Path, int]:
     """Copy a group's files, keep the most up-to-date, and return it and its index."""
     findings = ReportSection()
-    copies = {name: folder / f"{name}.db" for name in group.names if name in found}
+    copies = {name: folder / f"{name}.db" for name in group.names if name in paths}
     for name, copy in copies.items():
         progress(f"copying {name}")
-        _copy(found[name], copy)
+        _copy(paths[name], copy)
     with open_copies(configuration, copies, findings) as (all_files, _):
         files = current_files(all_files, findings)
         admitted = admitted_files(files)

@@ -114,16 +114,16 @@ def _working_file(shop: ShopCopy, group: Group) -> Path:
 
 
 def _new_epoch(
-    data: Path, known: int, now: int, token_bytes: Callable[[int], bytes]
+    data: Path, source_epoch: int, now: int, token_bytes: Callable[[int], bytes]
 ) -> int:
     """Return an epoch that fences all former replicas of a shop.
 
     The epoch is the time in milliseconds. In case a clock was wrong, it is raised above
-    ``known`` and above the join markers in ``data``. Its last digits are random, so two
-    restores almost never get the same epoch.
+    ``source_epoch`` and the join markers in ``data``. Its last digits are random, so
+    two restores almost never get the same epoch.
     """
-    former = max(known, join_marker.highest_epoch(data))
-    return max(now * 1000, former + 1) + int.from_bytes(token_bytes(2)) % 1000
+    highest = max(source_epoch, join_marker.highest_epoch(data))
+    return max(now * 1000, highest + 1) + int.from_bytes(token_bytes(2)) % 1000
 
 
 @contextmanager

@@ -63,8 +63,8 @@ def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:
         _finish_checkouts(shard, shard_id, inventory, terms)
         cancelled += _finish_restocks(shard, shard_id, inventory)
     # Stored refusals only serve retries, and no checkout is left to retry.
-    for refused in inventory.objects.select(RejectedAllocationRow, "TRUE"):
-        inventory.objects.remove(refused)
+    for rejection in inventory.objects.select(RejectedAllocationRow, "TRUE"):
+        inventory.objects.remove(rejection)
     events = {each: order_events.count(shard.objects) for each, shard in ids.items()}
     _truncate_feed(inventory, events)
     for shard_id, last in events.items():
@@ -146,19 +146,19 @@ def _truncate_feed(inventory: GroupCopy, events: Mapping[str, int]) -> None:
         objects.remove(each)
         surplus = each.place - end
         if surplus < each.count:
-            left = (end, each.group_id, each.event - surplus, each.count - surplus)
-            objects.put(FeedOffsetsRow(*left))
+            remainder = (end, each.group_id, each.event - surplus, each.count - surplus)
+            objects.put(FeedOffsetsRow(*remainder))
     for subscriber in objects.select(SubscriberRow, "place > ?", end):
         objects.put(replace(subscriber, place=end))
     for mail in objects.select(UndeliveredMailRow, "place > ?", end):
         objects.remove(mail)
     for shard_id in events:
-        known = objects.get(ShardProgressRow, shard_id)
+        shard_row = objects.get(ShardProgressRow, shard_id)
         (placed,) = inventory.column(
             "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
         )
-        if known is not None:
-            objects.put(replace(known, events=placed))
+        if shard_row is not None:
+            objects.put(replace(shard_row, events=placed))
 
 
 def rebuild_counters(shop: ShopCopy) -> None:
@@ -176,12 +176,14 @@ def rebuild_counters(shop: ShopCopy) -> None:
         shard.objects.put(replace(last, log_index=order, events=event))
         shard.objects.flush()
         shard_id = shard_id_of(shard)
-        known = objects.get(ShardProgressRow, shard_id) or ShardProgressRow(shard_id, 0)
+        shard_row = objects.get(ShardProgressRow, shard_id) or ShardProgressRow(
+            shard_id, 0
+        )
         (placed,) = inventory.column(
             "SELECT COALESCE(MAX(event), 0) FROM places WHERE group_id = ?", shard_id
         )
-        if placed > known.events:
-            objects.put(replace(known, events=placed))
+        if placed > shard_row.events:
+            objects.put(replace(shard_row, events=placed))
     (number,) = inventory.column("SELECT COALESCE(MAX(number), 0) FROM takings")
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
     if number > counts.numbers:
@@ -190,6 +192,6 @@ def rebuild_counters(shop: ShopCopy) -> None:
 
 
 def shard_id_of(shard: GroupCopy) -> str:
-    known = group_id(shard.objects)
-    assert known is not None, "the shard is initialised"
-    return known
+    shard_id = group_id(shard.objects)
+    assert shard_id is not None, "the shard is initialised"
+    return shard_id

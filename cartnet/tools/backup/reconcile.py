@@ -180,10 +180,10 @@ def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
     allocation = _allocation_for(shard_id, order)
     objects.add(allocation)
     cancelled = order.status == "cancelled"
-    short = ""
+    shortfall_notes = ""
     for line in allocation.lines:
-        known = objects.get(ItemRow, line.item)
-        item = known or ItemRow(
+        stored_item = objects.get(ItemRow, line.item)
+        item = stored_item or ItemRow(
             line.item,
             line.name,
             line.price,
@@ -193,23 +193,22 @@ def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
             initial_stock=0,
             operator_changes=0,
         )
-        wanted = 0 if cancelled else line.quantity
-        shortfall = max(0, wanted - item.stock)
-        sold = replace(
+        quantity = 0 if cancelled else line.quantity
+        shortfall = max(0, quantity - item.stock)
+        updated_item = replace(
             item,
-            stock=item.stock + shortfall - wanted,
+            stock=item.stock + shortfall - quantity,
             operator_changes=item.operator_changes + shortfall,
             revision=inventory.index,
         )
-        catalogue.write(objects, known, sold)
+        catalogue.write(objects, stored_item, updated_item)
         if shortfall:
-            short += f"; {shortfall} x {line.item} too few"
+            shortfall_notes += f"; {shortfall} x {line.item} too few"
     if cancelled:
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         return f"{_describe(allocation)} is cancelled: its items stay in stock"
-    return (
-        f"{_describe(allocation)} is kept: its items are taken from stock again{short}"
-    )
+    note = f"{_describe(allocation)} is kept: its items are taken from stock again"
+    return note + shortfall_notes
 
 
 def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:

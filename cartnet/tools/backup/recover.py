@@ -41,7 +41,7 @@ if TYPE_CHECKING:
     from cartnet.verification.report import Progress
 
 
-def stopped_group(configuration: Configuration, name: str) -> Group:
+def require_leaderless_group(configuration: Configuration, name: str) -> Group:
     """Return the named group, after checking that it has no working leader.
 
     :raises ToolError: if there is no such group of replicas, or it needs no recovery.
@@ -104,23 +104,23 @@ def run(
     try:
         with lock_surviving_files(configuration, group, progress) as files:
             yield from _format_files(files)
-            former = [
+            outdated = [
                 candidate
                 for candidate in _files_of_earlier_bootstrap(files)
                 if candidate.path.name != source
             ]
-            for file in former:
+            for file in outdated:
                 yield (
                     f"{file.path.name} is left out unless --from names it: it "
                     "belongs to an earlier cluster, for example from before a "
                     "restore."
                 )
-            present = [file for file in files if file not in former]
-            chosen = _choose(present, source)
-            yield from _describe_losses(group, present, chosen)
+            candidates = [file for file in files if file not in outdated]
+            chosen = _choose(candidates, source)
+            yield from _describe_losses(group, candidates, chosen)
             if not confirm():
                 raise ToolError("nothing was changed")
-            if kept := _recover(group, present, chosen, now_ms):
+            if kept := _recover(group, candidates, chosen, now_ms):
                 yield f"the original {chosen.live_path} is kept in {kept}"
     except (OSError, importlib.import_module(choose_library()[0]).Error) as error:
         raise ToolError(f"{group.name} cannot be recovered: {error}") from None
@@ -140,9 +140,9 @@ def run(
 def _format_files(files: Sequence[SurvivingFile]) -> Iterator[str]:
     rows = [["file", "state", "epoch", "term", "last", "applied", "voters"]]
     for file in files:
-        known = [*map(str, (*file.recency, file.applied)), " ".join(file.voters)]
+        details = [*map(str, (*file.recency, file.applied)), " ".join(file.voters)]
         state = "unfit" if file.problem else "sound"
-        rows.append([file.path.name, state, *(known if file.roster else ())])
+        rows.append([file.path.name, state, *(details if file.configuration else ())])
     yield from columns(rows)
     for file in files:
         if file.problem:
@@ -154,16 +154,18 @@ def _files_of_earlier_bootstrap(files: Sequence[SurvivingFile]) -> list[Survivin
 
     Their terms cannot be compared with those of the current files.
     """
-    known = {
+    current_ids = {
         id_
         for candidate in files
         if candidate.path == candidate.live_path
-        for id_ in candidate.founders
+        for id_ in candidate.admitted_ids
     }
     return [
         candidate
         for candidate in files
-        if known and candidate.founders and not known & candidate.founders
+        if current_ids
+        and candidate.admitted_ids
+        and not current_ids & candidate.admitted_ids
     ]
 
 
@@ -249,17 +251,25 @@ def _members(
 
     The members are those in the chosen file, plus any that were added after it.
     """
-    own = chosen.roster
-    assert own is not None, "a usable file has a configuration"
-    rosters = [file.roster for file in files if file.roster is not None]
-    known = {name: at for each in rosters for name, at in each.members.items() if at}
-    known |= {member.name: member.address for member in group.members}
+    chosen_configuration = chosen.configuration
+    assert chosen_configuration is not None, "a usable file has a configuration"
+    configurations = [
+        file.configuration for file in files if file.configuration is not None
+    ]
+    addresses = {
+        name: member_address
+        for each in configurations
+        for name, member_address in each.members.items()
+        if member_address
+    }
+    addresses |= {member.name: member.address for member in group.members}
     members = {
         name: address
-        for name, address in known.items()
-        if name in own.members or slot_of(name) >= own.places
+        for name, address in addresses.items()
+        if name in chosen_configuration.members
+        or slot_of(name) >= chosen_configuration.places
     }
-    return members, max(group.slot_count, *(each.places for each in rosters))
+    return members, max(group.slot_count, *(each.places for each in configurations))
 
 
 def _recover(
@@ -269,32 +279,34 @@ def _recover(
 
     Every step that needs disk space is done before the old file is replaced.
     """
-    place = chosen.live_path
+    live_path = chosen.live_path
     with ExitStack() as undo:
-        kept = _save_copy(place, undo) if place.exists() else None
-        sync_folder(place.parent)
-        if chosen.path == place:
-            epoch = _take_over(place, group, files, chosen, now_ms)
+        kept = _save_copy(live_path, undo) if live_path.exists() else None
+        sync_folder(live_path.parent)
+        if chosen.path == live_path:
+            epoch = _recover_file(live_path, group, files, chosen, now_ms)
             undo.pop_all()
         else:
-            with TemporaryDirectory(prefix="recovering-", dir=place.parent) as folder:
-                draft = Path(folder) / place.name
+            with TemporaryDirectory(
+                prefix="recovering-", dir=live_path.parent
+            ) as folder:
+                draft = Path(folder) / live_path.name
                 copy_database(chosen.path, draft)
-                epoch = _take_over(draft, group, files, chosen, now_ms)
+                epoch = _recover_file(draft, group, files, chosen, now_ms)
                 undo.pop_all()
-                _remove(place)
+                _remove(live_path)
                 for part in PARTS:
                     with suppress(FileNotFoundError):
-                        Path(f"{draft}{part}").rename(f"{place}{part}")
-            sync_folder(place.parent)
+                        Path(f"{draft}{part}").rename(f"{live_path}{part}")
+            sync_folder(live_path.parent)
     with suppress(
         join_marker.MarkerWriteError
     ):  # The replica also writes it at startup.
-        join_marker.write(place, epoch)
+        join_marker.write(live_path, epoch)
     return kept
 
 
-def _take_over(
+def _recover_file(
     path: Path,
     group: Group,
     files: Sequence[SurvivingFile],
@@ -303,7 +315,7 @@ def _take_over(
 ) -> int:
     """Recover the database at ``path`` in one transaction; return its new epoch."""
     # This host's clock may be behind the one that an earlier recovery used.
-    former = max(
+    highest_epoch = max(
         max(file.epoch, join_marker.read(file.live_path) or 0) for file in files
     )
     dbapi = importlib.import_module(choose_library()[0])
@@ -314,7 +326,7 @@ def _take_over(
         force_single_voter(
             cursor,
             machine_for(group.kind),
-            max(now_ms, former + 1),
+            max(now_ms, highest_epoch + 1),
             *_members(group, files, chosen),
             max(file.last for file in files),
         )

@@ -33,23 +33,23 @@ if TYPE_CHECKING:
 
 @dataclass
 class SurvivingFile:
-    """A surviving replica file. Its numbers are valid only if ``roster`` is set.
+    """A surviving replica file. Its numbers are valid only if ``configuration`` is set.
 
     :ivar problem: why the group cannot be recovered from this file, or "" if it can.
     :ivar term: the term of the last log entry.
     :ivar last: the index of the last log entry.
-    :ivar founders: the ids of the files that this one has admitted to the group.
+    :ivar admitted_ids: the ids of the files that this one has admitted to the group.
     """
 
     replica: str
     path: Path
     problem: str = ""
-    roster: ClusterConfiguration | None = None
+    configuration: ClusterConfiguration | None = None
     epoch: int = 0
     term: int = 0
     last: int = 0
     applied: int = 0
-    founders: frozenset[str] = frozenset()
+    admitted_ids: frozenset[str] = frozenset()
 
     @property
     def live_path(self) -> Path:
@@ -63,7 +63,7 @@ class SurvivingFile:
 
     @property
     def voters(self) -> tuple[str, ...]:
-        return self.roster.voters if self.roster else ()
+        return self.configuration.voters if self.configuration else ()
 
 
 @contextmanager
@@ -111,25 +111,25 @@ def _inspect(
 ) -> None:
     """Check a copy of the file, and try a recovery on that copy."""
     report = CheckReport()
-    chapter = report["files"]
+    findings = report["files"]
     with TemporaryDirectory(prefix="cartnet-recover-") as folder:
         copy = Path(folder) / surviving.live_path.name
         copy_database(surviving.path, copy)
-        with open_copies(configuration, {surviving.replica: copy}, chapter) as (
+        with open_copies(configuration, {surviving.replica: copy}, findings) as (
             files,
             empty,
         ):
             for file in files:
                 surviving.epoch, surviving.applied = file.epoch, file.applied_index
                 surviving.last, surviving.term = file.last
-                surviving.founders = frozenset(owner.founders(file.meta).values())
+                surviving.admitted_ids = frozenset(owner.founders(file.meta).values())
                 logs.check(files, report)
-                digests.check(files, chapter, progress)
-                with chapter.reading("its log"), file.transaction():
-                    surviving.roster = latest_configuration(file.cursor)
+                digests.check(files, findings, progress)
+                with findings.reading("its log"), file.transaction():
+                    surviving.configuration = latest_configuration(file.cursor)
                     try:
                         force_single_voter(file.cursor, machine_for(file.group.kind), 0)
                     except StartError as error:
-                        chapter.problems.append(str(error))
-    wrong = [line for each in report.sections.values() for line in each.problems]
-    surviving.problem = "it is empty" if empty else next(iter(wrong), "")
+                        findings.problems.append(str(error))
+    problems = [line for each in report.sections.values() for line in each.problems]
+    surviving.problem = "it is empty" if empty else next(iter(problems), "")

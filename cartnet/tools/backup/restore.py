@@ -189,11 +189,11 @@ def _read_backup(
 
 def _fill(copy: GroupCopy, backup: BackupReader, part: GroupPart) -> None:
     cursor: Cursor = copy.cursor
-    known = {table.name for table in tables_of(copy.group)}
-    for name in known:
+    table_names = {table.name for table in tables_of(copy.group)}
+    for name in table_names:
         cursor.execute(f"DELETE FROM {name}")  # noqa: S608 (a name from the schema)
     for name, rows in backup.rows(part):
-        if rows and name in known:
+        if rows and name in table_names:
             marks = ", ".join("?" * len(rows[0]))
             cursor.executemany(f"INSERT INTO {name} VALUES ({marks})", rows)  # noqa: S608 (a name from the schema)
     copy.index = part.index

@@ -90,8 +90,8 @@ class GroupCopy:
         """Yield all rows of a table, in no particular order."""
         # Bypass the indexes: a damaged one may disagree with the table.
         query = f"SELECT * FROM {table.name} NOT INDEXED"  # noqa: S608 (a name from the schema)
-        found = self.cursor.connection.execute(query)
-        while rows := found.fetchmany(BATCH_ROWS):
+        cursor = self.cursor.connection.execute(query)
+        while rows := cursor.fetchmany(BATCH_ROWS):
             yield from rows
 
     def write(self, table: Table, rows: Iterable[Row]) -> None:

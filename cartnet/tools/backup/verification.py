@@ -47,11 +47,11 @@ def verify(
     with TemporaryDirectory(prefix="cartnet-verify-") as folder:
         trial = Configuration(_topology(contents), data=Path(folder))
         summary = restore(trial, path, progress, token_bytes, now).partition("\n")[0]
-    made = datetime.fromtimestamp(contents.made_at, UTC)
+    made_at = datetime.fromtimestamp(contents.made_at, UTC)
     return [
         f"{path} can be restored: {summary},"
         f" {count(len(contents.pictures), 'uploaded picture')}",
-        f"made {made:%Y-%m-%d %H:%M:%S} UTC by cartnet {contents.release},"
+        f"made {made_at:%Y-%m-%d %H:%M:%S} UTC by cartnet {contents.release},"
         f" {'with' if contents.credentials else 'without'} credentials;"
         f" cluster {contents.cluster},"
         f" groups {' '.join(group.name for group in contents.groups)}",

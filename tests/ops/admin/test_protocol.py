@@ -191,7 +191,7 @@ class FaultCommands(AdminTests):
                 self.type("status s1r1"), f"s1r1  127.0.0.1:5006  {state}\n"
             )
             self.assertEqual(
-                self.type(f"{begin} s1r1"), f"error: s1r1 is {begun} already\n"
+                self.type(f"{begin} s1r1"), f"error: s1r1 is already {begun}\n"
             )
             self.assertEqual(self.type(f"{end} s1r1").split()[1], "s1r1")
             self.assertEqual(self.type(f"{end} s1r1"), f"error: s1r1 is not {begun}\n")
