@@ -71,7 +71,7 @@ class RightsChecker:
             return _RIGHTS_DECODER.decode(response)
         shard = self._shards.get(session.partition(".")[0])
         if shard is None:
-            raise ApiError("unauthenticated", "that is no session: log in")
+            raise ApiError("unauthenticated", "the session token is not valid: log in")
         try:
             response = await shard.call(
                 "get_account", {}, session=session, resend=True, deadline=deadline
@@ -110,7 +110,7 @@ class RightsChecker:
         """
         staff = await self.find(session, deadline)
         if not staff.rights:
-            raise ApiError("forbidden", "this is for the operator")
+            raise ApiError("forbidden", "only staff may make this call")
         if right not in staff.rights:
             FORBIDDEN.raise_()
         return staff

@@ -8,7 +8,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING, Final
 from zoneinfo import ZoneInfo
 
-from cartnet.base.currencies import Currency, decimals_before_v7
+from cartnet.shop.pricing.shop_currency import configured_currency
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -191,10 +191,8 @@ def _summary_row(shop: ShopConfig, order: Order, line: ShownLine) -> tuple[str, 
 
 def _money(shop: ShopConfig, order: Order, amount: int) -> str:
     # Only orders of a shop that an older release created can lack a currency.
-    decimals = shop.decimals
-    if decimals is None:
-        decimals = decimals_before_v7(shop.currency)
-    return order.currency_or(Currency(shop.currency, decimals)).format(amount)
+    fallback = configured_currency(shop, created_before_v7=True)
+    return order.currency_or(fallback).format(amount)
 
 
 def _date(shop: ShopConfig, at: int) -> str:
