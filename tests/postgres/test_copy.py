@@ -23,7 +23,7 @@ from cartnet.shop.carts.commands import AddToCart
 from cartnet.shop.catalogue.commands import RemoveItem, SetStock
 from cartnet.shop.checkout.commands import BeginCheckout, FinishCheckout
 from cartnet.tools.backup import backup, restore
-from cartnet.tools.backup import copy as copying
+from cartnet.tools.backup import database as bulk_copy
 from cartnet.tools.main import main
 from cartnet.verification.offline import check
 from tests.postgres.copied_shop import CopiedShop
@@ -105,7 +105,7 @@ def test_pending_checkouts_are_resolved(shop: CopiedShop) -> None:
 
     placed = {order for (order,) in shop.sql("SELECT order_id FROM s1.orders")}
     assert refused.order not in placed
-    assert len(placed) == 3, "Cat's was never taken, and now there is nothing left"
+    assert len(placed) == 3, "Cat's order was not allocated, and the stock is gone"
     assert (taken.order,) in shop.sql("SELECT order_id FROM s2.orders")
     assert not shop.sql("SELECT 1 FROM s1.carts WHERE pending IS NOT NULL")
     ((answer,),) = shop.sql(
@@ -208,7 +208,7 @@ def test_copy_interrupted_within_a_table_can_be_repeated(
     shop: CopiedShop, arrived: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """An interruption while writing or verifying rows leaves nothing behind."""
-    monkeypatch.setattr(copying, "PROGRESS_INTERVAL_ROWS", 2)
+    monkeypatch.setattr(bulk_copy, "PROGRESS_INTERVAL_ROWS", 2)
     step = "s1: sessions, 2 rows"
 
     def interrupt_here() -> None:
@@ -317,7 +317,7 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
         ),
         (
             lambda shop: shop.edit("it", "UPDATE items SET stock = 5 WHERE item = 'A'"),
-            "it: what its files hold cannot be put together",
+            "it: its files are too damaged to rebuild its latest state",
         ),
         (
             lambda shop: shop.edit(
@@ -355,7 +355,7 @@ def test_copy_into_files_overwrites_nothing(shop: CopiedShop) -> None:
     for name in ("s1r2.db-wal", "it0.db"):
         existing = shop.target.data / name
         existing.touch()
-        with pytest.raises(ToolError, match=f"{name} is there already"):
+        with pytest.raises(ToolError, match=f"{name} already exists"):
             shop.copy_back()
         existing.unlink()
     held = FileLock(shop.target.data / "s1r1.db.lock")

@@ -65,7 +65,7 @@ def test_carts_sessions_and_keys_survive_both_copies(
             replica_config = cluster.folder / "replicas.ini"
             replica_config.write_text(replicas)
             out = ("--from", engine, "--data", "rehearsal")
-            assert "The shop goes on" in copy(
+            assert "is still running" in copy(
                 cluster, "--config", str(replica_config), *out
             )
             check(cluster, "--config", str(replica_config), "--data", "rehearsal")
@@ -110,8 +110,10 @@ def test_running_shop_is_copied_consistently(tmp_path: Path, engine: str) -> Non
         cluster.start_all()
         with cluster.crowd(4) as crowd:
             crowd.wait_for_progress()
-            assert "The shop goes on" in copy(cluster, "--to", engine)
+            assert "is still running" in copy(cluster, "--to", engine)
             crowd.wait_for_progress()
             crowd.verify()
-        assert "goes on" not in copy(cluster, "--from", engine, "--data", "back")
+        assert "is still running" not in copy(
+            cluster, "--from", engine, "--data", "back"
+        )
         check(cluster, "--data", "back")

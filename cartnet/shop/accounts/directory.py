@@ -17,13 +17,13 @@ from cartnet.replication.objects.commands import (
     RecordClockSkew,
     TimestampedCommand,
 )
-from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.machine import CommandResult
 from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.machines.registry import DirectoryCommand
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.machines.state import DIRECTORY_TABLES
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
@@ -50,7 +50,7 @@ def shards_in_use(tables: Tables) -> list[str]:
 class Directory:
     """The state machine of the balancers' group."""
 
-    kinds = (GroupRow, ShardAssignmentRow)
+    kinds = DIRECTORY_TABLES
 
     def plan_read_ahead(self, cursor: Cursor) -> None:
         """Load nothing in advance."""

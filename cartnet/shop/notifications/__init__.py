@@ -9,6 +9,7 @@ Read in this order::
     commands.py        the log entries that change them
     results.py         the API's responses about them
     rules.py           undelivered mails in the state machine
+    handlers.py        handles subscriber and mail calls in the inventory
     errors.py          the ways in which a delivery can fail
     subscribers.py     creates the configured subscribers
     delivery.py        sends the order feed to one subscriber

@@ -73,7 +73,7 @@ class WebhookTests(TestCase):
             await subscriber.send(EVENT)
         except Undelivered as undelivered:
             return str(undelivered)
-        raise AssertionError("it was taken")
+        raise AssertionError("the event was accepted")
 
     async def test_event_is_signed(self) -> None:
         """The body is the feed's event, signed according to Standard Webhooks."""
