@@ -18,17 +18,13 @@ from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue.tables import ItemRow
-from cartnet.shop.checkout.commands import (
-    BeginCheckout,
-)
+from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
 from cartnet.shop.machines.shard import CartCommand, OrderCommand
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.commands import (
-    ExpireOrder,
-)
+from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
     HoldRow,

@@ -160,7 +160,7 @@ class Market:
     def ask(self, call: str, session: str | None = None, **args: Any) -> Any:
         """Send a call to the router, and advance the clock until it responds.
 
-        :raises Refused: The call failed.
+        :raises ApiError: The call failed.
         """
         key = args.pop("key", None)
         request = Request(1, call, msgspec.Raw(msgspec.json.encode(args)), session, key)

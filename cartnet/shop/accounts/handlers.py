@@ -74,7 +74,7 @@ class CommonAccountHandlers:
         """Return the session's account or, in a staff call, the account named by
         ``user``.
 
-        :raises Refused: ``unauthenticated`` or ``not_found``.
+        :raises ApiError: ``unauthenticated`` or ``not_found``.
         """
         if getattr(context.args, "by", None) is None:
             user = self._dispatcher.user_query(context)
@@ -202,7 +202,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     def _email(self, context: RequestContext) -> str | None:
         """Return the email address for a new account, or None if it has none.
 
-        :raises Refused: ``unavailable`` if the address or the username needs a newer
+        :raises ApiError: ``unavailable`` if the address or the username needs a newer
             format version.
         """
         username, email = context.args.username, context.args.email

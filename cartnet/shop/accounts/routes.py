@@ -15,7 +15,7 @@ from cartnet.shop.accounts.rules import UNKNOWN_ACCOUNT
 from cartnet.shop.accounts.shard_locator import ShardLocator
 from cartnet.shop.accounts.staff_rules import FORBIDDEN
 from cartnet.shop.accounts.usernames import canonical_username
-from cartnet.shop.api.arguments import OPERATOR
+from cartnet.shop.api.field_types import OPERATOR
 from cartnet.shop.api.throttle import RateLimit
 
 if TYPE_CHECKING:
@@ -239,7 +239,7 @@ class AccountRoutes:
     ) -> tuple[Client, AccountIdentity]:
         """Return the shard that holds an account, and the account.
 
-        :raises Refused: ``not_found``.
+        :raises ApiError: ``not_found``.
         """
         try:
             username = canonical_username(user)

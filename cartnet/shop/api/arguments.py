@@ -1,4 +1,4 @@
-"""The base class and helpers for call arguments, and the cluster calls' arguments.
+"""Helpers for the features' call arguments, and the arguments of console calls.
 
 If a call maps directly to a command, :func:`arguments_for` derives its arguments from
 that command. Decoding validates types and bounds, but never looks at the shop's state.
@@ -14,252 +14,46 @@ import msgspec
 from msgspec import Meta
 
 from cartnet.base.escapes import quote_value
-from cartnet.base.limits import CART_LINES_MAX, LOG_LINES_DEFAULT, STAGED_ITEMS_MAX
+from cartnet.base.limits import LOG_LINES_DEFAULT
 from cartnet.replication.rpc.arguments import Arguments
-from cartnet.replication.rpc.field_types import (
-    Hash,
-    Index,
-    LogLines,
-    ReplicaName,
-)
-from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
-from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.replication.rpc.field_types import Index, LogLines, ReplicaName
 from cartnet.shop.api.field_types import (
-    OPERATOR,
-    Address,
     Batch,
     ControlCommand,
-    Days,
     Delivery,
     Description,
     Email,
-    EmailOrEmpty,
-    FeedCursor,
     Flag,
     GroupId,
     GroupName,
-    Host,
     ItemId,
     ItemName,
     Label,
-    LinkSecret,
     Note,
     OrderId,
-    OrdersLimit,
-    OrderStatus,
-    PageCursor,
     PartCount,
     PartNumber,
-    Password,
     Picture,
     Price,
     Quantity,
     QuantityChange,
-    QuantityOrZero,
-    Revision,
-    Rights,
-    RightsOrEmpty,
     SingleLine,
     Stock,
     Tax,
     Timestamp,
-    TokenName,
     Total,
     Tracking,
-    Username,
 )
-from cartnet.shop.carts.commands import CartItem, MergeCart, SetQuantity
-from cartnet.shop.catalogue.commands import ChangeItem, StagedItem, StageItems
-from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from cartnet.shop.machines import commands
-from cartnet.shop.notifications.mail_addresses import encode_address, is_address
-from cartnet.shop.orders.results import Contact
-
-ORDERS_PER_PAGE_DEFAULT: Final = 100
-"""The default number of orders in one page of results."""
-
-TOKEN_DAYS_DEFAULT: Final = 365
-"""The default lifetime of an API token."""
+from cartnet.shop.notifications.mail_addresses import encode_address
 
 HISTORY_SECONDS_MAX: Final = 7 * 24 * 3600
 """The longest period that ``get_history`` covers."""
 
 
-__all__ = [
-    "OPERATOR",
-    "canonical_username",
-    "describe_type",
-    "downgrade_arguments",
-]
-
-
 class NoArguments(Arguments, frozen=True):
     """The call takes no arguments."""
 
-
-class CredentialsArgs(Arguments, frozen=True):
-    """A username in canonical form, and a password.
-
-    Only balancers may set ``address``. It is the client's address, which is used to
-    throttle password guessing.
-    """
-
-    username: Username
-    password: Password
-    address: Host | None = None
-
-    def __post_init__(self) -> None:
-        _canonicalise_username(self, self.username)
-
-
-class CreateAccountArgs(CredentialsArgs, frozen=True):
-    """With ``keep_orders`` and a guest's session, the guest's orders move to the
-    account.
-    """
-
-    email: Email | None = None
-    keep_orders: Flag = False
-
-    def __post_init__(self) -> None:
-        typed = self.username
-        if _canonicalise_username(self, typed) == OPERATOR:
-            raise ValueError(f"username must not be {OPERATOR}, which is reserved")
-        _check_email("email", self.email)
-        if self.email is None and not typed.isascii() and is_address(typed):
-            # Keep the username as typed for the email address, because case folding
-            # turns ß into ss.
-            msgspec.structs.force_setattr(self, "email", typed)
-
-
-class LoginArgs(CredentialsArgs, frozen=True):
-    pass
-
-
-class ChangePasswordArgs(Arguments, frozen=True):
-    """Only balancers may set ``address``, which is the client's address."""
-
-    password: Password
-    new_password: Password
-    address: Host | None = None
-
-
-class AccountArgs(Arguments, frozen=True):
-    """Selects the caller's own account or, for staff, the account of ``user``.
-
-    Only balancers may set ``by``. It names the staff member whose rights they have
-    checked.
-    """
-
-    user: SingleLine | None = None
-    by: SingleLine | None = None
-
-
-class DeleteAccountArgs(AccountArgs, frozen=True):
-    """Users must give their ``password`` to change or delete their own account."""
-
-    password: Password | None = None
-    address: Host | None = None
-
-
-class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
-    email: EmailOrEmpty
-
-    def __post_init__(self) -> None:
-        _check_email("email", self.email)
-
-
-class RequestResetArgs(Arguments, frozen=True):
-    """Only balancers may set ``address``, which is the client's address."""
-
-    username: Username
-    address: Host | None = None
-
-    def __post_init__(self) -> None:
-        _canonicalise_username(self, self.username)
-
-
-class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
-    """``reset_token`` is the last path segment of the reset link."""
-
-    reset_token: LinkSecret
-    password: Password
-
-
-class CreateResetArgs(Arguments, frozen=True):
-    user: SingleLine
-    by: SingleLine | None = None
-
-
-class GetInventoryArgs(Arguments, frozen=True):
-    """``all`` includes hidden items, and needs the right ``catalogue``."""
-
-    all: Flag = False
-
-
-class GetItemArgs(Arguments, frozen=True):
-    item: ItemId
-    all: Flag = False
-
-
-class WatchInventoryArgs(Arguments, frozen=True):
-    from_revision: Revision | None = None
-    all: Flag = False
-
-
-class ListOrdersArgs(Arguments, frozen=True):
-    limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
-    before: OrderId | None = None
-
-
-class GetOrderArgs(Arguments, frozen=True):
-    order: OrderId
-
-
-class ViewOrderArgs(GetOrderArgs, frozen=True):
-    access_key: LinkSecret
-
-
-class FindOrders(Arguments, frozen=True):
-    """Search filters. ``refund`` selects the orders for which a refund is due."""
-
-    status: OrderStatus | None = None
-    delivery: Delivery | None = None
-    user: SingleLine | None = None
-    text: SingleLine | None = None
-    since: Timestamp | None = None
-    until: Timestamp | None = None
-    refund: Flag = False
-    limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
-    before: PageCursor | None = None
-
-
-class WatchOrdersArgs(Arguments, frozen=True):
-    after: FeedCursor | None = None
-
-
-class ListOrderEventsArgs(Arguments, frozen=True):
-    after: FeedCursor | None = None
-    limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
-
-
-class ResumeSubscriberArgs(Arguments, frozen=True):
-    name: SingleLine
-
-
-class OrderMailArgs(Arguments, frozen=True):
-    """The mails of one order or, without ``order``, of all orders."""
-
-    order: OrderId | None = None
-
-
-class ListItemsArgs(Arguments, frozen=True):
-    """Selects the page of items whose ids come after ``after``."""
-
-    after: ItemId | None = None
-    by: SingleLine | None = None
-
-
-# --- Arguments derived from commands ---------------------------------------------
 
 FIELD_TYPES: Final[Mapping[str, Any]] = {
     "item": ItemId,
@@ -342,134 +136,10 @@ def arguments_for(
     return cls
 
 
-def _list_of(part: type[msgspec.Struct], count_max: int, noun: str) -> Any:
+def list_of(part: type[msgspec.Struct], count_max: int, noun: str) -> Any:
     description = f"a list of 1 to {count_max} {noun}"
     bounds = Meta(min_length=1, max_length=count_max, description=description)
     return Annotated[GenericAlias(tuple, (arguments_for(part), ...)), bounds]
-
-
-def _check_change(change: Any) -> None:
-    names = (name for name in change.__struct_fields__ if name not in ("item", "by"))
-    if all(getattr(change, name) is None for name in names):
-        raise ValueError("name, price, stock or something else must be given")
-
-
-class _Lines(msgspec.Struct, array_like=True):
-    """A wrapper struct, because msgspec caches type analysis only for structs."""
-
-    lines: list[tuple[ItemId, Quantity]]
-
-
-def _check_lines(take: Any) -> None:
-    # The state machine asserts these conditions, so a violation would stop every
-    # replica.
-    if not 1 <= len(take.lines) <= CART_LINES_MAX:
-        raise ValueError(f"lines must be 1 to {CART_LINES_MAX}")
-    if len({line.item for line in take.lines}) != len(take.lines):
-        raise ValueError("lines must be of different items")
-    try:
-        msgspec.convert([[(line.item, line.quantity) for line in take.lines]], _Lines)
-    except msgspec.ValidationError:
-        raise ValueError("lines must be items and quantities") from None
-
-
-_contact = arguments_for(
-    Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
-)
-_contact.__doc__ = "Who gets an order."
-*_others, _last = _contact.__struct_fields__
-_ContactForm: Any = Annotated[
-    _contact, Meta(description=f"an object with {', '.join(_others)} or {_last}")
-]
-
-
-class CheckoutArgs(Arguments, frozen=True):
-    expected_total: Total | None = None
-    version: Index | None = None
-    contact: _ContactForm | None = None
-
-    def __post_init__(self) -> None:
-        _check_email("contact.email", self.contact and self.contact.email)
-
-
-SetQuantityArgs = arguments_for(SetQuantity, quantity=QuantityOrZero)
-MergeCartArgs = arguments_for(
-    MergeCart,
-    items=_list_of(CartItem, CART_LINES_MAX, "of {item, quantity}"),
-)
-ChangeItemArgs = arguments_for(ChangeItem, _check_change)
-StageItemsArgs = arguments_for(
-    StageItems,
-    items=_list_of(StagedItem, STAGED_ITEMS_MAX, "items"),
-)
-PutStaffArgs = arguments_for(PutStaff, rights=RightsOrEmpty)
-CreateTokenArgs = arguments_for(
-    CreateToken,
-    defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
-    name=TokenName,
-    rights=Rights,
-    days=Days,
-    token=Hash,
-)
-RemoveTokenArgs = arguments_for(RemoveToken, name=TokenName)
-AllocateStockArgs = arguments_for(
-    AllocateStock,
-    _check_lines,
-    lines=tuple[RequestedLine, ...],
-    tax=Total,
-)
-
-
-# --- Calls between replicas ------------------------------------------------------
-
-
-class LocateArgs(Arguments, frozen=True):
-    """Looks up the shard of ``username``. The response's ``shard`` may be null."""
-
-    username: Username
-
-    def __post_init__(self) -> None:
-        _canonicalise_username(self, self.username)
-
-
-class AssignArgs(LocateArgs, frozen=True):
-    """Assigns ``username`` to a shard unless it has one. Responds with ``shard``."""
-
-    preferred_shard: GroupName | None = None
-
-
-class RevokeResetsArgs(Arguments, frozen=True):
-    username: Username
-
-
-class FindItemArgs(Arguments, frozen=True):
-    item: ItemId
-
-
-class FindStaffArgs(Arguments, frozen=True):
-    """Identifies an account by name and creation time, to look up its rights."""
-
-    user: Username
-    created_at: Timestamp
-
-
-class ListOffsetsArgs(Arguments, frozen=True):
-    """Selects the feed offsets after the cursor ``after``."""
-
-    after: FeedCursor | None = None
-    limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
-
-
-class ListEventsArgs(Arguments, frozen=True):
-    """Selects a shard's events with the numbers ``after + 1`` to ``through``."""
-
-    group_id: GroupId
-    after: Index
-    through: Index
-    with_access_keys: Flag = False
-
-
-# --- Calls that only the console serves ------------------------------------------
 
 
 class ControlReplica(Arguments, frozen=True):
@@ -503,6 +173,7 @@ class GetLog(Arguments, frozen=True):
 TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "created_at"})
 """The arguments that only callers who have proved the cluster secret may send."""
 
+
 OMITTABLE_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
@@ -525,20 +196,7 @@ def downgrade_arguments(version: int, args: Any) -> Any:
     }
 
 
-def _canonicalise_username(credentials: Any, username: str) -> str:
-    try:
-        folded = canonical_username(username)
-    except ValueError:
-        field_type = describe_type(Username)
-        raise ValueError(
-            f"username must be {field_type}, not {quote_value(username)}"
-        ) from None
-    if folded != username:
-        msgspec.structs.force_setattr(credentials, "username", folded)
-    return folded
-
-
-def _check_email(name: str, address: str | None) -> None:
+def check_email(name: str, address: str | None) -> None:
     try:
         if address:
             encode_address(address)

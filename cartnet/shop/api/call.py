@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, Final, Literal, get_type_hints
 
@@ -17,13 +18,7 @@ from cartnet.replication.rpc.strict_json import (
     parse_strictly,
 )
 from cartnet.shop.accounts.staff_rules import Right
-from cartnet.shop.api.arguments import (
-    TRUSTED_FIELDS,
-    AllocateStockArgs,
-    describe_type,
-    fields_of,
-)
-from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type, fields_of
 from cartnet.shop.machines.commands import KeyedCommand
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
@@ -66,6 +61,8 @@ class Call:
     :ivar is_read: Whether it changes nothing and allows a ``stale`` response.
     :ivar is_large: Whether its response can approach the maximum line size.
     :ivar right: The right that staff need for it.
+    :ivar count_nested_keys: Counts the JSON keys of nested objects in the arguments, so
+        that the fast path of :meth:`decode` can accept them.
     """
 
     name: str
@@ -79,6 +76,7 @@ class Call:
     is_read: bool = False
     is_large: bool = False
     right: Right | None = None
+    count_nested_keys: Callable[[Any], int] | None = None
 
     def __post_init__(self) -> None:
         self.command: type[KeyedCommand] | None = self.arguments.command_type
@@ -98,7 +96,7 @@ class Call:
     def decode(self, line: bytes, *, trusted: bool) -> Arguments:
         """Decode and validate arguments, with a fast path for well-formed input.
 
-        :raises Refused: ``bad_request``.
+        :raises ApiError: ``bad_request``.
         """
         if BACKSLASH not in line:
             try:
@@ -119,7 +117,9 @@ class Call:
         self, session: str | None, key: str | None, args: Arguments
     ) -> KeyedCommand:
         """Build the call's command. ``session`` is the hash of the session token."""
-        assert self.command is not None, "others say themselves what to do"
+        assert self.command is not None, (
+            "only calls derived from a command can build one"
+        )
         return self.command(
             session, key, *[getattr(args, name) for name in self._command_fields]
         )
@@ -131,8 +131,8 @@ class Call:
         count = self._required_count
         for name, default in self._optional.items():
             count += getattr(decoded, name) != default
-        if self.arguments is AllocateStockArgs:
-            count += len(RequestedLine.__struct_fields__) * len(decoded.lines)
+        if self.count_nested_keys is not None:
+            count += self.count_nested_keys(decoded)
         return count
 
     def _decode_strictly(self, line: bytes, trusted: bool) -> Arguments:

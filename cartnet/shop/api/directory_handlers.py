@@ -97,9 +97,7 @@ class DirectoryHandlers:
         self._dispatcher.add_internal(self._internal)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
-        failures.
-        """
+        """Handle one request. The Deferred fails with ``ApiError``."""
         if request.call in self._internal:
             return self._dispatcher.dispatch(request, caller)
         return self._router.call(request, caller)

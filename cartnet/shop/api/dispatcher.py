@@ -88,9 +88,7 @@ class Dispatcher:
         self._internal.update(handlers)
 
     def dispatch(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
-        failures.
-        """
+        """Handle one request. The Deferred fails with ``ApiError``."""
         try:
             result = self._call_handler(request, caller)
         except Exception:
@@ -173,7 +171,7 @@ class Dispatcher:
     async def propose(self, command: Command, deadline: float) -> CommandResult:
         """Propose a command and return its result.
 
-        :raises Refused: The command's rejection, or ``timeout`` at the deadline. After
+        :raises ApiError: The command's rejection, or ``timeout`` at the deadline. After
             a timeout the command may still be applied.
         """
         if command.since > self.store.version:
@@ -226,7 +224,7 @@ class Dispatcher:
     def session_hash(self, context: RequestContext) -> str:
         """Return the hash of the request's session token.
 
-        :raises Refused: ``unauthenticated`` if there is no token, or another group
+        :raises ApiError: ``unauthenticated`` if there is no token, or another group
             issued it.
         """
         token = context.request.session

@@ -48,7 +48,7 @@ class Forwarder:
     def group_of(self, request: Request) -> Client:
         """Return the group that issued the session, which the token's prefix names.
 
-        :raises Refused: ``unauthenticated`` if there is no token, or it names no group.
+        :raises ApiError: ``unauthenticated`` if there is no token, or it names no group.
         """
         if request.session is None:
             raise ApiError("unauthenticated", "log in first: this call needs a session")
@@ -65,7 +65,7 @@ class Forwarder:
     def shard_of(self, request: Request) -> Client:
         """Return the shard that issued the session.
 
-        :raises Refused: ``unauthenticated`` if the token names no group, or
+        :raises ApiError: ``unauthenticated`` if the token names no group, or
             ``forbidden`` if the inventory issued it.
         """
         group = self.group_of(request)

@@ -124,9 +124,7 @@ class InventoryHandlers:
     # --- Called by the replica -------------------------------------------------------
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
-        """Handle one request. Errors are :class:`~cartnet.base.errors.ApiError`
-        failures.
-        """
+        """Handle one request. The Deferred fails with ``ApiError``."""
         return self._dispatcher.dispatch(request, caller)
 
     def on_elected(self) -> None:

@@ -109,7 +109,7 @@ class ShardCheck:
     async def _query_groups(self, deadline: float | None = None) -> None:
         """Update :attr:`missing` from the directory and the inventory.
 
-        :raises Refused: One of them did not respond, or runs an older release.
+        :raises ApiError: One of them did not respond, or runs an older release.
         """
         for client in self._sources:
             try:
@@ -125,7 +125,7 @@ class ShardCheck:
     async def require_complete(self, deadline: float) -> None:
         """Confirm that the configuration has every shard.
 
-        :raises Refused: ``unavailable`` or ``timeout`` if a shard is missing, or the
+        :raises ApiError: ``unavailable`` or ``timeout`` if a shard is missing, or the
             check could not be completed.
         """
         await self._query_groups(deadline)

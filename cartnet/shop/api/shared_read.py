@@ -48,7 +48,7 @@ class SharedRead:
     async def get(self, deadline: float) -> msgspec.Raw:
         """Return the result of a read that was sent after this call.
 
-        :raises Refused: The read failed, or ``deadline`` has passed.
+        :raises ApiError: The read failed, or ``deadline`` has passed.
         """
         while True:
             waiter = _Waiter(deadline)

@@ -7,11 +7,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, assert_never
 
 import msgspec
-from twisted.internet.defer import (
-    CancelledError,
-    Deferred,
-    fail,
-)
+from twisted.internet.defer import CancelledError, Deferred, fail
 
 from cartnet.base import versions
 from cartnet.base.errors import ApiError

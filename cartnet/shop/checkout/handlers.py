@@ -24,9 +24,7 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Contact, Order
 from cartnet.shop.orders.views import for_customer
-from cartnet.shop.pricing.shop_currency import (
-    ShopCurrency,
-)
+from cartnet.shop.pricing.shop_currency import ShopCurrency
 
 if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig

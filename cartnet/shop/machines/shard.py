@@ -62,9 +62,7 @@ from cartnet.shop.orders.commands import (
     MarkOrder,
 )
 from cartnet.shop.orders.results import Order
-from cartnet.shop.orders.tables import (
-    OrderRow,
-)
+from cartnet.shop.orders.tables import OrderRow
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 

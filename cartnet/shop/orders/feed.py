@@ -78,7 +78,7 @@ class OrderFeed:
 
         The list is empty at the end of the feed.
 
-        :raises Refused: ``not_found`` if the cursor does not belong to this feed.
+        :raises ApiError: ``not_found`` if the cursor does not belong to this feed.
         """
         try:
             return await self._read(after, limit, deadline)
@@ -154,7 +154,7 @@ class OrderFeed:
         """Return the events after a cursor, and wait without a time limit if there are
         none.
 
-        :raises Refused: ``not_found`` if the cursor does not belong to this feed.
+        :raises ApiError: ``not_found`` if the cursor does not belong to this feed.
         """
         while True:
             offset = self._last_offset

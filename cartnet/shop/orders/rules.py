@@ -67,7 +67,7 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
 
     :param before: The previous page's ``next``, or None for the first page. That order
         itself need not exist any more.
-    :raises Refused: ``not_found`` if ``before`` is not an order id of this shard.
+    :raises ApiError: ``not_found`` if ``before`` is not an order id of this shard.
     """
     assert limit > 0
     below = INDEX_MAX

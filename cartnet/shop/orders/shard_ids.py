@@ -30,7 +30,7 @@ class ShardIds:
     async def find(self, group_id: str, deadline: float) -> Client | None:
         """Return the shard that has a group id, or None if no shard has it.
 
-        :raises Refused: A shard did not respond, and none of the others has the id.
+        :raises ApiError: A shard did not respond, and none of the others has the id.
         """
         known = self._known.get(group_id)
         if known is not None:
@@ -61,7 +61,7 @@ class ShardIds:
     async def confirm_lost(self, deadline: float) -> None:
         """Confirm that an unknown group id belongs to a shard that lost its data.
 
-        :raises Refused: It may instead belong to a shard that the configuration lacks.
+        :raises ApiError: It may instead belong to a shard that the configuration lacks.
         """
         if self._check is not None:
             await self._check.require_complete(deadline)

@@ -76,7 +76,7 @@ class ShopCurrency:
     async def get(self, deadline: float) -> Currency:
         """Return the currency.
 
-        :raises Refused: ``unavailable`` if the inventory is needed and is down.
+        :raises ApiError: ``unavailable`` if the inventory is needed and is down.
         """
         if self._currency is None:
             is_old = (
@@ -110,7 +110,7 @@ class CurrencyRecorder:
     async def record(self) -> None:
         """Record the currency unless the log has it already.
 
-        :raises Refused: the task must be repeated.
+        :raises ApiError: the task must be repeated.
         """
         store, clock, timeout = self._store, self._clock, self._timeout
         new = await self._configured.get(clock.seconds() + timeout)

@@ -14,10 +14,20 @@ from cartnet.base.limits import (
     QUANTITY_MAX,
     STOCK_MAX,
 )
-from cartnet.replication.rpc.arguments import Supervise
-from cartnet.shop.api import arguments
+from cartnet.replication.rpc.arguments import Cancel, Supervise
+from cartnet.shop.accounts.calls import (
+    AssignArgs,
+    CreateAccountArgs,
+    LocateArgs,
+    LoginArgs,
+)
+from cartnet.shop.api.arguments import NoArguments
 from cartnet.shop.api.definitions import CALLS, decode_arguments
+from cartnet.shop.carts.calls import SetQuantityArgs
+from cartnet.shop.catalogue.calls import FindItemArgs, WatchInventoryArgs
+from cartnet.shop.checkout.calls import AllocateStockArgs, CheckoutArgs
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.orders.calls import GetOrderArgs, ListOrdersArgs
 
 
 def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
@@ -27,36 +37,35 @@ def decode(call: str, args: Any, *, trusted: bool = False) -> Any:
 
 class GoodArgumentsTests(SynchronousTestCase):
     def test_valid_arguments_are_decoded(self) -> None:
-        a = arguments
         good: list[tuple[str, dict[str, Any], Any]] = [
             ("create_account", {"username": "\uff21NN", "password": "p" * 8},
-             a.CreateAccountArgs("ann", "p" * 8)),
+             CreateAccountArgs("ann", "p" * 8)),
             ("login", {"username": "operator", "password": "é" * 128},
-             a.LoginArgs("operator", "é" * 128)),
-            ("logout", {}, a.NoArguments()),
-            ("watch_inventory", {}, a.WatchInventoryArgs()),
-            ("watch_inventory", {"from_revision": None}, a.WatchInventoryArgs()),
-            ("watch_inventory", {"from_revision": 0}, a.WatchInventoryArgs(0)),
+             LoginArgs("operator", "é" * 128)),
+            ("logout", {}, NoArguments()),
+            ("watch_inventory", {}, WatchInventoryArgs()),
+            ("watch_inventory", {"from_revision": None}, WatchInventoryArgs()),
+            ("watch_inventory", {"from_revision": 0}, WatchInventoryArgs(0)),
             ("add_to_cart", {"item": "A", "quantity": 1},
              CALLS["add_to_cart"].arguments("A", 1)),
             ("add_to_cart", {"item": "a.B_-9" * 5, "quantity": QUANTITY_MAX},
              CALLS["add_to_cart"].arguments("a.B_-9" * 5, QUANTITY_MAX)),
-            ("set_quantity", {"item": "A", "quantity": 0}, a.SetQuantityArgs("A", 0)),
+            ("set_quantity", {"item": "A", "quantity": 0}, SetQuantityArgs("A", 0)),
             ("remove_from_cart", {"item": "A"},
              CALLS["remove_from_cart"].arguments("A")),
-            ("checkout", {}, a.CheckoutArgs()),
-            ("checkout", {"expected_total": 0}, a.CheckoutArgs(0)),
-            ("list_orders", {}, a.ListOrdersArgs()),
+            ("checkout", {}, CheckoutArgs()),
+            ("checkout", {"expected_total": 0}, CheckoutArgs(0)),
+            ("list_orders", {}, ListOrdersArgs()),
             ("list_orders", {"limit": 1000, "before": "g-7"},
-             a.ListOrdersArgs(1000, "g-7")),
-            ("get_order", {"order": "g:7"}, a.GetOrderArgs("g:7")),
+             ListOrdersArgs(1000, "g-7")),
+            ("get_order", {"order": "g:7"}, GetOrderArgs("g:7")),
             ("put_item", {"item": "A", "name": 'Tea: "é"', "price": PRICE_MAX,
                           "stock": STOCK_MAX},
              CALLS["put_item"].arguments("A", 'Tea: "é"', PRICE_MAX, STOCK_MAX)),
             ("remove_item", {"item": "A"}, CALLS["remove_item"].arguments("A")),
             ("update_inventory", {"item": "A", "quantity_change": -5},
              CALLS["update_inventory"].arguments("A", -5)),
-            ("cancel", {"id": "x"}, a.Cancel("x")),
+            ("cancel", {"id": "x"}, Cancel("x")),
         ]  # fmt: skip
         for call, args, expected in good:
             self.assertEqual(decode(call, args), expected)
@@ -65,12 +74,12 @@ class GoodArgumentsTests(SynchronousTestCase):
     def test_internal_arguments_need_a_trusted_caller(self) -> None:
         lines = (RequestedLine("A", 1), RequestedLine("B", 2))
         for call, args in [
-            ("locate", arguments.LocateArgs("ann")),
-            ("assign", arguments.AssignArgs("ann")),
-            ("find_item", arguments.FindItemArgs("A")),
+            ("locate", LocateArgs("ann")),
+            ("assign", AssignArgs("ann")),
+            ("find_item", FindItemArgs("A")),
             ("set_stock", CALLS["set_stock"].arguments("A", 0)),
-            ("take", arguments.AllocateStockArgs("g", 7, lines, 6)),
-            ("take", arguments.AllocateStockArgs("g", 7, lines, 6, 350)),
+            ("take", AllocateStockArgs("g", 7, lines, 6)),
+            ("take", AllocateStockArgs("g", 7, lines, 6, 350)),
             ("supervise", Supervise("kill", "s1r0")),
             ("add_to_cart", CALLS["add_to_cart"].arguments("A", 1, unchecked=True)),
         ]:

@@ -1,0 +1,389 @@
+"""API calls and their arguments for accounts, sessions, API tokens and staff."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+import msgspec
+
+from cartnet.base.escapes import quote_value
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.field_types import Hash
+from cartnet.shop.accounts.commands import CreateToken, PutStaff, RemoveToken
+from cartnet.shop.accounts.results import (
+    Account,
+    GuestSession,
+    MyRights,
+    NewToken,
+    OwnAccount,
+    ResetLink,
+    Session,
+    Staff,
+    Tokens,
+    Whoami,
+)
+from cartnet.shop.accounts.usernames import canonical_username
+from cartnet.shop.api.arguments import (
+    NoArguments,
+    arguments_for,
+    check_email,
+    describe_type,
+)
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import (
+    OPERATOR,
+    Days,
+    Email,
+    EmailOrEmpty,
+    Flag,
+    GroupName,
+    Host,
+    LinkSecret,
+    Password,
+    Rights,
+    RightsOrEmpty,
+    SingleLine,
+    Timestamp,
+    TokenName,
+    Username,
+)
+from cartnet.shop.notifications.mail_addresses import is_address
+
+TOKEN_DAYS_DEFAULT: Final = 365
+"""The default lifetime of an API token."""
+
+
+def _canonicalise_username(credentials: Any, username: str) -> str:
+    try:
+        folded = canonical_username(username)
+    except ValueError:
+        field_type = describe_type(Username)
+        raise ValueError(
+            f"username must be {field_type}, not {quote_value(username)}"
+        ) from None
+    if folded != username:
+        msgspec.structs.force_setattr(credentials, "username", folded)
+    return folded
+
+
+class CredentialsArgs(Arguments, frozen=True):
+    """A username in canonical form, and a password.
+
+    Only balancers may set ``address``. It is the client's address, which is used to
+    throttle password guessing.
+    """
+
+    username: Username
+    password: Password
+    address: Host | None = None
+
+    def __post_init__(self) -> None:
+        _canonicalise_username(self, self.username)
+
+
+class CreateAccountArgs(CredentialsArgs, frozen=True):
+    """With ``keep_orders`` and a guest's session, the guest's orders move to the
+    account.
+    """
+
+    email: Email | None = None
+    keep_orders: Flag = False
+
+    def __post_init__(self) -> None:
+        typed = self.username
+        if _canonicalise_username(self, typed) == OPERATOR:
+            raise ValueError(f"username must not be {OPERATOR}, which is reserved")
+        check_email("email", self.email)
+        if self.email is None and not typed.isascii() and is_address(typed):
+            # Keep the username as typed for the email address, because case folding
+            # turns ß into ss.
+            msgspec.structs.force_setattr(self, "email", typed)
+
+
+class LoginArgs(CredentialsArgs, frozen=True):
+    pass
+
+
+class ChangePasswordArgs(Arguments, frozen=True):
+    """Only balancers may set ``address``, which is the client's address."""
+
+    password: Password
+    new_password: Password
+    address: Host | None = None
+
+
+class AccountArgs(Arguments, frozen=True):
+    """Selects the caller's own account or, for staff, the account of ``user``.
+
+    Only balancers may set ``by``. It names the staff member whose rights they have
+    checked.
+    """
+
+    user: SingleLine | None = None
+    by: SingleLine | None = None
+
+
+class DeleteAccountArgs(AccountArgs, frozen=True):
+    """Users must give their ``password`` to change or delete their own account."""
+
+    password: Password | None = None
+    address: Host | None = None
+
+
+class ChangeAccountArgs(DeleteAccountArgs, frozen=True, kw_only=True):
+    email: EmailOrEmpty
+
+    def __post_init__(self) -> None:
+        check_email("email", self.email)
+
+
+class RequestResetArgs(Arguments, frozen=True):
+    """Only balancers may set ``address``, which is the client's address."""
+
+    username: Username
+    address: Host | None = None
+
+    def __post_init__(self) -> None:
+        _canonicalise_username(self, self.username)
+
+
+class ResetPasswordArgs(RequestResetArgs, frozen=True, kw_only=True):
+    """``reset_token`` is the last path segment of the reset link."""
+
+    reset_token: LinkSecret
+    password: Password
+
+
+class CreateResetArgs(Arguments, frozen=True):
+    user: SingleLine
+    by: SingleLine | None = None
+
+
+PutStaffArgs = arguments_for(PutStaff, rights=RightsOrEmpty)
+
+
+CreateTokenArgs = arguments_for(
+    CreateToken,
+    defaults={"days": TOKEN_DAYS_DEFAULT, "token": None},
+    name=TokenName,
+    rights=Rights,
+    days=Days,
+    token=Hash,
+)
+
+
+RemoveTokenArgs = arguments_for(RemoveToken, name=TokenName)
+
+
+class LocateArgs(Arguments, frozen=True):
+    """Looks up the shard of ``username``. The response's ``shard`` may be null."""
+
+    username: Username
+
+    def __post_init__(self) -> None:
+        _canonicalise_username(self, self.username)
+
+
+class AssignArgs(LocateArgs, frozen=True):
+    """Assigns ``username`` to a shard unless it has one. Responds with ``shard``."""
+
+    preferred_shard: GroupName | None = None
+
+
+class RevokeResetsArgs(Arguments, frozen=True):
+    username: Username
+
+
+class FindStaffArgs(Arguments, frozen=True):
+    """Identifies an account by name and creation time, to look up its rights."""
+
+    user: Username
+    created_at: Timestamp
+
+
+CALLS: Final = by_name(
+    Call(
+        "create_account",
+        CreateAccountArgs,
+        "anyone",
+        "Create an account. With `keep_orders` and a guest's session, the guest's"
+        " orders move to it",
+        Account,
+        http="POST /accounts 201",
+        errors=("username_taken", "rate_limited", "conflict"),
+    ),
+    Call(
+        "create_guest",
+        NoArguments,
+        "anyone",
+        "Start a guest session, to shop without an account",
+        GuestSession,
+        http="POST /session/guest 201",
+        errors=("forbidden", "rate_limited"),
+    ),
+    Call(
+        "login",
+        LoginArgs,
+        "anyone",
+        "Log in. It returns the session token, which HTTP also sets as a cookie",
+        Session,
+        http="POST /session",
+        errors=("unauthenticated", "rate_limited"),
+    ),
+    Call("logout", NoArguments, "user", "Log out", http="DELETE /session"),
+    # Open to anyone, so that a browser can find out that it has no session.
+    Call(
+        "whoami",
+        NoArguments,
+        "anyone",
+        "Get the user of the current session",
+        Whoami,
+        http="GET /session",
+        via="session",
+        is_read=True,
+    ),
+    Call(
+        "get_rights",
+        NoArguments,
+        "user",
+        "Get the caller's staff rights",
+        MyRights,
+        http="GET /session/rights",
+    ),
+    Call(
+        "get_account",
+        AccountArgs,
+        "user",
+        "Get the caller's account or, for staff, that of `user`. `sessions` is the"
+        " number of open sessions",
+        OwnAccount,
+        http="GET /account",
+        errors=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_account",
+        ChangeAccountArgs,
+        "user",
+        "Set an account's email address. An empty string removes it",
+        OwnAccount,
+        http="PATCH /account",
+        errors=("not_found", "rate_limited", "unauthenticated"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "change_password",
+        ChangePasswordArgs,
+        "user",
+        "Change the password. This ends the account's other sessions",
+        OwnAccount,
+        http="POST /account/password",
+        errors=("rate_limited", "conflict", "unauthenticated"),
+    ),
+    Call(
+        "end_sessions",
+        AccountArgs,
+        "user",
+        "End all sessions of an account",
+        http="POST /account/sessions/end",
+        errors=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "delete_account",
+        DeleteAccountArgs,
+        "user",
+        "Delete an account and anonymise its orders. It is a `conflict` while orders"
+        " are in progress",
+        http="DELETE /account",
+        errors=("not_found", "conflict", "rate_limited"),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "request_reset",
+        RequestResetArgs,
+        "anyone",
+        "Mail a password reset link. The response is the same if the account does not"
+        " exist. It is `forbidden` if the shop sends no mail",
+        http="POST /password-reset",
+        errors=("rate_limited", "forbidden"),
+    ),
+    Call(
+        "reset_password",
+        ResetPasswordArgs,
+        "anyone",
+        "Set a new password with a reset link. This ends all sessions. `reset_token`"
+        " is the secret at the end of the link",
+        http="PUT /password-reset",
+        errors=("not_found", "rate_limited"),
+    ),
+    Call(
+        "create_reset",
+        CreateResetArgs,
+        "staff",
+        "Create a password reset link for staff to pass on",
+        ResetLink,
+        http="POST /password-reset/link",
+        errors=("not_found",),
+        via="account",
+        right="customers",
+    ),
+    Call(
+        "create_token",
+        CreateTokenArgs,
+        "operator",
+        "Create an API token with the given rights, valid for `days` days",
+        NewToken,
+        http="POST /tokens 201",
+        errors=("conflict",),
+    ),
+    Call(
+        "list_tokens",
+        NoArguments,
+        "operator",
+        "List the API tokens",
+        Tokens,
+        http="GET /tokens",
+        via="session",
+    ),
+    Call(
+        "remove_token",
+        RemoveTokenArgs,
+        "operator",
+        "Revoke an API token",
+        Tokens,
+        http="DELETE /tokens/{name}",
+        errors=("not_found",),
+        via="session",
+    ),
+    Call(
+        "put_staff",
+        PutStaffArgs,
+        "operator",
+        "Set an account's staff rights. Empty `rights` remove it from the staff",
+        Staff,
+        http="PUT /staff/{user}",
+        errors=("not_found", "too_large"),
+    ),
+    Call(
+        "list_staff",
+        NoArguments,
+        "operator",
+        "List the accounts that have staff rights",
+        Staff,
+        http="GET /staff",
+        via="session",
+    ),
+)
+
+INTERNAL_CALLS: Final = by_name(
+    Call("locate", LocateArgs, "replica", is_read=True),
+    Call("assign", AssignArgs, "replica"),
+    Call("find_staff", FindStaffArgs, "replica", is_read=True),
+    Call("revoke_resets", RevokeResetsArgs, "replica"),
+    Call("reset_operator_password", NoArguments, "replica"),
+)

@@ -1,0 +1,204 @@
+"""API calls and their arguments for items, stock and imports."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from cartnet.base.limits import STAGED_ITEMS_MAX
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.arguments import NoArguments, arguments_for, list_of
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import Flag, ItemId, Revision, SingleLine
+from cartnet.shop.catalogue.commands import (
+    ChangeItem,
+    ChangeStock,
+    ImportItems,
+    PutItem,
+    RemoveItem,
+    ResetInventory,
+    SetStock,
+    StagedItem,
+    StageItems,
+)
+from cartnet.shop.catalogue.results import (
+    DescribedItems,
+    Imported,
+    Items,
+    ShownItem,
+    Staged,
+)
+
+
+class GetInventoryArgs(Arguments, frozen=True):
+    """``all`` includes hidden items, and needs the right ``catalogue``."""
+
+    all: Flag = False
+
+
+class GetItemArgs(Arguments, frozen=True):
+    item: ItemId
+    all: Flag = False
+
+
+class WatchInventoryArgs(Arguments, frozen=True):
+    from_revision: Revision | None = None
+    all: Flag = False
+
+
+class ListItemsArgs(Arguments, frozen=True):
+    """Selects the page of items whose ids come after ``after``."""
+
+    after: ItemId | None = None
+    by: SingleLine | None = None
+
+
+class FindItemArgs(Arguments, frozen=True):
+    item: ItemId
+
+
+def _check_change(change: Any) -> None:
+    names = (name for name in change.__struct_fields__ if name not in ("item", "by"))
+    if all(getattr(change, name) is None for name in names):
+        raise ValueError("at least one field to change must be given")
+
+
+ChangeItemArgs = arguments_for(ChangeItem, _check_change)
+
+
+StageItemsArgs = arguments_for(
+    StageItems,
+    items=list_of(StagedItem, STAGED_ITEMS_MAX, "items"),
+)
+
+
+CALLS: Final = by_name(
+    Call(
+        "get_inventory",
+        GetInventoryArgs,
+        "anyone",
+        "List all items with their prices and stock, sorted by id",
+        Items,
+        http="GET /inventory",
+        is_read=True,
+        is_large=True,
+    ),
+    Call(
+        "get_item",
+        GetItemArgs,
+        "anyone",
+        "Get an item with its description",
+        ShownItem,
+        http="GET /items/{item}",
+        errors=("not_found",),
+        is_read=True,
+    ),
+    Call(
+        "watch_inventory",
+        WatchInventoryArgs,
+        "anyone",
+        "Subscribe to changes of the inventory. More than 32 watches are `overloaded`",
+        errors=("overloaded",),
+    ),
+    Call(
+        "put_item",
+        arguments_for(PutItem),
+        "staff",
+        "Create an item, or update its name, price, stock and any other given fields",
+        Items,
+        http="PUT /inventory/{item}",
+        errors=("conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "change_item",
+        ChangeItemArgs,
+        "staff",
+        "Change only the given fields of an item. Omit `stock` to avoid overwriting"
+        " concurrent sales. An empty string clears a field",
+        Items,
+        http="PATCH /inventory/{item}",
+        errors=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "remove_item",
+        arguments_for(RemoveItem),
+        "staff",
+        "Remove an item",
+        Items,
+        http="DELETE /inventory/{item}",
+        errors=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "update_inventory",
+        arguments_for(ChangeStock),
+        "staff",
+        "Add to or subtract from an item's stock. A negative result is a `conflict`",
+        Items,
+        errors=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "reset_inventory",
+        arguments_for(ResetInventory),
+        "staff",
+        "Restore the sample items A, B and C with 100 units each, and remove all"
+        " others",
+        Items,
+        http="POST /inventory/reset",
+        errors=("conflict",),
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "list_items",
+        ListItemsArgs,
+        "staff",
+        "List all items with their descriptions, one page at a time. It includes"
+        " hidden items. `after` is an item id",
+        DescribedItems,
+        http="GET /items",
+        via="catalogue",
+        right="catalogue",
+        is_large=True,
+    ),
+    Call(
+        "stage_items",
+        StageItemsArgs,
+        "staff",
+        "Upload one part of a catalogue import without applying it. Each of `items`"
+        " has the arguments of `change_item`",
+        Staged,
+        http="POST /imports/{batch}/parts",
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "import_items",
+        arguments_for(ImportItems),
+        "staff",
+        "Apply all uploaded parts of an import atomically. `replace` removes the"
+        " items that are not in the import, and `check` is a dry run",
+        Imported,
+        http="POST /imports/{batch}",
+        errors=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+)
+
+INTERNAL_CALLS: Final = by_name(
+    Call("find_item", FindItemArgs, "replica", is_read=True),
+    Call("set_stock", arguments_for(SetStock), "replica"),
+    Call("conservation", NoArguments, "replica", is_read=True),
+)

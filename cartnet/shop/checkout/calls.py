@@ -1,0 +1,101 @@
+"""API calls and their arguments for checkouts and restocks."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Final
+
+import msgspec
+from msgspec import Meta
+
+from cartnet.base.limits import CART_LINES_MAX
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.field_types import Index
+from cartnet.shop.api.arguments import arguments_for, check_email
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import (
+    Address,
+    Email,
+    ItemId,
+    Quantity,
+    SingleLine,
+    Total,
+)
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
+from cartnet.shop.orders.results import Contact, PlacedOrder
+
+_ContactArgs = arguments_for(
+    Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
+)
+_ContactArgs.__doc__ = "The contact details of an order's recipient."
+*_others, _last = _ContactArgs.__struct_fields__
+
+
+_ContactField: Any = Annotated[
+    _ContactArgs, Meta(description=f"an object with {', '.join(_others)} or {_last}")
+]
+
+
+class CheckoutArgs(Arguments, frozen=True):
+    expected_total: Total | None = None
+    version: Index | None = None
+    contact: _ContactField | None = None
+
+    def __post_init__(self) -> None:
+        check_email("contact.email", self.contact and self.contact.email)
+
+
+class _Lines(msgspec.Struct, array_like=True):
+    """A wrapper struct, because msgspec caches type analysis only for structs."""
+
+    lines: list[tuple[ItemId, Quantity]]
+
+
+def _check_lines(args: Any) -> None:
+    # The state machine asserts these conditions, so a violation would stop every
+    # replica.
+    if not 1 <= len(args.lines) <= CART_LINES_MAX:
+        raise ValueError(f"lines must have 1 to {CART_LINES_MAX} entries")
+    if len({line.item for line in args.lines}) != len(args.lines):
+        raise ValueError("lines must not repeat an item")
+    try:
+        msgspec.convert([[(line.item, line.quantity) for line in args.lines]], _Lines)
+    except msgspec.ValidationError:
+        raise ValueError("lines must have valid items and quantities") from None
+
+
+def _count_line_keys(args: Any) -> int:
+    return len(RequestedLine.__struct_fields__) * len(args.lines)
+
+
+AllocateStockArgs = arguments_for(
+    AllocateStock,
+    _check_lines,
+    lines=tuple[RequestedLine, ...],
+    tax=Total,
+)
+
+
+CALLS: Final = by_name(
+    Call(
+        "checkout",
+        CheckoutArgs,
+        "shopper",
+        "Order everything in the cart, or nothing. `version` is the version of the"
+        " cart that the customer saw. `too_large` means too many unpaid units",
+        PlacedOrder,
+        http="POST /checkout 201",
+        errors=(
+            "out_of_stock",
+            "price_changed",
+            "cart_changed",
+            "empty_cart",
+            "conflict",
+            "too_large",
+        ),
+    ),
+)
+
+INTERNAL_CALLS: Final = by_name(
+    Call("take", AllocateStockArgs, "replica", count_nested_keys=_count_line_keys),
+    Call("take_back", arguments_for(Restock), "replica"),
+)
