@@ -51,10 +51,20 @@ CACHES: Final = (
     {"OBJECTS_CACHED_MAX": 10_000, "OBJECTS_DIRTY_MAX": 10_000},
 )
 
+RELEASED_NAMES: Final = {
+    "Allocated": "Taken",
+    "AlreadyFinished": "Lapsed",
+    "CartFrozen": "Frozen",
+    "CommandRejected": "Refusal",
+    "NoResult": "Nothing",
+    "ShardAssigned": "Assigned",
+}
+"""The release's names for today's result classes, where they differ."""
+
 Rows = dict[str, list[Any]]
 
 
-def former(module: str) -> Any:
+def released_module(module: str) -> Any:
     return release.load(released.source()).module(module)
 
 
@@ -65,23 +75,28 @@ def rows(cursor: Any, tables: list[str]) -> Rows:
     }
 
 
-def plain(answer: Any) -> tuple[str, Any]:
-    if isinstance(answer, CartRow):
+def describe(result: Any) -> tuple[str, Any]:
+    """Return a result's class name in the release, and its fields."""
+    if isinstance(result, CartRow):
         # Today's machine leaves formatting a cart to the replica that responds.
-        answer = carts.to_response(answer)
-    return type(answer).__name__, msgspec.json.decode(msgspec.json.encode(answer))
+        result = carts.to_response(result)
+    name = type(result).__name__
+    fields = msgspec.json.decode(msgspec.json.encode(result))
+    return RELEASED_NAMES.get(name, name), fields
 
 
-def cut(today: Any, former: Any) -> Any:
+def without_new_fields(today: Any, old: Any) -> Any:
     """Return today's result without the fields that were added since the release."""
-    if isinstance(today, dict) and isinstance(former, dict):
-        return {key: cut(today[key], former[key]) for key in today if key in former}
-    if isinstance(today, list | tuple) and type(today) is type(former):
-        return type(today)([*map(cut, today, former), *today[len(former) :]])
+    if isinstance(today, dict) and isinstance(old, dict):
+        return {
+            key: without_new_fields(today[key], old[key]) for key in today if key in old
+        }
+    if isinstance(today, list | tuple) and type(today) is type(old):
+        return type(today)([*map(without_new_fields, today, old), *today[len(old) :]])
     return today
 
 
-class Commands:
+class CommandGenerator:
     """Generates random commands in the release's format, with many repeats.
 
     :ivar begun: the results of begun checkouts, some of which are still pending.
@@ -89,7 +104,7 @@ class Commands:
 
     def __init__(self, random: Random) -> None:
         self._random = random
-        self._of = former("shop.commands")
+        self._commands = released_module("shop.commands")
         self._sessions = ["none"]
         self.begun: list[Any] = []
 
@@ -98,13 +113,13 @@ class Commands:
         for index in range(1, ENTRIES + 1):
             now += random.choices((0, 1, 5, 13, 41), (200, 20, 3, 2, 0.5))[0]
             if index == 2:
-                drawn.append(self._of.Found("feed"))
+                drawn.append(self._commands.Found("feed"))
             elif drawn and random.random() < 0.25:
                 drawn.append(random.choice(drawn[-40:]))
             else:
                 drawn.append(getattr(self, kind)(index))
             late = random.choice((0, 0, 0, 3))
-            yield msgspec.json.encode(self._of.Stamped(now - late, drawn[-1]))
+            yield msgspec.json.encode(self._commands.Stamped(now - late, drawn[-1]))
 
     def _key(self, index: int) -> str | None:
         return self._random.choice((None, f"k{index % 9}", f"n{index}", f"n{index}"))
@@ -112,50 +127,56 @@ class Commands:
     def _login(self, user: str, index: int) -> Any:
         self._sessions.append(f"s{index}")
         hashed = "hash" if self._random.random() < 0.9 else "other"
-        return self._of.OpenSession(user, hashed, f"s{index}")
+        return self._commands.OpenSession(user, hashed, f"s{index}")
 
     def balancer(self, index: int) -> Any:
-        return self._of.AssignShard(f"u{self._random.randrange(99)}", f"s{index % 3}")
+        return self._commands.AssignShard(
+            f"u{self._random.randrange(99)}", f"s{index % 3}"
+        )
 
     def shard(self, index: int) -> Any:
-        random, of = self._random, self._of
+        random, commands = self._random, self._commands
         user, item = random.choice("aabü"), random.choice("ABCDEF")
         keyed = random.choice(self._sessions[-5:]), self._key(index)
         unknown = random.random() < 0.05
         match random.choices(range(8), (2, 4, 0.5, 5, 3, 4, 9, 18))[0]:
             case 0:
-                return of.CreateAccount(user, "hash", self._key(index))
+                return commands.CreateAccount(user, "hash", self._key(index))
             case 1:
                 return self._login(user, index)
             case 2:
-                return of.CloseSession(keyed[0])
+                return commands.CloseSession(keyed[0])
             case 3:
-                return of.SetQuantity(*keyed, item, random.randint(0, 3), unknown)
+                return commands.SetQuantity(*keyed, item, random.randint(0, 3), unknown)
             case 4:
-                return of.RemoveFromCart(*keyed, item)
+                return commands.RemoveFromCart(*keyed, item)
             case 5:
-                return of.BeginCheckout(*keyed, random.choice((None, 5)))
+                return commands.BeginCheckout(*keyed, random.choice((None, 5)))
             case 6 if self.begun:
                 return self._finish(self.begun.pop(random.randrange(len(self.begun))))
-        return of.AddToCart(*keyed, item, random.choice((1, 2, 3, 600_000)), unknown)
+        return commands.AddToCart(
+            *keyed, item, random.choice((1, 2, 3, 600_000)), unknown
+        )
 
     def _finish(self, begun: Any) -> Any:
-        of = self._of
+        commands = self._commands
         lines = tuple(
-            of.OrderLine(each.item, "N", each.quantity, 5) for each in begun.lines
+            commands.OrderLine(each.item, "N", each.quantity, 5) for each in begun.lines
         )
         total = sum(line.quantity * line.price for line in lines)
         decisions = (
-            of.Taken(lines, total, 1_750_000_000),
-            of.OutOfStock((of.Shortage(lines[0].item, lines[0].quantity, 0),)),
-            of.PriceChanged(total, lines),
+            commands.Taken(lines, total, 1_750_000_000),
+            commands.OutOfStock(
+                (commands.Shortage(lines[0].item, lines[0].quantity, 0),)
+            ),
+            commands.PriceChanged(total, lines),
         )
-        return of.FinishCheckout(
+        return commands.FinishCheckout(
             begun.order, *self._random.choices(decisions, (4, 1, 1))
         )
 
     def inventory(self, index: int) -> Any:
-        random, of = self._random, self._of
+        random, commands = self._random, self._commands
         session, item = (
             random.choice((None, *self._sessions[-4:])),
             random.choice("ABCDE"),
@@ -163,27 +184,33 @@ class Commands:
         keyed = session, session and self._key(index)
         match random.choices(range(9), (1, 3, 0.5, 8, 2, 6, 2, 0.5, 12))[0]:
             case 0:
-                return of.SetOperatorPassword("hash", replace=random.random() < 0.2)
+                return commands.SetOperatorPassword(
+                    "hash", replace=random.random() < 0.2
+                )
             case 1:
                 return self._login("operator", index)
             case 2:
-                return of.CloseSession(session or "none")
+                return commands.CloseSession(session or "none")
             case 3:
-                return of.PutItem(
+                return commands.PutItem(
                     *keyed, item, "N", random.randint(1, 3), random.randint(0, 9)
                 )
             case 4:
-                return of.RemoveItem(*keyed, item)
+                return commands.RemoveItem(*keyed, item)
             case 5:
-                return of.ChangeStock(*keyed, item, random.choice((-5, -1, 9, 10**9)))
+                return commands.ChangeStock(
+                    *keyed, item, random.choice((-5, -1, 9, 10**9))
+                )
             case 6:
-                return of.SetStock(item, random.randint(0, 9))
+                return commands.SetStock(item, random.randint(0, 9))
             case 7:
-                return of.ResetInventory(*keyed)
+                return commands.ResetInventory(*keyed)
         items = random.sample("ABCDE", random.randint(1, 3))
-        lines = tuple(of.TakeLine(each, random.randint(1, 3)) for each in items)
+        lines = tuple(commands.TakeLine(each, random.randint(1, 3)) for each in items)
         total = random.choice((None, None, 4))
-        return of.Take(random.choice("xy"), index, lines, total, max(0, index - 20))
+        return commands.Take(
+            random.choice("xy"), index, lines, total, max(0, index - 20)
+        )
 
 
 class Oracle:
@@ -195,19 +222,19 @@ class Oracle:
         self.rows: dict[int, Rows] = {}
         self.digests: dict[int, str] = {}
         cursor = sqlite.connect(":memory:").cursor()
-        machine = former("shop.machine").machine_for(kind)
+        machine = released_module("shop.machine").machine_for(kind)
         machine.create(cursor)
         cursor.execute("SELECT name FROM sqlite_master WHERE type = 'table'")
         self.tables = [name for (name,) in cursor.fetchall()]
-        commands = Commands(Random(seed))
+        commands = CommandGenerator(Random(seed))
         for index, payload in enumerate(commands.payloads(kind), 1):
             answer = machine.apply(cursor, index, payload)
             if type(answer).__name__ == "CheckoutBegun":
                 commands.begun.append(answer)
             self.entries.append(Entry(index, 1, msgspec.Raw(payload)))
-            self.answers[index] = plain(answer)
+            self.answers[index] = describe(answer)
             self.rows[index] = rows(cursor, self.tables)
-            self.digests[index] = former("storage.digest").recount(cursor)
+            self.digests[index] = released_module("storage.digest").recount(cursor)
         cursor.connection.close()
 
 
@@ -226,7 +253,7 @@ class OracleTests(SynchronousTestCase):
         """The directory's shard assignments match."""
         self.compare("balancer", seeds=1)
 
-    def limit(self, limits: dict[str, int]) -> None:
+    def patch_limits(self, limits: dict[str, int]) -> None:
         """Patch limits in every module of either release that uses them."""
         for name, value in limits.items():
             users = [
@@ -242,14 +269,14 @@ class OracleTests(SynchronousTestCase):
 
     def compare(self, kind: Any, seeds: int) -> None:
         for module in ("shop.machine", "storage.digest"):
-            former(module)
-        self.limit(RULES)
+            released_module(module)
+        self.patch_limits(RULES)
         for seed in range(seeds * (TIMES or 1)):
             oracle = Oracle(kind, seed)
             for number, cache in enumerate(CACHES):
                 # A digest forces a flush, so most runs compute only a few.
                 self.every = 1 if seed == number else 97
-                self.limit({**cache, "DIGEST_ENTRIES": self.every})
+                self.patch_limits({**cache, "DIGEST_ENTRIES": self.every})
                 self.case = f"seed {seed}, {cache}"
                 with TemporaryDirectory(dir=MEMORY) as folder:
                     self.replay(oracle, kind, Path(folder) / "db", Random(self.case))
@@ -262,7 +289,7 @@ class OracleTests(SynchronousTestCase):
         last = 0
         while entries := tuple(oracle.entries[last : last + random.randint(1, 12)]):
             last = entries[-1].index
-            self.written(self.store.write(Write(entries=entries)))
+            self.check_write(self.store.write(Write(entries=entries)))
             self.apply_through(last, random)
             chance = random.random()
             if chance < 0.1 or last == ENTRIES:
@@ -281,40 +308,46 @@ class OracleTests(SynchronousTestCase):
         """Apply entries as a replica does: in memory if possible, else on the disk."""
         while self.index < last:
             if random.random() < 0.8:
-                self.applied(
+                self.check_results(
                     self.store.apply(self.oracle.entries[self.index : last], last)
                 )
             if self.store.is_digest_due:
-                self.written(self.store.flush())
+                self.check_write(self.store.flush())
             elif self.index < last:
                 through = random.randint(self.index + 1, last)
-                self.written(self.store.write(Write(commit_index=through, sync=False)))
+                self.check_write(
+                    self.store.write(Write(commit_index=through, sync=False))
+                )
 
-    def written(self, writing: Any) -> None:
-        written = self.successResultOf(writing)
-        self.applied(written.answers)
+    def check_write(self, write: Any) -> None:
+        written = self.successResultOf(write)
+        self.check_results(written.answers)
         for index, value in written.digests:
-            self.same(value, self.oracle.digests[index], f"digest at {index}")
+            self.assert_same(value, self.oracle.digests[index], f"digest at {index}")
             self.recorded.add(index)
 
-    def applied(self, answers: Any) -> None:
+    def check_results(self, answers: Any) -> None:
         for each in answers:
             self.index += 1
-            self.same(each.index, self.index, "index")
+            self.assert_same(each.index, self.index, "index")
             expected = self.oracle.answers[self.index]
             command = bytes(self.oracle.entries[self.index - 1].command).decode()
-            self.same(
-                cut(plain(each.answer), expected), expected, f"answer to {command}"
+            self.assert_same(
+                without_new_fields(describe(each.answer), expected),
+                expected,
+                f"answer to {command}",
             )
 
     def check_tables(self) -> None:
         oracle, done = self.oracle, self.successResultOf
-        self.written(self.store.flush())
+        self.check_write(self.store.flush())
         found = done(self.store.read(lambda cursor: rows(cursor, oracle.tables)))
         for table in oracle.tables:
-            self.same(found[table], oracle.rows[self.index][table], f"rows of {table}")
+            self.assert_same(
+                found[table], oracle.rows[self.index][table], f"rows of {table}"
+            )
         kept = done(self.store.read(digest.digest_at))
-        self.same(kept, (self.index, oracle.digests[self.index]), "kept digest")
+        self.assert_same(kept, (self.index, oracle.digests[self.index]), "kept digest")
 
-    def same(self, today: object, expected: object, what: str) -> None:
+    def assert_same(self, today: object, expected: object, what: str) -> None:
         self.assertEqual(today, expected, f"{what}; entry {self.index}, {self.case}")
