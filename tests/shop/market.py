@@ -147,9 +147,7 @@ class Market:
             self.clock.advance(0.05)
 
     def log_in(self, group: str, username: str, password: str = "correct horse") -> str:
-        """Log in at a group and return the session. On a shard, create the account
-        first.
-        """
+        """Log in and return the session. On a shard, create the account first."""
         args = {"username": username, "password": password}
         if group != "it":
             self.wait(self.clients[group].call("create_account", args, resend=True))

@@ -82,9 +82,7 @@ class CredentialsArgs(Arguments, frozen=True):
 
 
 class CreateAccountArgs(CredentialsArgs, frozen=True):
-    """With ``keep_orders`` and a guest's session, the guest's orders move to the
-    account.
-    """
+    """With ``keep_orders``, the orders of the calling guest move to the account."""
 
     email: Email | None = None
     keep_orders: Flag = False

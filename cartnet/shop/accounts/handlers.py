@@ -71,8 +71,7 @@ class CommonAccountHandlers:
         )
 
     async def _find_account(self, context: RequestContext) -> AccountRow:
-        """Return the session's account or, in a staff call, the account named by
-        ``user``.
+        """Return the session's account or, for staff, the account of ``user``.
 
         :raises ApiError: ``unauthenticated`` or ``not_found``.
         """
@@ -99,9 +98,7 @@ class CommonAccountHandlers:
         )
 
     async def _change_password(self, context: RequestContext) -> object:
-        """Change the password. If the new one is already set, treat the call as a
-        retry.
-        """
+        """Change the password. If the new one is already set, this is a retry."""
         account, args = await self._find_account(context), context.args
         if is_guest(account.username):
             raise ApiError("forbidden", "a guest has no password: create an account")
@@ -269,9 +266,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 return {}
 
     async def _account_to_change(self, context: RequestContext) -> AccountRow:
-        """Return the account to change. Its owner must give the password; staff need
-        not.
-        """
+        """Return the account to change. Unlike staff, its owner needs the password."""
         account, args = await self._find_account(context), context.args
         if args.by is not None or is_guest(account.username):
             return account

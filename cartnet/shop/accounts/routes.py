@@ -256,9 +256,7 @@ class AccountRoutes:
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]
     ) -> object:
-        """Send a call about a guest to all shards, because guests are not in the
-        directory.
-        """
+        """Send a call to all shards, because guests are not in the directory."""
         response: object = None
         for shard in self._forwarder.shards.values():
             try:

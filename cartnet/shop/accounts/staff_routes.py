@@ -68,9 +68,7 @@ class StaffRoutes:
         return response
 
     async def forward(self, context: RequestContext) -> object:
-        """Check the caller's right, then forward the call. The inventory trusts this
-        check.
-        """
+        """Check the caller's right, then forward the call to the inventory."""
         request = context.request
         right = CALLS[request.call].right
         assert right is not None, "every call on this route requires a right"

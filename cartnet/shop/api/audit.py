@@ -161,9 +161,7 @@ class Audit:
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
     def _is_staff(self, token: str | None) -> bool:
-        """Return whether a session is the operator's, an API token, or has acted as
-        staff.
-        """
+        """Return whether a session is the inventory's, or has acted as staff."""
         return token is not None and (
             token.startswith(f"{INVENTORY}.") or hash_token(token) in self._staff
         )

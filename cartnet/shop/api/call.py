@@ -125,9 +125,7 @@ class Call:
         )
 
     def _present_count(self, decoded: Any) -> int:
-        """Return a lower bound on the number of JSON keys, including those of order
-        lines.
-        """
+        """Return a lower bound on the number of JSON keys, including nested ones."""
         count = self._required_count
         for name, default in self._optional.items():
             count += getattr(decoded, name) != default
@@ -171,7 +169,8 @@ class Call:
                     ", ".join(n for n in self._field_types if n in field_types)
                     or "none"
                 )
-                return f"{self.name} has no argument {quote_value(name)}; it takes: {known}"
+                problem = f"{self.name} has no argument {quote_value(name)}"
+                return f"{problem}; it takes: {known}"
         for name in (name for name in self._field_types if name in field_types):
             if name not in given:
                 if name not in self._optional:

@@ -112,9 +112,8 @@ def decode_arguments(call: str, raw: msgspec.Raw, *, trusted: bool) -> Arguments
     """Decode and validate a call's arguments.
 
     :param trusted: Whether the caller has proved the cluster secret.
-    :raises ApiError: ``bad_request``, with a message that names the invalid argument and
-        its valid values; or ``forbidden`` if an untrusted caller makes an internal
-        call.
+    :raises ApiError: ``bad_request`` with a message that explains the invalid argument,
+        or ``forbidden`` if an untrusted caller makes an internal call.
     """
     found = CALLS.get(call)
     if found is None:

@@ -48,7 +48,7 @@ class Forwarder:
     def group_of(self, request: Request) -> Client:
         """Return the group that issued the session, which the token's prefix names.
 
-        :raises ApiError: ``unauthenticated`` if there is no token, or it names no group.
+        :raises ApiError: ``unauthenticated`` if the token is missing or invalid.
         """
         if request.session is None:
             raise ApiError("unauthenticated", "log in first: this call needs a session")
@@ -87,9 +87,7 @@ class Forwarder:
         *,
         write: bool = False,
     ) -> Deferred[msgspec.Raw]:
-        """Forward a request to a group, and retry until it responds or the deadline
-        passes.
-        """
+        """Forward a request to a group, and retry until the deadline."""
         request = context.request
         # Every write needs an idempotency key, so that retrying it is safe (S6).
         key = (request.key or self.new_key()) if write else None

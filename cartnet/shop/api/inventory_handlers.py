@@ -128,9 +128,7 @@ class InventoryHandlers:
         return self._dispatcher.dispatch(request, caller)
 
     def on_elected(self) -> None:
-        """Start the leader's tasks, which create the group id and the operator's
-        account.
-        """
+        """Start the leader's tasks, which also initialise a new inventory."""
         self._subscribers.on_elected()
         self._leader_tasks.on_elected()
         if self._leader_task is not None:

@@ -30,9 +30,7 @@ seen are evicted first.
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:
-    """Return the names in the configured limits that are not calls routed by a
-    balancer.
-    """
+    """Return the names in the configured limits that are not routed calls."""
     known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - known - {ALL_CALLS})

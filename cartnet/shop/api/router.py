@@ -144,9 +144,7 @@ class Router:
         return ensureDeferred(response)
 
     def stop(self) -> None:
-        """End all watches. The clients and the catalogue cache are stopped by their
-        owner.
-        """
+        """End all watches. The owner stops the clients and the catalogue cache."""
         self._items.stop()
         self._feed.stop()
 

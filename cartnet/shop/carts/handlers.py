@@ -228,9 +228,7 @@ class CartHandlers:
     async def known_result(
         self, context: RequestContext, command: KeyedCommand
     ) -> CommandResult | None:
-        """Return the command's stored outcome or early rejection, or None if it has
-        none.
-        """
+        """Return the command's result if it is known without proposing it."""
         now = self._store.now()
 
         def query(tables: Tables) -> CommandResult | None:
@@ -244,9 +242,7 @@ class CartHandlers:
     async def find_item(
         self, context: RequestContext, item: str, make_error: Callable[[], ApiError]
     ) -> msgspec.Raw:
-        """Look an item up at the inventory's leader. Raise ``make_error()`` on any
-        failure.
-        """
+        """Look an item up at the inventory, or raise ``make_error()``."""
         response = self._inventory.call(
             "find_item", {"item": item}, resend=True, deadline=context.deadline
         )

@@ -86,9 +86,7 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
         self._is_retrying = False
 
     def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
-        """Send the changes since ``from_revision`` to ``sink``, and then all later
-        ones.
-        """
+        """Send ``sink`` all past and future changes after ``from_revision``."""
         return self._add(_CatalogueSubscription(self, sink, from_revision))
 
     @override

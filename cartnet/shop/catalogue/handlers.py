@@ -116,9 +116,7 @@ class CatalogueHandlers:
         )
 
     async def _include_hidden(self, context: RequestContext) -> bool:
-        """Return whether hidden items were requested. Raise if the caller may not see
-        them.
-        """
+        """Return whether hidden items were requested, and check the right to them."""
         if context.args.all and not context.caller.trusted:
             await self._require_right(context)
         return bool(context.args.all)

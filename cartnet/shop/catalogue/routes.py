@@ -68,9 +68,7 @@ class CatalogueRoutes:
             feed.stop()
 
     async def _include_hidden(self, context: RequestContext) -> bool:
-        """Return whether hidden items were requested. Raise if the caller may not see
-        them.
-        """
+        """Return whether hidden items were requested, and check the right to them."""
         if context.args.all:
             session = context.request.session
             await self._rights.confirm(session, "catalogue", context.deadline)
@@ -137,9 +135,7 @@ class CatalogueRoutes:
         )
 
     async def _catch_up(self, context: RequestContext) -> None:
-        """Refresh the cache from the inventory, because a subscriber has a newer
-        revision.
-        """
+        """Refresh the cache, because a subscriber has a newer revision."""
         try:
             response = await self._shared_reads[True].get(context.deadline)
         except ApiError:

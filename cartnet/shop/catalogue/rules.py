@@ -88,9 +88,7 @@ class CatalogueSize(NamedTuple):
 
     @property
     def rejection(self) -> CommandRejected | None:
-        """The rejection for a catalogue of this size, or None if it is within the
-        limits.
-        """
+        """The rejection for a catalogue of this size, or None if it is allowed."""
         if self.items > CATALOGUE_ITEMS_MAX:
             return stored_rejection(
                 "too_large",
@@ -271,9 +269,7 @@ def before_and_after(
 
 
 def _updated_text(text: str | None, before: str | None) -> str | None:
-    """Return a field's new value: None keeps the old one, and an empty string clears
-    it.
-    """
+    """Return a field's new value. None keeps it, and an empty string clears it."""
     return before if text is None else text or None
 
 

@@ -93,9 +93,7 @@ def decide(
 
 
 def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
-    """Record up to which index a shard's orders are finished, and drop their
-    rejections.
-    """
+    """Record a shard's finished index, and drop the rejections up to it."""
     known = tables.get(ShardProgressRow, group_id)
     if known is not None and reported <= known.finished_index:
         return known.finished_index
@@ -113,9 +111,7 @@ def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
 
 
 def cache_no_decisions(tables: Tables, group_id: str) -> None:
-    """Cache that no decision is stored for a shard, so that the next order counts as
-    new.
-    """
+    """Cache that a shard has no stored decisions, so that its next order is new."""
     tables.cache(ShardProgressRow(group_id, 0))
     tables.note((RejectedAllocationRow, group_id), {})
     tables.note((AllocationRow, group_id), 0)

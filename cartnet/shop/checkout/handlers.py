@@ -118,9 +118,7 @@ class CheckoutHandlers:
         return for_customer(result)
 
     def _validate(self, context: RequestContext) -> ApiError | None:
-        """Return an error if the format version or the shop's settings rule the call
-        out.
-        """
+        """Check the arguments against the format version and the shop's settings."""
         args, version = context.args, self._store.version
         accepted = checkout_arguments(version)
         for name in CHECKOUT_ARGUMENTS_SINCE:

@@ -39,9 +39,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True)
 class Superseded:
-    """Another coordinator has finished the order, and the outcome is in the shard's
-    log.
-    """
+    """Another coordinator finished the order, and the shard has its outcome."""
 
 
 SagaOutcome: TypeAlias = Order | CommandRejected | Superseded

@@ -68,8 +68,7 @@ class SubscriberHandlers:
             await self.register_new(deadline)
 
     async def register_new(self, deadline: float) -> None:
-        """Give each new subscriber its starting offset, before any event gets an
-        offset.
+        """Give each new subscriber its starting offset, before any event gets one.
 
         On replicas, the handler that assigns offsets calls this first. PostgreSQL
         assigns them together with the order, so a new shop registers its subscribers

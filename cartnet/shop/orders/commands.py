@@ -59,9 +59,7 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
 
 
 class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
-    """Record a payment. It places an unpaid order; for a cancelled one, a refund is
-    due.
-    """
+    """Record a payment, which places an unpaid order or makes a refund due."""
 
     since = versions.V4_FULFILMENT
     call = "confirm_payment"

@@ -58,9 +58,7 @@ class EventReporter:
         )
 
     def on_elected(self) -> None:
-        """Report at once, because the previous leader may not have reported every
-        event.
-        """
+        """Report at once, in case the previous leader left events unreported."""
         self._reported = 0
         self._poller.wake()
 

@@ -151,8 +151,7 @@ class OrderFeed:
     # --- Following -------------------------------------------------------------------
 
     async def next(self, after: str | None) -> list[FeedEvent]:
-        """Return the events after a cursor, and wait without a time limit if there are
-        none.
+        """Return the events after a cursor, waiting indefinitely for the first.
 
         :raises ApiError: ``not_found`` if the cursor does not belong to this feed.
         """

@@ -67,9 +67,7 @@ def update_subscriber(tables: Tables, command: UpdateSubscriber) -> NoResult:
 
 
 def prune_subscribers(tables: Tables, command: PruneSubscribers) -> NoResult:
-    """Delete the subscribers that the command does not list, with their undelivered
-    mails.
-    """
+    """Delete the unlisted subscribers and their undelivered mails."""
     for each in subscribers(tables):
         if each.name not in command.names:
             tables.remove(each)

@@ -138,8 +138,7 @@ def finish_restock(tables: Tables, order: OrderRow) -> Order:
 def confirm_payment(
     tables: Tables, now: int, order: OrderRow, command: ConfirmPayment, user: str
 ) -> Order | CommandRejected:
-    """Record a payment. It places an unpaid order; for a cancelled one, a refund is
-    due.
+    """Record a payment, which places an unpaid order or makes a refund due.
 
     Repeating a payment always returns the order as it was just after that payment.
     """

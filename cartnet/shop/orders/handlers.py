@@ -108,9 +108,7 @@ class OrderHandlers:
         return for_staff(order) if context.args.by else for_customer(order)
 
     async def _propose_and_restock(self, context: RequestContext) -> Order:
-        """Propose a change to an order. If that starts a restock, wait for it to
-        finish.
-        """
+        """Propose a change to an order, and wait for any restock that it starts."""
         session = None if context.args.by else self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
         result = await self._dispatcher.propose(command, context.deadline)
@@ -147,9 +145,7 @@ class OrderHandlers:
         return await self._dispatcher.read_linearizable(context, query)
 
     async def _list_events(self, context: RequestContext) -> object:
-        """Return the orders of the requested events that this replica has, up to a
-        page.
-        """
+        """Return the orders of the requested events, as many as fit in a page."""
         args = context.args
 
         def query(tables: Tables) -> dict[str, Any]:

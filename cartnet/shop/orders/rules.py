@@ -129,9 +129,7 @@ def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
 
 
 def next_hold_end(tables: Tables) -> int:
-    """Return the log time at which the next hold expires, or ``INDEX_MAX`` if none
-    does.
-    """
+    """Return the log time at which the next hold expires, or ``INDEX_MAX``."""
     first = tables.select(HoldRow, "TRUE ORDER BY ends_at LIMIT 1")
     return first[0].ends_at if first else INDEX_MAX
 

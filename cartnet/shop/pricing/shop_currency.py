@@ -32,9 +32,7 @@ _EXAMPLE_PRICE: Final = 1250
 
 
 def first_version_from(inventory: Client) -> FirstVersionSource:
-    """Return a function that fetches the shop's first format version from the
-    inventory.
-    """
+    """Return a function that fetches the format version that created the shop."""
 
     async def fetch(deadline: float) -> int:
         try:

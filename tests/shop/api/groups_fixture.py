@@ -161,9 +161,7 @@ class ShopFixture:
         caller: FakeConnection = REPLICA,
         **fields: Any,
     ) -> Deferred[Any]:
-        """Encode a request and send it to a replica. Fire with the response as plain
-        JSON.
-        """
+        """Send a request to a replica, and fire with the response as plain JSON."""
         plain = dict(args or {})
         line = encode_request(next(self._ids), call, plain, **fields)
         result = self.calls[replica].call(decode_request(line, CALL_TABLE), caller)

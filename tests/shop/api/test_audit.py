@@ -69,9 +69,7 @@ class AuditTests(SynchronousTestCase):
         self.assertEqual((done.who, done.left_out), ("operator", 5))
 
     def test_customer_timeouts_are_rate_limited(self) -> None:
-        """A call that times out before the rights check is not treated as a staff
-        action.
-        """
+        """A timeout before the rights check does not count as a staff action."""
         market = self.market
         ada, bob = market.log_in("s1", "ada"), market.log_in("s1", "bob")
         till = market.ask(

@@ -358,9 +358,7 @@ class InitialisationTests(InventoryTestCase):
         self.ok("login", credentials, to="it1")
 
     def test_password_is_published_after_a_crash(self) -> None:
-        """If the proposer crashed before its password was applied, it publishes it
-        after the restart.
-        """
+        """A replica that crashed after proposing it publishes it on restart."""
         self.shop.inventory.holds = True
         self.shop.inventory.elect("it0")
         dead = self.shop.inventory.members["it0"]

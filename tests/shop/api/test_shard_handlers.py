@@ -148,9 +148,7 @@ class AccountTests(ShardTestCase):
         self.ok("login", ADA)
 
     def test_throttling_does_not_lock_the_owner_out(self) -> None:
-        """The owner can log in from another address, or with an earlier session of the
-        same account.
-        """
+        """The owner can log in from another address, or with an earlier session."""
         token, other = self.login(), self.login("bob")
         self.ok("logout", session=token)
         there, elsewhere = {"address": "192.0.2.1"}, {"address": "192.0.2.2"}
@@ -538,9 +536,7 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual([line["item"] for line in items], ["A", "B"])
 
     def test_step_down_fails_waiting_calls(self) -> None:
-        """The checkout's outcome is unknown, but the waiting write was certainly not
-        applied.
-        """
+        """The checkout's outcome is unknown, but the waiting write was not applied."""
         self.shop.takes_lost = True
         checkout = self.check_out()
         adding = self.shop.send(
@@ -575,9 +571,7 @@ class CheckoutTests(ShardTestCase):
                 )
 
     def _finished_elsewhere(self, obstacle: str) -> Deferred[Any]:
-        """Retry a checkout that another leader then finishes, and the inventory
-        forgets.
-        """
+        """Retry a checkout, and let another leader finish it in the meantime."""
         session, leader = self.login(obstacle[:2]), self.shop.shard.members[LEADER]
         self.fill(session, "A", 1)
         self.shop.takes_lost = True

@@ -113,9 +113,7 @@ class Interleavings(RuleBasedStateMachine):
         unnoticed=st.booleans(),
     )
     def lead(self, member: str, committed: int, unnoticed: bool) -> None:
-        """Elect another leader. Some waiting proposals are committed, and the rest
-        lost.
-        """
+        """Elect another leader, and lose some of the waiting proposals."""
         if member == self.world.shard.leader:
             return
         if self.world.shard.members[member].is_stale_leader:
@@ -160,9 +158,7 @@ class Interleavings(RuleBasedStateMachine):
 
     @invariant()
     def checkouts_are_atomic(self) -> None:
-        """S8: every placed order is allocated, and every allocation is placed or
-        pending.
-        """
+        """S8: placed orders are allocated, and allocations are placed or pending."""
         placed, taken = self.world.placed(), self.world.taken()
         for order, lines in placed.items():
             assert taken[order] == lines

@@ -51,8 +51,7 @@ PAYMENT_SECONDS = 60
 
 
 class Checkouts(RuleBasedStateMachine):
-    """Three customers on two shards, one inventory, and messages that are never
-    removed.
+    """Three customers, two shards, one inventory and an unreliable network.
 
     A message that was sent once may arrive at any time, any number of times, or never,
     as if from a leader that does not know it was replaced. Some orders need payment,
@@ -92,9 +91,7 @@ class Checkouts(RuleBasedStateMachine):
 
     @rule(name=st.sampled_from(("s1", "s2")))
     def scan(self, name: str) -> None:
-        """Scan a shard like its leader, and queue the requests for its unfinished
-        orders.
-        """
+        """Scan a shard like its leader, and queue requests for unfinished orders."""
         group = self.shards[name]
         finished = group.read(orders.finished_index)
         for begun in group.read(orders.pending):
@@ -109,9 +106,7 @@ class Checkouts(RuleBasedStateMachine):
 
     @rule(choice=ANY, by=st.sampled_from(("boss", None)))
     def cancel(self, choice: int, by: str | None) -> None:
-        """Cancel an order as staff, or as its customer, who can only cancel unpaid
-        ones.
-        """
+        """Try to cancel an order, as staff or as its customer."""
         known = list(self.orders().values())
         if known:
             order = known[choice % len(known)]
@@ -246,9 +241,7 @@ class Checkouts(RuleBasedStateMachine):
             ]
 
     def teardown(self) -> None:
-        """Deliver all outstanding messages, and check that nothing stays pending or
-        held.
-        """
+        """Deliver all messages, and check that nothing stays pending or held."""
         self.takes.clear()
         self._finish_all()
         self.wait(PAYMENT_SECONDS)

@@ -171,9 +171,7 @@ class InventoryModel(RuleBasedStateMachine):
 
     @rule()
     def watch(self) -> None:
-        """Check that applying the changes since the last revision gives the current
-        items.
-        """
+        """Check that the changes since the last revision give the current items."""
         revision = self.revision
         changes: CatalogueChanges = self.group.read(
             lambda c: inventory.changes(c, revision)
@@ -281,9 +279,7 @@ def _matches(lines: list[tuple[str, int]], decision: Decision) -> bool:
 
 class InventoryModelTests(SynchronousTestCase):
     def test_inventory_matches_the_model(self) -> None:
-        """Items, decisions and changes match the model, and stock is conserved (S4,
-        S7).
-        """
+        """All results match the model, and stock is conserved (S4, S7)."""
         run_state_machine_as_test(
             InventoryModel,
             settings=examples(60, stateful_step_count=40),

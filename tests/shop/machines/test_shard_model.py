@@ -105,9 +105,7 @@ def key_arguments(command: CartCommand) -> object:
 
 
 class ShardModel(RuleBasedStateMachine):
-    """Applies random commands of two users, and compares results and reads with a
-    model.
-    """
+    """Applies random commands of two users, and compares them with a model."""
 
     def __init__(self) -> None:
         super().__init__()

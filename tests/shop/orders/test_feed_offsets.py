@@ -23,9 +23,7 @@ class FeedTests(SynchronousTestCase):
     def test_each_event_gets_one_offset_in_shard_order(
         self, reports: list[tuple[str, int]], limit: int
     ) -> None:
-        """Reading from any offset returns the next events, whatever the order of the
-        reports.
-        """
+        """Reading from any offset returns the next events, without gaps."""
         group = inventory()
         expected: list[tuple[str, int]] = []
         known = dict.fromkeys(["s1", "s2", "s3"], 0)
