@@ -2,6 +2,7 @@
 
 Read in this order::
 
+    calls.py           the API calls and their arguments
     tables.py          the tables of accounts, sessions, staff and API tokens
     commands.py        the log entries that change them
     results.py         the results of those commands, and the API's responses

@@ -5,6 +5,7 @@ there. A subscriber that is down delays only its own events.
 
 Read in this order::
 
+    calls.py           the API calls and their arguments
     tables.py          the tables of subscribers and undelivered mails
     commands.py        the log entries that change them
     results.py         the API's responses about them
