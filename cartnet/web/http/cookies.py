@@ -1,4 +1,4 @@
-"""Session cookies and checks of the ``FirstVersionSource`` and ``Host`` headers."""
+"""Session cookies and checks of the ``Origin`` and ``Host`` headers."""
 
 from __future__ import annotations
 
@@ -28,10 +28,10 @@ def cookie_name(cookie: Cookie = "session", *, secure: bool) -> str:
 def is_cross_origin(origin: str | None, host: str | None, *, secure: bool) -> bool:
     """Return whether a request comes from a page of another site.
 
-    API clients send no ``FirstVersionSource`` header and are allowed. The origin
+    API clients send no ``Origin`` header and are allowed. The origin
     ``null`` counts as another site.
 
-    :param origin: the ``FirstVersionSource`` header, if any.
+    :param origin: the ``Origin`` header, if any.
     :param host: the ``Host`` header, which browsers do not let a page choose.
     """
     if origin is None:
