@@ -17,8 +17,8 @@ def assert_conserved(cursor: Cursor) -> None:
     for item, stock, removed, gone, sold in cursor.fetchall():
         assert stock >= 0, f"the stock of {item} is {stock}"
         assert not (removed and stock), f"{item} is removed and has stock"
-        assert gone == sold, f"{gone} of {item} are gone and {sold} are sold"
+        assert gone == sold, f"{item}: {gone} units left the stock, {sold} were sold"
     cursor.execute(
         "SELECT COUNT(*) FROM taking_lines WHERE item NOT IN (SELECT item FROM items)"
     )
-    assert cursor.fetchone()[0] == 0, "what was taken is known"
+    assert cursor.fetchone()[0] == 0, "every allocated item has a row"

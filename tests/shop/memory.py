@@ -174,7 +174,7 @@ class MemoryGroup:
             self.waiting.append(proposal)
         else:
             self._decide(proposal)
-        late = ApiError("timeout", "whether it was done is not known here")
+        late = ApiError("timeout", "the outcome is unknown")
         clock = cast(Any, self.clock)
         return with_timeout(clock, PROPOSAL_SECONDS_MAX, proposal.answer, lambda: late)
 

@@ -46,13 +46,13 @@ first.
 """
 
 
-_SHOPPER: Final = msgspec.json.Decoder(AccountIdentity)
+_CUSTOMER: Final = msgspec.json.Decoder(AccountIdentity)
 
 
 class AccountRoutes:
     """Routes account calls to the username's shard, and checks staff rights.
 
-    :ivar methods: The handlers, by call name.
+    :ivar handlers: The handlers, by call name.
     :param locate_locally: Looks a username up in this balancer's own copy of the
         directory.
     """
@@ -74,7 +74,7 @@ class AccountRoutes:
         )
         self._guest_limit = _per_minute_limit(clock, REGISTRATIONS_PER_MINUTE_MAX)
         self._reset_limit = _per_minute_limit(clock, RESET_REQUESTS_PER_MINUTE_MAX)
-        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
+        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "create_account": self._create_account,
             "create_guest": self._create_guest,
             "login": self._login,
@@ -251,7 +251,7 @@ class AccountRoutes:
         shard = self._forwarder.shards.assigned(shard_name)
         args = {"user": username, "by": OPERATOR}
         response = await shard.call("get_account", args, resend=True, deadline=deadline)
-        return shard, _SHOPPER.decode(response)
+        return shard, _CUSTOMER.decode(response)
 
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]

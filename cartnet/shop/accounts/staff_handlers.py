@@ -54,10 +54,8 @@ class StaffHandlers:
         self, context: RequestContext, query: Callable[[Tables, int], object]
     ) -> object:
         """Run a query, passing it the log time, if the caller is the operator."""
-        session, now = (
-            self._dispatcher.session_hash(context),
-            self._dispatcher.store.now(),
-        )
+        session = self._dispatcher.session_hash(context)
+        now = self._dispatcher.store.now()
 
         def checked(tables: Tables) -> object:
             log_time = time_at(tables, now)

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 class StaffRoutes:
     """Forwards administrative calls to the inventory.
 
-    :ivar methods: The handlers, by call name.
+    :ivar handlers: The handlers, by call name.
     :param accounts: Looks up the accounts that are to get rights.
     """
 
@@ -43,7 +43,7 @@ class StaffRoutes:
         self._rights = rights
         self._accounts = accounts
         self._token_bytes = environment.token_bytes
-        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
+        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "create_token": self._create_token,
             "put_staff": self._put_staff,
         }

@@ -84,12 +84,12 @@ class Audit:
         self._staff: OrderedDict[str, None] = OrderedDict()
 
     def wrap(
-        self, methods: Mapping[str, Handler], calls: Collection[str] = AUDITED
+        self, handlers: Mapping[str, Handler], calls: Collection[str] = AUDITED
     ) -> dict[str, Handler]:
-        """Return ``methods`` with the handlers of ``calls`` wrapped for auditing."""
+        """Return ``handlers`` with the handlers of ``calls`` wrapped for auditing."""
         return {
             name: partial(self.call_and_log, handler) if name in calls else handler
-            for name, handler in methods.items()
+            for name, handler in handlers.items()
         }
 
     async def call_and_log(self, handler: Handler, context: RequestContext) -> object:

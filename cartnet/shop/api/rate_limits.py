@@ -60,14 +60,14 @@ class CallRateLimits:
         self._address_limits = _limits(shop.address_limit, clock)
         self._account_limits = _limits(shop.account_limit, clock)
 
-    def wrap(self, methods: Mapping[str, Handler]) -> dict[str, Handler]:
-        """Return ``methods`` with the rate-limited handlers wrapped."""
+    def wrap(self, handlers: Mapping[str, Handler]) -> dict[str, Handler]:
+        """Return ``handlers`` with the rate-limited handlers wrapped."""
         limited = self._address_limits.keys() | self._account_limits.keys()
         return {
             name: partial(self._admit_and_call, handler)
             if limited & {name, ALL_CALLS}
             else handler
-            for name, handler in methods.items()
+            for name, handler in handlers.items()
         }
 
     def _admit_and_call(

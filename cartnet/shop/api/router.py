@@ -108,16 +108,16 @@ class Router:
             "catalogue": self._items.forward,
             "inventory": staff.forward,
         }
-        methods: dict[str, Handler] = {
+        handlers: dict[str, Handler] = {
             **{
                 name: generic_routes[call.via]
                 for name, call in CALLS.items()
                 if call.via
             },
-            **accounts.methods,
-            **self._items.methods,
-            **orders.methods,
-            **staff.methods,
+            **accounts.handlers,
+            **self._items.handlers,
+            **orders.handlers,
+            **staff.handlers,
             "add_to_cart": self._add_items,
             "set_quantity": self._add_items,
             "merge_cart": self._add_items,
@@ -125,7 +125,7 @@ class Router:
             "get_shop": self._get_shop,
         }
         self.users = users = SessionUserCache(self._session_user)
-        audited = Audit(users, environment.clock, logger).wrap(methods)
+        audited = Audit(users, environment.clock, logger).wrap(handlers)
         self._handlers = CallRateLimits(
             self._shop, users, rights, environment.clock
         ).wrap(audited)

@@ -89,10 +89,8 @@ class CartHandlers:
         return carts.to_response(cart, checkout_arguments(self._store.version))
 
     async def _watch_cart(self, context: RequestContext) -> object:
-        session, user = (
-            self._dispatcher.session_hash(context),
-            self._dispatcher.user_query(context),
-        )
+        session = self._dispatcher.session_hash(context)
+        user = self._dispatcher.user_query(context)
         reading = self._store.read(user, stale=True)
         try:
             await self._dispatcher.wait_until(

@@ -127,10 +127,8 @@ class CatalogueHandlers:
 
     def _right_query(self, context: RequestContext) -> Callable[[Tables], None]:
         """Return a query that raises unless the caller has the right ``catalogue``."""
-        session, now = (
-            self._dispatcher.session_hash(context),
-            self._dispatcher.store.now(),
-        )
+        session = self._dispatcher.session_hash(context)
+        now = self._dispatcher.store.now()
 
         def query(tables: Tables) -> None:
             found = staff_rules.find(tables, session, time_at(tables, now))

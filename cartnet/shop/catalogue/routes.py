@@ -30,7 +30,7 @@ if TYPE_CHECKING:
 class CatalogueRoutes:
     """Serves reads of the catalogue, and forwards changes to the inventory.
 
-    :ivar methods: The handlers, by call name.
+    :ivar handlers: The handlers, by call name.
     :param catalogue: This balancer's cache of the catalogue.
     """
 
@@ -56,7 +56,7 @@ class CatalogueRoutes:
             each: SharedRead(clock, partial(self._read_items, each))
             for each in (False, True)
         }
-        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
+        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "get_inventory": self._get_inventory,
             "watch_inventory": self._watch_inventory,
             "get_item": self._get_item,

@@ -41,7 +41,7 @@ _FINGERPRINTS_PER_ROW: Final = 32
 """The number of fingerprints that take about as much memory as one cached row."""
 
 _ENCODER = msgspec.json.Encoder()
-_REFUSAL = msgspec.json.Decoder(CommandRejected)
+_REJECTION = msgspec.json.Decoder(CommandRejected)
 
 
 class KeyedCall(msgspec.Struct, frozen=True, gc=False):
@@ -94,7 +94,7 @@ def find_outcome(
         return None
     if key.call != keyed.call or key.arguments != keyed.arguments:
         return CONFLICT
-    rejection = None if key.refusal is None else _REFUSAL.decode(key.refusal)
+    rejection = None if key.refusal is None else _REJECTION.decode(key.refusal)
     return StoredOutcome(key.order_index, rejection)
 
 

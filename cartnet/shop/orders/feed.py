@@ -38,7 +38,7 @@ class _Orders(msgspec.Struct):
     orders: list[msgspec.Raw]
 
 
-_PARTS = msgspec.json.Decoder(OffsetRanges)
+_RANGES = msgspec.json.Decoder(OffsetRanges)
 _ORDERS = msgspec.json.Decoder(_Orders)
 _encode = msgspec.json.Encoder().encode
 
@@ -97,7 +97,7 @@ class OrderFeed:
             resend=True,
             deadline=deadline,
         )
-        ranges = _PARTS.decode(response)
+        ranges = _RANGES.decode(response)
         orders: dict[str, Iterator[msgspec.Raw]] = {}
         shard_error: ApiError | None = None
         for group_id, parts in _by_shard(ranges.parts).items():

@@ -52,7 +52,7 @@ _SORT_FIELDS: Final = msgspec.json.Decoder(_SortFields)
 class OrderRoutes:
     """Routes order calls to the order's shard, and checks staff rights.
 
-    :ivar methods: The handlers, by call name.
+    :ivar handlers: The handlers, by call name.
     """
 
     def __init__(
@@ -70,7 +70,7 @@ class OrderRoutes:
         self._clock = clock
         self._logger = logger
         self._ids = ids
-        self.methods: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
+        self.handlers: Mapping[str, Callable[[RequestContext], Awaitable[object]]] = {
             "get_order": self._get,
             "view_order": self._view,
             "cancel_order": self._cancel,
@@ -164,11 +164,11 @@ class OrderRoutes:
             for shard in self._forwarder.shards.values()
         ]
         try:
-            answers = await gatherResults(calls, consumeErrors=True)
+            responses = await gatherResults(calls, consumeErrors=True)
         except FirstError as first:
             first.subFailure.raiseException()
         return _merge_pages(
-            [_PAGE.decode(each) for each in answers], context.args.limit
+            [_PAGE.decode(each) for each in responses], context.args.limit
         )
 
     async def _watch(self, context: RequestContext) -> WatchResult:

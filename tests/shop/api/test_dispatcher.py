@@ -43,7 +43,7 @@ class DispatcherTests(SynchronousTestCase):
         return await self.dispatcher.propose(CloseSession(session="x"), asked.deadline)
 
     async def _break(self, asked: RequestContext) -> object:
-        raise AssertionError("this cannot be")
+        raise AssertionError("an injected bug")
 
     def _send(self, call: str, caller: FakeConnection = REPLICA) -> Deferred[object]:
         args = msgspec.Raw(b'{"username":"ADA"}' if call == "locate" else b"{}")

@@ -49,7 +49,7 @@ HERE = {"address": "127.0.0.1"}
 ORDER = {"id": "o1", "status": "placed", "lines": [], "total": 0, "placed_at": 1}
 
 
-def answer_with(body: dict[str, Any], request: dict[str, Any]) -> dict[str, Any]:
+def respond_with(body: dict[str, Any], request: dict[str, Any]) -> dict[str, Any]:
     return body
 
 
@@ -349,7 +349,7 @@ class CartTests(RouterTestCase):
 
     def test_shard_errors_pass_through_with_details(self) -> None:
         for code in ("out_of_stock", "price_changed", "empty_cart", "conflict"):
-            self.shard.answer = partial(answer_with, error(code, total=7))
+            self.shard.answer = partial(respond_with, error(code, total=7))
             rejected = self.error_of("checkout", session="s1.token")
             self.assertEqual((rejected.code, rejected.details), (code, {"total": 7}))
 
@@ -358,9 +358,9 @@ class CartTests(RouterTestCase):
 
         cart = self.error_of("checkout", session="s1.token").details["cart"]
 
-        self.assertEqual(cart, self.ask_for_cart())
+        self.assertEqual(cart, self.get_cart())
 
-    def ask_for_cart(self) -> Any:
+    def get_cart(self) -> Any:
         self.shard.answer = lambda request: ok(**CART)
         return self.ask("get_cart", session="s1.token")
 
@@ -373,7 +373,7 @@ class CartTests(RouterTestCase):
             offered.append(cart.get("checkout_takes"))
 
         self.assertEqual(offered, [None, ["version"]])
-        self.assertNotIn("checkout_takes", self.ask_for_cart())
+        self.assertNotIn("checkout_takes", self.get_cart())
 
     def test_shard_outage_fails_in_time_and_spares_other_shards(self) -> None:
         self.shard.crash()

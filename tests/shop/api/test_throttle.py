@@ -20,7 +20,7 @@ class RateLimitTests(SynchronousTestCase):
         self.clock = Clock()
         self.limit = RateLimit(self.clock, count_max=3, seconds=60.0, keys_max=2)
 
-    def _refused(self, key: str) -> ApiError:
+    def _rejection(self, key: str) -> ApiError:
         error = self.assertRaises(ApiError, self.limit.admit, key)
         assert isinstance(error, ApiError)
         return error
@@ -30,17 +30,17 @@ class RateLimitTests(SynchronousTestCase):
             self.limit.admit("a")
             self.clock.advance(15)
 
-        self.assertEqual(self._refused("a").code, "rate_limited")
+        self.assertEqual(self._rejection("a").code, "rate_limited")
         self.clock.advance(15)
         self.limit.admit("a")
-        self.assertEqual(self._refused("a").details, {"retry_after": 15})
+        self.assertEqual(self._rejection("a").details, {"retry_after": 15})
 
     def test_waiting_for_retry_after_is_enough(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
             self.clock.advance(0.3)
 
-        self.clock.advance(self._refused("a").details["retry_after"])
+        self.clock.advance(self._rejection("a").details["retry_after"])
 
         self.limit.admit("a")
 
@@ -50,14 +50,14 @@ class RateLimitTests(SynchronousTestCase):
 
         self.limit.admit("b")
 
-        self._refused("a")
+        self._rejection("a")
 
     def test_rejected_events_do_not_count(self) -> None:
         for _ in range(3):
             self.limit.admit("a")
         for _ in range(59):
             self.clock.advance(1)
-            self._refused("a")
+            self._rejection("a")
 
         self.clock.advance(1)
 
@@ -69,7 +69,7 @@ class RateLimitTests(SynchronousTestCase):
                 self.limit.admit(key)
 
         self.limit.admit("a")
-        self._refused("c")
+        self._rejection("c")
 
 
 ADA = LoginAttempt("ada", "192.0.2.1", None)

@@ -278,7 +278,7 @@ class ConvergenceTests(SynchronousTestCase):
         catalogue = CatalogueCache(client)
         feed = CachedCatalogueFeed(catalogue, group.world.clock)
         table = {"A": 0}
-        catalogue.advance(Inventory(1, tables_items(table)))
+        catalogue.advance(Inventory(1, items_of(table)))
         watchers = [CatalogueSink(), CatalogueSink()]
         watching = [feed.subscribe(None, watcher) for watcher in watchers]
         for revision, (action, target) in enumerate(steps, start=2):
@@ -288,7 +288,7 @@ class ConvergenceTests(SynchronousTestCase):
             elif action == "remove" and table.pop(target, None) is not None:
                 push(catalogue, revision, [], [target])
             elif action == "full":
-                catalogue.advance(Inventory(revision, tables_items(table)))
+                catalogue.advance(Inventory(revision, items_of(table)))
             elif action in {"slow", "fast"}:
                 watchers[target].writable = action == "fast"
                 watching[target].wake()
@@ -305,7 +305,7 @@ class ConvergenceTests(SynchronousTestCase):
         client.stop()
 
 
-def tables_items(table: dict[str, int]) -> tuple[Item, ...]:
+def items_of(table: dict[str, int]) -> tuple[Item, ...]:
     return tuple(Item(name, f"item {name}", 10, table[name]) for name in sorted(table))
 
 

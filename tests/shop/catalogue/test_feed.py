@@ -125,7 +125,7 @@ class FeedTests(SynchronousTestCase):
         self.assertEqual(self.sources.broken, [])
         self.assertEqual(self.clock.getDelayedCalls(), [])
 
-    def _reads(self, name: str = "it0") -> int:
+    def _read_count(self, name: str = "it0") -> int:
         return self.sources.group.members[name].reads
 
     def test_new_subscriber_gets_everything_from_any_replica(self) -> None:
@@ -244,28 +244,28 @@ class FeedTests(SynchronousTestCase):
     def test_bursts_of_changes_are_merged(self) -> None:
         self.feed.subscribe(None, self.watcher)
         self.sources.settle()
-        before = self._reads()
+        before = self._read_count()
 
         for stock in range(100):
             self.sources.set_stock("A", stock)
         self.sources.settle()
 
-        self.assertLessEqual(self._reads() - before, 3)
+        self.assertLessEqual(self._read_count() - before, 3)
         self.assertEqual(self.watcher.table["A"]["stock"], 99)
 
     def test_subscribers_at_one_revision_share_a_query_and_an_encoding(self) -> None:
         watchers = [CatalogueSink() for _ in range(100)]
-        before = self._reads()
+        before = self._read_count()
         for watcher in watchers:
             self.feed.subscribe(None, watcher)
         self.sources.settle()
-        self.assertEqual(self._reads() - before, 1)
-        before = self._reads()
+        self.assertEqual(self._read_count() - before, 1)
+        before = self._read_count()
 
         self.sources.set_stock("A", 1)
         self.sources.settle()
 
-        self.assertEqual(self._reads() - before, 1)
+        self.assertEqual(self._read_count() - before, 1)
         self.assertEqual(len({id(watcher.raw[-1]) for watcher in watchers}), 1)
 
     def test_entry_that_changes_no_item_sends_no_event(self) -> None:

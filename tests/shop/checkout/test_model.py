@@ -172,7 +172,7 @@ class Checkouts(RuleBasedStateMachine):
             before = self.carts_begun[finish.order]
             assert before in [
                 group.read(lambda c, u=user: carts.read(c, u)) for user in USERS
-            ], "a refused checkout leaves the cart as it was"
+            ], "a rejected checkout leaves the cart unchanged"
 
     @rule(item=ITEMS, quantity=st.integers(-3, 3))
     def change_stock(self, item: str, quantity: int) -> None:
