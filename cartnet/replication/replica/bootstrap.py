@@ -66,7 +66,8 @@ class Bootstrap:
         epoch: int = 0,
         join_epoch: int | None = None,
     ) -> None:
-        """:param members: the names in the configuration file.
+        """
+        :param members: the names in the configuration file.
         :param join_epoch: if set, never bootstrap, and only join a group whose epoch is
             at least this.
         """

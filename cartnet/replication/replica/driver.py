@@ -128,7 +128,8 @@ class Driver:
         log_kept: int,
         logger: Logger,
     ) -> None:
-        """:param request_timeout: how long, in seconds, a proposal or read may wait.
+        """
+        :param request_timeout: how long, in seconds, a proposal or read may wait.
         :param log_kept: how many applied entries the log keeps for slow followers.
         """
         self.raft = raft

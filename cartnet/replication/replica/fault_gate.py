@@ -58,7 +58,9 @@ class FaultGate:
     """
 
     def __init__(self, name: str, clock: IReactorTime, logger: Logger) -> None:
-        """:param clock: the process's real clock, which the gate does not affect."""
+        """
+        :param clock: the process's real clock, which the gate does not affect.
+        """
         self.frozen = False
         self.paused = False
         self.isolated = False

@@ -90,7 +90,9 @@ class Listener:
         request_timeout: float,
         gate: FaultGate | None = None,
     ) -> None:
-        """:param request_timeout: a request with no result after this many seconds,
+        """
+        :param calls: describes the application's calls.
+        :param request_timeout: a request with no result after this many seconds,
             plus a grace period, gets a ``timeout`` error.
         :param gate: the replica's fault gate. By default no faults are injected.
         """

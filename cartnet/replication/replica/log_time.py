@@ -39,7 +39,9 @@ class LogTime:
         wall: Callable[[], float],
         logger: Logger,
     ) -> None:
-        """:param members: the size of the group, including this replica."""
+        """
+        :param members: the size of the group, including this replica.
+        """
         self._majority = majority(members)
         self._clock = clock
         self._wall = wall

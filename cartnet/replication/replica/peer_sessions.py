@@ -56,7 +56,8 @@ class PeerSessions:
         logger: Logger,
         on_failure: Callable[[Failure], None],
     ) -> None:
-        """:param identity: the constant part of this replica's identity.
+        """
+        :param identity: the constant part of this replica's identity.
         :param on_failure: called when the disk fails or the database proves outdated.
         """
         self._config = config

@@ -79,7 +79,8 @@ class Peers:
         logger: Logger,
         on_unreachable: Callable[[str], None] = lambda _: None,
     ) -> None:
-        """:param group: the initial members.
+        """
+        :param group: the initial members.
         :param on_unreachable: called with a peer's name when connecting to it fails.
         """
         self._events = events

@@ -191,7 +191,9 @@ class PendingReads:
         timeout: float,
         read_cached: Callable[[Callable[[Tables], Any]], Any],
     ) -> None:
-        """:param read_cached: runs a query synchronously, or raises ``NotInMemory``."""
+        """
+        :param read_cached: runs a query synchronously, or raises ``NotInMemory``.
+        """
         self._clock = clock
         self._timeout = timeout
         self._read_cached = read_cached

@@ -101,7 +101,9 @@ class Replica:
         started: Callable[[], None] | None = None,
         gate: FaultGate | None = None,
     ) -> None:
-        """:param make_handler: creates the request handler for this kind of group.
+        """
+        :param calls: describes the application's calls.
+        :param make_handler: creates the request handler for this kind of group.
         :param supervise: forwards a ``supervise`` request to this process's supervisor.
         :param scrub_lock: ensures that only one replica per process scrubs at a time.
         :param clients: its clients of other groups, which are stopped with it.

@@ -61,7 +61,8 @@ class StatusReporter:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        """:param file_bytes: returns the size of the database on disk.
+        """
+        :param file_bytes: returns the size of the database on disk.
         :param connections: returns the number of connections to the replica's port.
         """
         self._config = config

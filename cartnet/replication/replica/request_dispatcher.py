@@ -176,7 +176,8 @@ class RequestDispatcher:
         session: str | None = None,
         peer_version: int = versions.NEWEST,
     ) -> None:
-        """:param session: the session that the connection starts with, if any.
+        """
+        :param session: the session that the connection starts with, if any.
         :param peer_version: the newest format version of the remote process; newer
             error codes are translated for it. External clients get the default, because
             they see new codes only if they use new features.

@@ -148,7 +148,8 @@ class Scrubber:
         on_failure: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
-        """:param scrub: compares the tables on disk with their stored digest.
+        """
+        :param scrub: compares the tables on disk with their stored digest.
         :param scrub_lock: held by the one replica of this process that is scrubbing.
         :param on_failure: called with any damage that is found.
         """

@@ -72,7 +72,8 @@ class SnapshotTransfers:
         on_failure: Callable[[Failure], None],
         logger: Logger,
     ) -> None:
-        """:param with_raft: runs a function on the Raft node, then wakes the driver.
+        """
+        :param with_raft: runs a function on the Raft node, then wakes the driver.
         :param on_failure: called if the database is damaged or cannot be written.
         """
         self._raft = raft

@@ -25,7 +25,8 @@ class Ticker:
         tick: Callable[[int], object],
         on_failure: Callable[[Failure], object],
     ) -> None:
-        """:param seconds: the length of a tick.
+        """
+        :param seconds: the length of a tick.
         :param on_failure: called if ``tick`` raises, which also stops the ticker.
         """
         self._clock = clock

@@ -46,7 +46,8 @@ class VersionUpgrader:
         logger: Logger,
         on_failure: Callable[[Failure], None],
     ) -> None:
-        """:param version: the format version of the tables at start-up.
+        """
+        :param version: the format version of the tables at start-up.
         :param on_failure: called after an unexpected error.
         """
         self.version = version

@@ -56,7 +56,8 @@ class OutboundConnection(Protocol):
         *,
         eager: bool = False,
     ) -> None:
-        """:param authenticated: fires with this connection after the handshake, or
+        """
+        :param authenticated: fires with this connection after the handshake, or
             fails.
         :param on_line: called with each line after the handshake.
         :param on_lost: called once when an authenticated connection ends.

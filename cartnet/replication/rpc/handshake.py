@@ -183,7 +183,8 @@ class Handshake:
         secrets: tuple[bytes, ...],
         check: Callable[[Identity], str | None],
     ) -> None:
-        """:param identity: returns the local identity at the moment when it is sent.
+        """
+        :param identity: returns the local identity at the moment when it is sent.
         :param challenge: a random string that was never used before.
         :param secrets: this side proves the first, and accepts a proof of any.
         :param check: returns the reason to reject the remote identity, or None. It may

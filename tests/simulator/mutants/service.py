@@ -18,13 +18,13 @@ from cartnet.replication.replica.replica import Replica
 from cartnet.shop.accounts import handlers, logins
 from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.accounts.shard_locator import ShardLocator
-from cartnet.shop.api import shard_handlers as shard
 from cartnet.shop.api.forwarder import Forwarder
 from cartnet.shop.api.throttle import LoginFailures
-from cartnet.shop.catalogue import cache_feed
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.catalogue.cache_feed import CachedCatalogueFeed
 from cartnet.shop.catalogue.routes import CatalogueRoutes
 from cartnet.shop.checkout import coordinator
+from cartnet.shop.checkout import handlers as checkout_handlers
 from cartnet.shop.checkout.commands import Allocated, OutOfStock, Shortage
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.saga import CheckoutSaga
@@ -98,11 +98,11 @@ def _(replace: Replace) -> None:
 
 @mutant("M46", "a feed sends each event twice")
 def _(replace: Replace) -> None:
-    def send(self: Any, event: bytes) -> None:
-        original(self, event)
-        original(self, event)
+    def send(self: Any, subscription: Any, event: bytes) -> None:
+        original(self, subscription, event)
+        original(self, subscription, event)
 
-    original = replace(cache_feed._Watcher, "_send", send)
+    original = replace(CachedCatalogueFeed, "_send", send)
 
 
 @mutant("M47", "a lost watch does not fail over")
@@ -177,7 +177,9 @@ def _(replace: Replace) -> None:
 
 @mutant("M61", "an undecided checkout is reported as failed")
 def _(replace: Replace) -> None:
-    replace(shard, "_undecided", lambda: ApiError("conflict", "not decided"))
+    replace(
+        checkout_handlers, "_undecided", lambda: ApiError("conflict", "not decided")
+    )
 
 
 @mutant("M62", "an early operator login is reported as a wrong password")

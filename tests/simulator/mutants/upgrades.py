@@ -10,7 +10,7 @@ from cartnet.replication.replica import snapshots
 from cartnet.replication.replica.version_upgrade import VersionUpgrader
 from cartnet.replication.storage import apply, digest, schema
 from cartnet.replication.storage.storage import Storage
-from cartnet.shop.api import shard_handlers
+from cartnet.shop.checkout import handlers
 from cartnet.shop.checkout.commands import BeginCheckout
 from tests.simulator.mutants.mutant import Replace, mutant
 
@@ -41,7 +41,7 @@ class VerboseBeginCheckout(
 
 @mutant("M85", "a command includes new fields before the group is upgraded")
 def _(replace: Replace) -> None:
-    replace(shard_handlers, "BeginCheckout", VerboseBeginCheckout)
+    replace(handlers, "BeginCheckout", VerboseBeginCheckout)
 
 
 @mutant("M86", "the older release is accepted after the upgrade")
