@@ -40,8 +40,13 @@ VARY_OR_NULL: Final = frozenset(
 )
 """Fields that differ from run to run, and that may also be null for a while."""
 
-PROSE_FIELDS: Final = frozenset({"message", "err"})
-"""The fields that hold an error message and a command's standard error."""
+PROSE_PATHS: Final = re.compile(
+    r"(.+\.)?(message|errors\.\d+\.reason|notices\.\d+\.text)|err"
+)
+"""The paths of error messages, an import's remarks and a command's standard error."""
+
+CHECK_LINE: Final = re.compile(r"(?m)^([SL]\d+|feeds) .*?( ok| WRONG| not seen)? *$")
+"""A line of ``cartnet check``: a guarantee's id, its title (prose) and the verdict."""
 
 REPORTS: Final = re.compile(
     r"cartnet (import-catalog|backup|restore|certs) |admin> (add|remove)-replica"
@@ -148,7 +153,7 @@ def differences(
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
         case str(), str():
-            if (missing := _missing_text(request, key, released, today)) is not None:
+            if (missing := _missing_text(request, at, released, today)) is not None:
                 yield _difference(request, at, missing, today)
         case _ if key in VARY_OR_NULL and None in (released, today):
             return
@@ -161,9 +166,10 @@ def _difference(request: str, at: str, released: Any, today: Any) -> Difference:
     return Difference(request, at, *shown)
 
 
-def _missing_text(request: str, key: str, released: str, today: str) -> str | None:
+def _missing_text(request: str, at: str, released: str, today: str) -> str | None:
     """Return the part of the release's text that today's lacks, or None."""
-    if key in PROSE_FIELDS or released.startswith("error: ") or "json help" in request:
+    is_prose = PROSE_PATHS.fullmatch(at) or released.startswith("error: ")
+    if is_prose or "json help" in request:
         return _missing_prose(released, today)
     if "--help" in request:
         gone = set(SUBCOMMAND.findall(released)) - set(SUBCOMMAND.findall(today))
@@ -172,7 +178,10 @@ def _missing_text(request: str, key: str, released: str, today: str) -> str | No
         # Each line has a command's usage, two spaces and a description.
         usages = (re.sub(r"  .*", "", text) for text in (released, today))
         return _missing_line(*usages)
-    if key in ("out", "reply") and REPORTS.search(request):
+    if "cartnet check" in request:
+        verdicts = (CHECK_LINE.sub(r"\1\2", text) for text in (released, today))
+        return _missing_line(*verdicts)
+    if at in ("out", "reply") and REPORTS.search(request):
         summary, _, advice = released.partition("\n")
         missing = _missing_line(summary, today.partition("\n")[0])
         return missing or _missing_prose(advice, today)

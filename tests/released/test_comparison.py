@@ -95,6 +95,20 @@ class ComparisonTests(SynchronousTestCase):
             less = {"out": new.replace(removed, "")}
             self.assertEqual(self.found({"out": old}, less, request), ["out"])
 
+    def test_check_keeps_ids_and_verdicts(self) -> None:
+        old = {"out": "S6    once        ok  \nclean\n"}
+        for text, expected in (
+            ("S6    idempotent  ok  \nclean\n", []),
+            ("S6    once        not seen\nclean\n", ["out"]),
+            ("S7    once        ok\nclean\n", ["out"]),
+            ("S6    once        ok\n", ["out"]),
+        ):
+            found = self.found(old, {"out": text}, "$ cartnet check")
+            self.assertEqual(found, expected, text)
+
+    def test_reason_given_by_a_user_is_not_prose(self) -> None:
+        self.assertEqual(self.found({"reason": "a"}, {"reason": "b"}), ["reason"])
+
     def test_report_keeps_its_summary_line(self) -> None:
         request = "$ cartnet import-catalog a.csv"
         old = {"out": "imported 2 items\ntry --stock\n"}

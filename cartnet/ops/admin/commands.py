@@ -212,9 +212,8 @@ class AdminCommandRunner:
         )
         password = msgspec.json.decode(response)["password"]
         if password is None:
-            return _text_reply(
-                "the operator's password was reset to the one in the configuration"
-            )
+            # Keep this text: in JSON it is all that tells the reply from a password.
+            return _text_reply("the operator's password is the configured one again")
         return Reply((f"the operator's new password: {password}",), password)
 
 

@@ -249,7 +249,7 @@ class StockCommands(AdminTests):
             self.type(command), "the operator's new password: new password\n"
         )
         self.ports.password = None
-        self.assertIn("the one in the configuration", self.type(command))
+        self.assertIn("the configured one again", self.type(command))
 
     def test_refusal(self) -> None:
         """An error from the inventory is printed as an error line."""
