@@ -12,13 +12,13 @@ Read in this order::
     machines/       the state machines, assembled from the features
     api/            the call registry, dispatch and routing
 
-The features use the same file names, where they need them::
+The features use the same file names, where they need them:
 
-    calls.py     the API calls and their arguments
-    commands.py  the commands that go into the replicated log
-    tables.py    the stored rows
-    results.py   the results of commands and queries, and the API's responses
-    rules.py     applies commands to tables; pure and deterministic
-    handlers.py  handles calls in the group that has the data
-    routes.py    forwards calls from a balancer to that group
+- ``calls.py``: the API calls and their arguments.
+- ``commands.py``: the commands that go into the replicated log.
+- ``tables.py``: the stored rows.
+- ``results.py``: the results of commands and queries, and the API's responses.
+- ``rules.py``: applies commands to tables; pure and deterministic.
+- ``handlers.py``: handles calls in the group that has the data.
+- ``routes.py``: forwards calls from a balancer to that group.
 """

@@ -86,7 +86,7 @@ class Audit:
     def wrap(
         self, handlers: Mapping[str, Handler], calls: Collection[str] = AUDITED
     ) -> dict[str, Handler]:
-        """Return ``handlers`` with the handlers of ``calls`` wrapped for auditing."""
+        """Return ``handlers``, with those named in ``calls`` wrapped for auditing."""
         return {
             name: partial(self.call_and_log, handler) if name in calls else handler
             for name, handler in handlers.items()

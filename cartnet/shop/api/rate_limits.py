@@ -61,7 +61,7 @@ class CallRateLimits:
         self._account_limits = _limits(shop.account_limit, clock)
 
     def wrap(self, handlers: Mapping[str, Handler]) -> dict[str, Handler]:
-        """Return ``handlers`` with the rate-limited handlers wrapped."""
+        """Return ``handlers``, with a check added to those that have a limit."""
         limited = self._address_limits.keys() | self._account_limits.keys()
         return {
             name: partial(self._admit_and_call, handler)

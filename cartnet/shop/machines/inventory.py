@@ -123,7 +123,7 @@ class InventoryMachine:
                     tables, now, command.password_hash, replaced=command.replace
                 )
             case UpdateSubscriber() if group.version(tables) >= versions.V7:
-                # A new shop registers its receivers before it can take an order.
+                # A new shop registers its subscribers before it accepts an order.
                 return feed_offsets.update_subscriber(tables, command)
             case _ if group.group_id(tables) is None:
                 # The initial items do not exist before the group's first command.
