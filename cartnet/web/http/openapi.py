@@ -19,7 +19,7 @@ from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MIN,
     USERNAME_CHARACTERS_MAX,
 )
-from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.arguments import arguments_for
 from cartnet.shop.carts.results import PricedCart, PricedLine
 from cartnet.shop.catalogue.spreadsheets.report import Report
 from cartnet.shop.checkout.commands import Shortage
@@ -179,7 +179,7 @@ def _with_published_names(schemas: dict[str, Any]) -> dict[str, Any]:
     text = msgspec.json.encode(schemas)
     for module, published in (
         (Contact.__module__, "cartnet.shop.answers"),
-        (Arguments.__module__, "cartnet.wire.arguments"),
+        (arguments_for.__module__, "cartnet.wire.arguments"),
     ):
         text = text.replace(
             f"{module}.Contact".encode(), f"{published}.Contact".encode()

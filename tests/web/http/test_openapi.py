@@ -162,6 +162,15 @@ class DocumentTests(SynchronousTestCase):
             schemes = description["components"]["securitySchemes"]
             self.assertEqual(schemes["cookie"]["name"], name)
 
+    def test_published_schema_names(self) -> None:
+        """The two ``Contact`` schemas keep the names under which they were released."""
+        schemas = self.document["components"]["schemas"]
+
+        self.assertEqual(
+            {name for name in schemas if "." in name},
+            {"cartnet.shop.answers.Contact", "cartnet.wire.arguments.Contact"},
+        )
+
     def test_patterns(self) -> None:
         """The document contains no Python regex anchors or docstring markup."""
         text = str(document(secure=False))
