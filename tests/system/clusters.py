@@ -45,8 +45,11 @@ EXPECTED_OUTPUT = re.compile(
 )
 """Everything that a process may print to standard output, in order."""
 
-OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lacks) .+\n"
-"""A warning that may appear anywhere, when a process first learns a group's members."""
+OTHER_MEMBERS = r"warning  \S+ \[\S+\] replicas (has|lists|lacks) .+\n"
+"""A warning that may appear anywhere, when a process first learns a group's members.
+
+Earlier releases print "has" instead of "lists".
+"""
 
 STALE_PIDFILE = r"Removing stale pidfile .*\n"
 """The message that twistd prints and logs when it starts after a crash."""

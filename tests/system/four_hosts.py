@@ -151,14 +151,19 @@ class Hosts:
         assert (
             self.on_fourth("-c", MEMBER_CALL, "cartnet.ini", "nothing") == "refused\n"
         )
-        assert "it has none" in self.cluster.logs()
+        assert "it presented no certificate" in self.cluster.logs()
         print("by TLS without a certificate: refused")
         shutil.copytree(self.folder / "certs", self.folder / "old")
         (self.folder / "old" / "s1r2.pem").unlink()
         make(self.folder / "old", "test", ["s1r2"], days=0)
         right = (self.folder / "cartnet.ini").read_text()
         for case, old, new, reason in (
-            ("without TLS", "tls = required", "tls = off", "takes TLS alone"),
+            (
+                "without TLS",
+                "tls = required",
+                "tls = off",
+                "requires TLS from other machines",
+            ),
             ("expired", "certs/", "old/", "certificate expired"),
             (
                 "with another replica's certificate",
@@ -188,7 +193,9 @@ class Hosts:
         found = eventually(
             lambda: (
                 log.exists()
-                and re.search(f"is not met: (.*{reason}.*)", log.read_text())
+                and re.search(
+                    f"the handshake with .* failed: (.*{reason}.*)", log.read_text()
+                )
             ),
             reason,
         )

@@ -93,12 +93,12 @@ class BadStartTests(SynchronousTestCase):
             for port in ("console", "admin"):
                 for endpoint, words in (
                     (tls, ("no.pem: No such file", "privateKey=key.pem")),
-                    (unknown, ("'colour'", "as in tcp:")),
+                    (unknown, ("'colour'", "such as tcp:")),
                 ):
                     self.assert_start_fails(
                         cluster,
                         *("--role", "all", f"--{port}", endpoint),
-                        words=(f"the {port} port {endpoint} cannot be had", *words),
+                        words=(f"cannot open the {port} port {endpoint}", *words),
                     )
             self.assertNotIn("Traceback", cluster.logs())
 
@@ -121,7 +121,7 @@ class BadStartTests(SynchronousTestCase):
         )
 
         self.assertEqual((run.returncode, run.stdout), (1, ""))
-        self.assertIn("StartError: the console port tcp:0:", run.stderr)
+        self.assertIn("StartError: cannot open the console port tcp:0:", run.stderr)
         self.assertIn("unexpected keyword argument 'colour'", cluster.logs())
         pid = folder / "twistd.pid"
         eventually(lambda: not pid.exists(), "the process has gone in order")

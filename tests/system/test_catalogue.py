@@ -40,7 +40,7 @@ class FullCatalogueTests(SynchronousTestCase):
             for file, summary in (
                 ("full.csv", f"{CATALOGUE_ITEMS_MAX} new, 3 removed"),
                 ("one.csv", "1 changed"),
-                ("full.csv", f"1 changed, {CATALOGUE_ITEMS_MAX - 1} as before"),
+                ("full.csv", f"1 changed, {CATALOGUE_ITEMS_MAX - 1} unchanged"),
             ):
                 imported = cluster.tool("import-catalog", file)
                 self.assertEqual((imported.returncode, imported.stderr), (0, ""))
@@ -54,7 +54,7 @@ class FullCatalogueTests(SynchronousTestCase):
             exported = cluster.tool("export-catalog", "out.csv")
             self.assertEqual((exported.returncode, exported.stderr), (0, ""))
             back = cluster.tool("import-catalog", "--replace", "out.csv")
-            self.assertIn(f"\n{CATALOGUE_ITEMS_MAX} as before\n", back.stdout)
+            self.assertIn(f"\n{CATALOGUE_ITEMS_MAX} unchanged\n", back.stdout)
             cluster.stop()
 
     def write(self, cluster: ProcessCluster, name: str, times: int) -> None:

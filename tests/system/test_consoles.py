@@ -50,7 +50,7 @@ class StandaloneConsoleTests(SynchronousTestCase):
             for words, message in (
                 (("kill", "s9r9"), "error: no replica is called s9r9\n"),
                 (("start", "s1r0"), "error: s1r0 is alive\n"),
-                (("exit",), "error: exit is for the admin port alone\n"),
+                (("exit",), "error: exit is only available on the admin port\n"),
             ):
                 run = self.run_tool(cluster, "ctl", *words)
                 self.assertEqual(

@@ -24,7 +24,9 @@ INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 WRITES_MAX = 5_000
 """Enough writes to use up any space left on a full disk."""
 
-COMPLAINT = "this replica stops: its disk says .*; it opens its file again by itself"
+COMPLAINT = (
+    "this replica stops: disk error: .*; it will reopen its database automatically"
+)
 
 
 BREAKS_SYNCS = """

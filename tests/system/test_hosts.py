@@ -142,10 +142,10 @@ class HostsTests(SynchronousTestCase):
                 for impostor, options in self.impostors(cable):
                     impostor_stack.enter_context(impostor.running(*options))
                 for reason in (
-                    ":5005 is not met: TLS: certificate verify failed",
-                    ":7105 is not met: TLS: its certificate is for another name",
-                    ":8005 is not met: TLS: wrong version number",
-                    'away: cluster "other", here "shop"',
+                    ":5005 failed: TLS: certificate verify failed",
+                    ":7105 failed: TLS: its certificate is for another name",
+                    ":8005 failed: TLS: wrong version number",
+                    'is in cluster "other", but this process is in "shop"',
                 ):
                     eventually(partial(hosts[0].has_logged, reason), reason)
             self.assertFalse(hosts[0].has_logged("the group has formed"))

@@ -156,7 +156,8 @@ class LiveCheckTests(SynchronousTestCase):
         """If the check cannot run, it prints one line and exits with status 2."""
         with temporary_cluster(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
             self.assert_line(
-                cluster.tool("check", "--live"), "--password-file tells another file"
+                cluster.tool("check", "--live"),
+                "use --password-file to name another file",
             )
 
             wrong = cluster.folder / "wrong"
@@ -174,7 +175,7 @@ class LiveCheckTests(SynchronousTestCase):
             kept.write_text("as it was")
             self.assert_line(
                 cluster.tool(*options, "--report", str(kept)),
-                "the operator's password is refused",
+                "the operator's password was rejected",
             )
             self.assertEqual(kept.read_text(), "as it was")
             self.assert_line(

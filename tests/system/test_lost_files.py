@@ -156,7 +156,9 @@ class RepairTests(SynchronousTestCase):
             cluster.admin_command("start it1")
             cluster.admin_command("start it2")
             for name in ("it0", "it1", "it2"):
-                self._wait_until_stopped(cluster, name, "files of it1 and it2 are not")
+                self._wait_until_stopped(
+                    cluster, name, "files of it1 and it2 are new or outdated"
+                )
             self._repair(cluster, "it0", "it1")
 
     def test_group_of_two(self) -> None:
@@ -166,7 +168,9 @@ class RepairTests(SynchronousTestCase):
             self._lose(cluster, "it1")
             cluster.admin_command("start it1")
             for name in ("it0", "it1"):
-                self._wait_until_stopped(cluster, name, "file of it1 is not")
+                self._wait_until_stopped(
+                    cluster, name, "file of it1 is new or outdated"
+                )
             self._repair(cluster, "it0", "it1")
 
     def test_different_tables(self) -> None:
@@ -179,17 +183,19 @@ class RepairTests(SynchronousTestCase):
             cluster.admin_command("start it1")
             cluster.admin_command("start it2")
             for name in ("it0", "it1", "it2"):
-                self._wait_until_stopped(cluster, name, "hold different tables")
+                self._wait_until_stopped(cluster, name, "have different tables")
             cluster.stop()
             checked = cluster.tool("check")
             self.assertEqual(checked.returncode, 1)
-            self.assertIn("no majority of the group says which", checked.stdout)
+            self.assertIn("no majority of the group agrees", checked.stdout)
 
             self._lose(cluster, "it1")
             self._lose(cluster, "it2")
             cluster.start("all", "--role", "all")
             for name in ("it0", "it1", "it2"):
-                self._wait_until_stopped(cluster, name, "files of it1 and it2 are not")
+                self._wait_until_stopped(
+                    cluster, name, "files of it1 and it2 are new or outdated"
+                )
             self._repair(cluster, "it0", "it1")
 
     def test_live_copies(self) -> None:
@@ -231,7 +237,9 @@ class RepairTests(SynchronousTestCase):
 
             self._restore(cluster, "it2")
             cluster.start("all", "--role", "all")
-            self._wait_until_stopped(cluster, "it2", "files of it0 and it1 are not")
+            self._wait_until_stopped(
+                cluster, "it2", "files of it0 and it1 are new or outdated"
+            )
             self._repair(cluster, "it2", "it0")
 
     def _restore(self, cluster: ProcessCluster, *names: str) -> None:

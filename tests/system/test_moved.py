@@ -78,5 +78,5 @@ class AddressChangeTests(SynchronousTestCase):
             cluster.start_replica("s1r1")
 
             self.assertIn(cluster.wait_for_leader("s1"), ("s1r0", "s1r1"))
-            cluster.wait_for_output("s1r0", "has s1r3, which is not known as a member")
+            cluster.wait_for_output("s1r0", "lists s1r3, which is not a known member")
             cluster.stop()

@@ -37,7 +37,7 @@ class NamesTests(SynchronousTestCase):
             error = cluster.folder / "here.err"
             eventually(error.read_text, "the process says that it waits")
             self.assertRegex(
-                error.read_text(), r"\Acartnet: nobody .* here\.test .*\n\Z"
+                error.read_text(), r"\Acartnet: waiting until .*here\.test .*\n\Z"
             )
             error.write_text("")
             self.set_dns(cluster, {"here.test": ["127.0.0.1"], "away.test": ["::1"]})

@@ -42,7 +42,7 @@ class SignalTests(SynchronousTestCase):
             eventually(log.exists, "the log is begun anew")
             cluster.configure(extra="chaos = yes\npassword = open sesame\n")
             self.signal(cluster, signal.SIGHUP)
-            self.wait_until_logged(log, r" info +cartnet cartnet\.ini was read again")
+            self.wait_until_logged(log, r" info +cartnet cartnet\.ini was reloaded")
 
             with cluster.admin() as line:
                 self.assertIn("password required", line.run("list"))

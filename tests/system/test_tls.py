@@ -149,6 +149,6 @@ class TlsTests(SynchronousTestCase):
                     found, ["list"], f"{port}:certKey={folder}/{shown}.pem"
                 )
                 self.assertIn("s1r0", listed)
-                with self.assertRaisesRegex(ToolError, "another certificate"):
+                with self.assertRaisesRegex(ToolError, "certificate is not the one in"):
                     ctl.run(found, ["list"], f"{port}:certKey={folder}/{other}.pem")
             cluster.stop()

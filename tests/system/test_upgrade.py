@@ -106,9 +106,9 @@ class RollbackTests(SynchronousTestCase):
                 self._go_back(cluster)
                 for name, other in (("lb1", "lb0"), ("s1r1", "s1r0")):
                     reason = (
-                        f"group {name[:2]} speaks version {versions.NEWEST}, the"
-                        f" release of {name} only {versions.FIRST}: start {name} with"
-                        f" cartnet {__version__}"
+                        f"group {name[:2]} is at format version {versions.NEWEST}, but"
+                        f" the release of {name} supports only version"
+                        f" {versions.FIRST}: start {name} with cartnet {__version__}"
                     )
                     self._wait_until_logged(cluster, name, f"it says: {reason}")
                     self._wait_until_logged(cluster, other, reason)

@@ -369,7 +369,8 @@ class WatchTests(ConsoleTestCase):
         assert self.watch.ended is not None
         self.assertEqual(self.watch.ended.code, "internal")
         self.assertEqual(
-            [e["log_format"] for e in self.events], ["a session could not be confirmed"]
+            [e["log_format"] for e in self.events],
+            ["checking the session of a watch failed unexpectedly"],
         )
 
 

@@ -169,7 +169,7 @@ class TcpTestCase(TestCase):
     async def until(self, condition: Callable[[], bool]) -> None:
         deadline = reactor.seconds() + SECONDS_MAX
         while not condition():
-            assert reactor.seconds() < deadline, "that does not come about"
+            assert reactor.seconds() < deadline, "the condition timed out"
             await deferLater(reactor, 0.01)
 
 
