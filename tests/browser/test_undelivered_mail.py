@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
+import msgspec
 import pytest
-from playwright.sync_api import Browser, expect
+from playwright.sync_api import Browser, Page, expect
 
+from cartnet.config.configuration import load
+from cartnet.shop.notifications.mail_texts import (
+    MailMessage,
+    owner_mail,
+    suspension_mail,
+)
+from cartnet.shop.orders.results import Order
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
@@ -137,3 +146,23 @@ def test_registration_prefills_a_guests_address(browsers: Browsers) -> None:
     page.goto("/#/register")
 
     expect(page.locator("#register-email")).to_have_value("robin@example.org")
+
+
+def test_links_in_the_owners_email_open_their_pages(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    order_id = order(shop, "ann@example.org")
+    placed = msgspec.convert(
+        shop.operator.call("get_order", {"order": order_id}), Order
+    )
+    settings = load(shop.cluster.folder / "cartnet.ini").shop
+
+    def follow_link(mail: MailMessage) -> Page:
+        (view,) = re.findall(r"https://shop\.test/operator#(\S+)", mail.text)
+        return open_page(browsers, shop, view)
+
+    page = follow_link(owner_mail(settings, SENDER, placed))
+    expect(page.get_by_role("button", name="Cancel order")).to_be_visible()
+
+    page = follow_link(suspension_mail(settings, SENDER, "webhook", "refused", 0))
+    expect(page.get_by_role("table", name="Recipients")).to_be_visible()

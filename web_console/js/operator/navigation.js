@@ -35,7 +35,8 @@ function tabOf(name) {
 
 /** Parse a URL hash into the view's `name`, the `id` of a detail page (or null) and the `query`. */
 function parseHash(hash) {
-  const [path, query = ""] = hash.slice(1).split("?", 2);
+  // Links in emails have a slash after the `#`, like the shop's own URLs.
+  const [path, query = ""] = hash.replace(/^#\/?/, "").split("?", 2);
   const [first, id = ""] = path.split("/", 2);
   const name = ALIASES[first] ?? first;
   return {
