@@ -32,7 +32,7 @@ class Setting:
     :ivar parse: validates the key in a section, and returns the field's value.
     :ivar format: returns the text for the field's value, or None to omit the key.
     :ivar key: the key, if it differs from the field's name.
-    :ivar section: the section, in a class whose fields come from several.
+    :ivar section: the section. A class that spans several sections must always set it.
     :ivar is_required: whether ``parse`` also runs, and so fails, if the key is absent.
         Otherwise the field keeps its default.
     :ivar print_before: a key to print this one before, instead of in field order.

@@ -131,12 +131,12 @@ def _with_members(
     group: Group, addresses: Mapping[str, str], report: MembershipReport
 ) -> Group:
     """Return ``group`` with the members whose addresses are known."""
-    places = max([report.places, *(slot_of(name) + 1 for name in addresses)])
-    names = [group.name_at(place) for place in range(places)]
+    slot_count = max([report.places, *(slot_of(name) + 1 for name in addresses)])
+    names = [group.name_at(slot) for slot in range(slot_count)]
     return replace(
         group,
         members=tuple(
-            Member(one, address) for one in names if (address := addresses.get(one))
+            Member(name, addresses[name]) for name in names if addresses.get(name)
         ),
         vacant=tuple(name for name in names if not addresses.get(name)),
         learners=report.learners,

@@ -88,7 +88,7 @@ def force_single_voter(
     if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
         raise StartError(
             f"the tables of {name} are older than version {versions.V6_MEMBERSHIP}: see"
-            " `Repairing a stopped group` in docs/operations.md"
+            " `Repairing a stopped group` in docs/repair.md"
         )
     tables, founders = Tables(cursor), owner.founders(meta)
     for entry in list(journal.unapplied(cursor)):

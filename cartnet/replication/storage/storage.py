@@ -172,11 +172,11 @@ class Storage:
         self._fence = Fence()
         self._writer_state = WriterState()
         self.flushed_index = 0
-        # The pending writes that use the object cache. The reactor thread must not use
-        # it meanwhile.
+        # The number of pending writes that use the cache. The reactor thread must not
+        # use it meanwhile.
         self._cache_writes = 0
-        # The pending writes of incarnations or storage ids. No entry may be applied,
-        # and so answered, before they are durable.
+        # The number of pending writes of incarnations or storage ids. No entry may be
+        # applied, and so answered, before they are durable.
         self._membership_writes = 0
         # Entries that are applied but not yet in any write, and the last index that was
         # logged early for a flush.

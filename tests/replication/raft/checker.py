@@ -91,7 +91,7 @@ class Checker:
         assert leader == name, f"{leader} and {name} lead term {raft.term}"
         term, last_index = self._leader_log.get(name, (0, 0))
         if term == raft.term:
-            assert raft.log.last_index >= last_index, "a leader never takes back"
+            assert raft.log.last_index >= last_index, "a leader truncated its log"
         else:
             self.elections += 1
             for index, (entry_term, _) in self.committed.items():

@@ -110,7 +110,7 @@ class FaultRun:
 
     def _check_equal(self, leader: str) -> None:
         log = self.replicas[leader].written.log
-        assert len(log) == self.checker.last_committed, "all is committed"
+        assert len(log) == self.checker.last_committed, "entries remain uncommitted"
         for replica in self.replicas.values():
             assert replica.written.log == log, f"{replica.name} has another log"
             assert replica.written.applied_index == len(log)
@@ -120,9 +120,9 @@ class FaultRun:
         end = self.now + PREFERRED_TICKS_MAX
         while not first.is_leader and self.now < end:
             self._run_until(self.now + TICKS.election)
-        assert first.is_leader, "the most preferred leads in the end"
+        assert first.is_leader, "the preferred replica did not become leader"
         self._run_until(self.now + TICKS.election)
-        assert self._only_leader() == self.names[0], "and goes on leading"
+        assert self._only_leader() == self.names[0], "it did not stay leader"
 
     def _only_leader(self) -> str:
         leaders = [name for name, r in self.replicas.items() if r.raft.is_leader]

@@ -43,8 +43,8 @@ class Contents:
         log = self.log
         if ready.entries:
             first = ready.entries[0].index
-            assert first <= len(log) + 1, "a log has no holes"
-            assert first > self.applied_index, "an applied entry stays"
+            assert first <= len(log) + 1, "the log must have no gaps"
+            assert first > self.applied_index, "an applied entry was replaced"
             log = log[: first - 1] + ready.entries
         commit_index = max(self.commit_index, ready.commit_index)
         assert commit_index <= len(log)

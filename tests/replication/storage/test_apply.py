@@ -43,8 +43,10 @@ SHOPPING: tuple[Command, ...] = (
 )
 
 
-def commands(*made: Command, first: int = 1) -> tuple[Entry, ...]:
-    encoded = [msgspec.json.encode(TimestampedCommand(7, command)) for command in made]
+def commands(*values: Command, first: int = 1) -> tuple[Entry, ...]:
+    encoded = [
+        msgspec.json.encode(TimestampedCommand(7, command)) for command in values
+    ]
     return tuple(entry(at, 1, line) for at, line in enumerate(encoded, first))
 
 
@@ -159,22 +161,22 @@ class MigrationTests(SynchronousTestCase):
         self.order(6)
         copy = self.successResultOf(self.store.snapshot())
         self.addCleanup(copy.close)
-        behind, _ = self.opened("behind")
-        self.apply(*commands(*SHOPPING[:2]), store=behind)
+        lagging, _ = self.opened("lagging")
+        self.apply(*commands(*SHOPPING[:2]), store=lagging)
 
         for part in range(copy.parts):
-            self.successResultOf(behind.stage(part, copy.part(part)))
-        installed = behind.install(
+            self.successResultOf(lagging.stage(part, copy.part(part)))
+        installed = lagging.install(
             copy.last_index, copy.last_term, {}, copy.digest, copy.version
         )
 
         self.assertTrue(self.successResultOf(installed))
         for table in ("machine", "orders", "accounts"):
-            self.assertEqual(self.read(rows(table), behind), self.read(rows(table)))
-        self.assertEqual(self.read(version, behind), versions.NEWEST)
-        self.assert_intact(behind)
-        self.successResultOf(behind.close())
-        self.opened("behind")
+            self.assertEqual(self.read(rows(table), lagging), self.read(rows(table)))
+        self.assertEqual(self.read(version, lagging), versions.NEWEST)
+        self.assert_intact(lagging)
+        self.successResultOf(lagging.close())
+        self.opened("lagging")
 
     def test_columns_match_the_struct_fields_in_order(self) -> None:
         self.apply(entry(1, 1, UPGRADE))

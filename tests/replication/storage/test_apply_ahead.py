@@ -47,10 +47,10 @@ class ApplyAheadTests(StorageCase):
                     applied = store.apply(entries, written)[-1].index
                     if store.is_digest_due:
                         store.capture_flush()
-                case "ready" | "both" as what:
+                case "ready" | "both" as step:
                     last = max(applied, written + 1) + random.randrange(3)
                     entries, written = numbered(written + 1, last, term=2), last
-                    commit_index = last if what == "both" else 0
+                    commit_index = last if step == "both" else 0
                     done(store.write(Write(None, entries, commit_index)))
                     applied = max(applied, commit_index)
                 case "turn":

@@ -151,9 +151,9 @@ class ByteTests(DamageCase):
 
     def setUp(self) -> None:
         super().setUp()
-        sound = self.opened()
-        assert isinstance(sound, RecoveredState)
-        self.sound = sound
+        intact = self.opened()
+        assert isinstance(intact, RecoveredState)
+        self.intact = intact
 
     def flip(self, at: int) -> Failure | None:
         """Flip one bit and open the file. Return the failure, if there is one."""
@@ -163,7 +163,7 @@ class ByteTests(DamageCase):
         outcome = self.opened()
         if isinstance(outcome, Failure):
             return outcome
-        self.assertEqual(outcome, self.sound, at)
+        self.assertEqual(outcome, self.intact, at)
         return None
 
     def test_every_byte_of_the_storage_tables(self) -> None:
@@ -208,9 +208,9 @@ class ByteTests(DamageCase):
             connection.execute(statement)
         connection.close()
         self.intact_bytes = self.path.read_bytes()
-        sound = self.opened()
-        assert isinstance(sound, RecoveredState)
-        self.sound = sound
+        intact = self.opened()
+        assert isinstance(intact, RecoveredState)
+        self.intact = intact
 
     def assert_harmless_or_detected(self, page: int) -> None:
         """Assert that each flipped bit in ``page`` is harmless or detected."""
@@ -220,8 +220,8 @@ class ByteTests(DamageCase):
             if self.intact_bytes[at] or at % size < HEAD_BYTES:
                 found = self.flip(at)
                 if found is None:
-                    sound = self.query("PRAGMA integrity_check")
-                    self.assertEqual(sound, [("ok",)], at)
+                    intact = self.query("PRAGMA integrity_check")
+                    self.assertEqual(intact, [("ok",)], at)
                 else:
                     self.assertTrue(is_damage(found.value), f"{at}: {found!r}")
 

@@ -122,18 +122,18 @@ class FileTests(SynchronousTestCase):
             other.close()
 
     def test_digest_continues_after_reopening(self) -> None:
-        kept = self.shelf.stored()
+        digest_before = self.shelf.stored()
         shelf = self.reopened()
-        self.assertEqual(shelf.stored(), kept)
+        self.assertEqual(shelf.stored(), digest_before)
         shelf.put((2, "3"))
-        self.assertNotEqual(shelf.stored(), kept)
+        self.assertNotEqual(shelf.stored(), digest_before)
         shelf.put((2, "2"))
-        self.assertEqual(shelf.stored(), kept)
+        self.assertEqual(shelf.stored(), digest_before)
 
     def test_missing_digest_table_is_recomputed(self) -> None:
-        kept = self.shelf.stored()
+        digest_before = self.shelf.stored()
         self.edit("DROP TABLE digest")
-        self.assertEqual(self.reopened().stored(), kept)
+        self.assertEqual(self.reopened().stored(), digest_before)
 
     def test_altered_row_is_found_by_scrub_and_on_opening(self) -> None:
         self.edit("UPDATE shelf SET value = '3' WHERE value = '2'")

@@ -481,19 +481,19 @@ class LibraryTests(SynchronousTestCase):
         self.assertEqual(self.chosen((3, 51, 3), newer), ("sqlite3", True))
 
     def test_backported_fixes_are_recognised(self) -> None:
-        for version, sound in (
+        for version, fixed in (
             ((3, 44, 5), False),
             ((3, 44, 6), True),
             ((3, 45, 1), False),
             ((3, 50, 7), True),
             ((3, 51, 2), False),
         ):
-            self.assertEqual(self.chosen(version, None)[1], sound, version)
+            self.assertEqual(self.chosen(version, None)[1], fixed, version)
 
     def test_pysqlite3_is_used_if_only_it_is_fixed(self) -> None:
-        sound = SimpleNamespace(sqlite_version_info=(3, 51, 3))
+        fixed = SimpleNamespace(sqlite_version_info=(3, 51, 3))
 
-        self.assertEqual(self.chosen((3, 51, 2), sound), ("pysqlite3.dbapi2", True))
+        self.assertEqual(self.chosen((3, 51, 2), fixed), ("pysqlite3.dbapi2", True))
 
     def test_one_connection_is_used_if_no_library_is_fixed(self) -> None:
         as_old = SimpleNamespace(sqlite_version_info=(3, 51, 1))
