@@ -12,9 +12,8 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.replication.objects import tables as module
-from cartnet.replication.objects.layout import create, stored
+from cartnet.replication.objects.layout import TABLES, create, stored
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.machines.state import TABLES
 
 
 class Book(msgspec.Struct, frozen=True):
