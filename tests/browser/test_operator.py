@@ -138,7 +138,7 @@ def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None
     expect(node(page, "s1r0")).to_contain_text("dead")
     expect_leader(page, "s1r1")
     card = page.get_by_role("article", name="s1")
-    expect(card).to_contain_text("2 of 3 alive, cannot lose another")
+    expect(card).to_contain_text("2 of 3 alive, none to spare")
     expect(page.locator(".health")).to_contain_text("Unavailable: s1r0.")
     killed = other.get_by_role("listitem").filter(has_text="s1r0 was killed").first
     expect(killed).to_contain_text("by operator")

@@ -297,7 +297,7 @@ class GroupCard {
     this.term = h("span", { class: "faint small" });
     this.bar = h("div", {});
     this.quorumText = h("span", { class: "small" });
-    this.facts = ["Writes per second", "Write p99", "Committed", "Tables"].map((label) => {
+    this.facts = ["Writes/s", "Write p99", "Committed", "Tables"].map((label) => {
       const value = h("dd", {});
       return { value, element: h("div", {}, h("dt", {}, label), value) };
     });

@@ -87,6 +87,6 @@ export function describeQuorum(group) {
   if (alive === members.length) return `all ${alive} alive`;
   if (alive === size) return `${alive} alive, ${members.length - size} joining`;
   const spare = alive - majority;
-  const margin = spare ? `can lose ${spare} more` : "cannot lose another";
+  const margin = spare ? `${spare} to spare` : "none to spare";
   return `${alive} of ${size} alive, ${margin}`;
 }
