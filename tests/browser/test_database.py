@@ -126,7 +126,7 @@ def test_overview_shows_database_health(
     assert violations(overview) == []
     run_command(overview, "Restart", "lb0")
     reply = shop.cluster.admin_command("leader s1")
-    assert reply == "error: nobody leads s1: a database has it\n"
+    assert reply == "error: s1 has no leader, because it is stored in a database\n"
 
     server.control("stop", "-m", "immediate")
     try:

@@ -450,7 +450,7 @@ def test_only_internal_errors_show_a_request_id(
     modal.get_by_label("Token name").fill("till")
     modal.get_by_role("button", name="Create token").click()
     alert = modal.get_by_role("alert")
-    expect(alert).to_contain_text("There is a token of this name")
+    expect(alert).to_contain_text("A token with this name already exists")
     expect(alert).not_to_contain_text("Request")
 
     details = {"request_id": "7f3a1c9e2b04d6a8"}

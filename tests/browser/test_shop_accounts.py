@@ -170,7 +170,7 @@ def test_data_download_and_account_deletion(
     assert violations(page) == []
     dialog.get_by_label("Password", exact=True).fill(PASSWORD)
     page.keyboard.press("Enter")
-    expect(dialog.get_by_role("alert")).to_contain_text("orders that are under way")
+    expect(dialog.get_by_role("alert")).to_contain_text("This account has open orders")
     shop.operator.call("mark_order", {"order": order, "delivery": "shipped"})
     dialog.get_by_role("button", name="Permanently delete account").click()
     expect(page.locator(".toast")).to_contain_text("Your account has been deleted")

@@ -226,7 +226,7 @@ class Edge {
     setAttribute(
       this.element,
       "class",
-      `topo-edge${connected ? " heard" : ""}${hasLeader ? "" : " leaderless"}`,
+      `topo-edge${connected ? " connected" : ""}${hasLeader ? "" : " leaderless"}`,
     );
     setAttribute(this.element, "x1", start.x);
     setAttribute(this.element, "y1", start.y);
@@ -306,7 +306,7 @@ class ReplicaNode {
     if (iconName) setAttribute(this.badge, "d", iconPath(iconName));
     setText(this.caption, caption);
     setAttribute(this.hit, "width", at.labelBeside ? 4 * HIT_RADIUS : 2 * HIT_RADIUS);
-    setAttribute(this.caption, "class", `node-said${at.labelBeside ? " aside" : ""}`);
+    setAttribute(this.caption, "class", `node-caption${at.labelBeside ? " aside" : ""}`);
     setAttribute(this.caption, "x", at.labelBeside ? NODE_RADIUS + 13 : 0);
     setAttribute(this.caption, "y", at.labelBeside ? 4 : NODE_RADIUS + 19);
     setAttribute(
