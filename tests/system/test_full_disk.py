@@ -24,7 +24,7 @@ INVENTORY_OF_THREE = {"lb": 1, "s1": 1, "it": 3}
 WRITES_MAX = 5_000
 """Enough writes to use up any space left on a full disk."""
 
-COMPLAINT = (
+DISK_ERROR = (
     "this replica stops: disk error: .*; it will reopen its database automatically"
 )
 
@@ -118,7 +118,7 @@ class FullDiskTests(SynchronousTestCase):
                 set_stock(admin, 42)
                 log = (folder / "logs" / "it2.log").read_text()
                 for error_line in re.findall(r"(?m)^\S+ (?:error|critical) .*$", log):
-                    self.assertRegex(error_line, COMPLAINT)
+                    self.assertRegex(error_line, DISK_ERROR)
 
                 disk.make_room()
                 cluster.wait_until_listed("it2", "alive")

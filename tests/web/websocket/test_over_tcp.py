@@ -250,7 +250,7 @@ class TcpTests(TcpTestCase):
         feed = CachedCatalogueFeed(catalogue, reactor)
         self.addCleanup(feed.stop)
         self.calls.answers["watch_inventory"] = lambda _: WatchResult(
-            lambda sink: feed.subscribe(sink, None)
+            lambda sink: feed.subscribe(None, sink)
         )
         change(catalogue, 1)
         *others, slow = [await self.browse() for _ in range(6)]
