@@ -92,8 +92,8 @@ class Options(usage.Options):
         self["replica"] = []
 
     def opt_role(self, role: str) -> None:
-        """What to run: all (the default), balancer, shard, inventory or console. May be
-        repeated.
+        """The role to run: all (the default), balancer, shard, inventory or console.
+        May be repeated.
         """
         self["role"].append(role)
 

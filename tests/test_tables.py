@@ -124,7 +124,7 @@ def compare(page: str, head: str, *tables: Iterable[list[str]]) -> None:
     if os.environ.get("CARTNET_REWRITE") == "1":
         path.write_text(generated, "utf-8")
     else:
-        assert text == generated, "CARTNET_REWRITE=1 writes the tables anew"
+        assert text == generated, "run with CARTNET_REWRITE=1 to regenerate the tables"
 
 
 def test_calls() -> None:

@@ -236,8 +236,7 @@ class Cluster:
     # --- Killing, starting and membership --------------------------------------------
 
     async def control(self, verb: str, name: str) -> None:
-        """Run one of :data:`cartnet.shop.api.admin_commands.REPLICA_CONTROLS` on a
-        replica.
+        """Run one of the admin commands in ``REPLICA_CONTROLS`` on a replica.
 
         Raises the same errors as the method that implements the command.
         """

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
-"""How long expiry dates are cached. Statuses are requested four times a second."""
+"""The cache lifetime of expiry dates. Statuses are requested four times a second."""
 
 
 @dataclass

@@ -10,13 +10,13 @@ Read in this order::
     databases.py           cartnet databases
     certificates.py        cartnet certs
     simulate.py            cartnet simulate
-    simulate_options.py    its options, which load quickly
+    simulate_options.py    the options of simulate
     catalogue.py           cartnet import-catalog and export-catalog
-    catalogue_options.py   their options, which load quickly
+    catalogue_options.py   the options of those two commands
     catalogue_upload.py    uploads a catalogue to the inventory
     operator_client.py     calls the shop as its operator, with retries
-    line_client.py         its connection to a balancer, over the line protocol
-    http_client.py         its connection to a console, over HTTP
+    line_client.py         connects that client to a balancer
+    http_client.py         connects that client to a console
     audit.py               writes a command to the audit log
     backup/                cartnet backup, restore, recover and copy
 """

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 STALL_SECONDS_MAX: Final = 30.0
-"""How long to retry without progress, not counting waits that the server requests."""
+"""The time limit for retries without progress, not counting ``retry_after`` waits."""
 
 RETRY_PAUSE_SECONDS: Final = 1.0
 

@@ -21,8 +21,8 @@ Reader = Callable[[bytes], bytes | None]
 """Returns the bytes after the first complete response, or None if there is none yet."""
 
 PREPARED_A_SECOND: Final = 30_000
-"""How many requests to encode in advance per second of load. The clients share CPUs
-with the servers, so encoding during the run would skew the results.
+"""The number of requests to encode in advance per second of load. The clients share
+CPUs with the servers, so encoding during the run would skew the results.
 """
 
 SILENCE_SECONDS_MAX: Final = 30.0

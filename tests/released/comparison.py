@@ -86,7 +86,7 @@ PATTERNS: Final = {
 """Patterns for text that differs from run to run, with their placeholders."""
 
 CHARACTERS_SHOWN: Final = 200
-"""How much of each side of a difference is printed."""
+"""The number of characters printed for each side of a difference."""
 
 
 @dataclass(frozen=True)

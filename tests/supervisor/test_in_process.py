@@ -153,7 +153,7 @@ class InProcessTests(SynchronousTestCase):
         self.assertEqual(self.state("s1r0"), "alive")
 
     def test_start_without_a_log(self) -> None:
-        """If the last replica cannot be recreated, the process is told the reason."""
+        """If the last replica cannot be recreated, ``on_empty`` gets the reason."""
         self.run_all()
         self.done(self.supervisor.kill("s1r0"))
         self.world.unmakeable.add("s1r1")

@@ -40,7 +40,7 @@ ADMIN_FAILURE_HOSTS_MAX: Final = 1_000
 
 
 class ConnectionAction(enum.Enum):
-    """What happens to the connection after a reply."""
+    """The action to take on the connection after a reply."""
 
     STAY = enum.auto()
     CLOSE = enum.auto()

@@ -46,10 +46,10 @@ if TYPE_CHECKING:
     from cartnet.verification.report import Progress
 
 POLL_SECONDS: Final = 0.1
-"""How often to poll a leader until its copy is ready."""
+"""The interval at which a leader is polled until its copy is ready."""
 
 RETRY_SECONDS_MAX: Final = 60.0
-"""How long to retry a group that makes no progress."""
+"""The time limit for retrying a group that makes no progress."""
 
 BATCH_ROWS: Final = 5_000
 

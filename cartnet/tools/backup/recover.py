@@ -68,9 +68,8 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
 async def _leader(reactor: Any, configuration: Configuration, group: str) -> str | None:
     membership = MembershipView(configuration.topology)
     environment = command_reactor.client_environment(configuration, reactor, membership)
-    client = group_clients(configuration, environment, "recover", book=membership)[
-        group
-    ]
+    clients = group_clients(configuration, environment, "recover", book=membership)
+    client = clients[group]
     try:
         await Discovery(membership, {group: client}, environment.clock).query_all()
         for name in membership.combined.group(group).names:
@@ -105,9 +104,9 @@ def run(
         with lock_surviving_files(configuration, group, progress) as files:
             yield from _format_files(files)
             outdated = [
-                candidate
-                for candidate in _files_of_earlier_bootstrap(files)
-                if candidate.path.name != source
+                file
+                for file in _files_of_earlier_bootstrap(files)
+                if file.path.name != source
             ]
             for file in outdated:
                 yield (
@@ -156,25 +155,19 @@ def _files_of_earlier_bootstrap(files: Sequence[SurvivingFile]) -> list[Survivin
     """
     current_ids = {
         id_
-        for candidate in files
-        if candidate.path == candidate.live_path
-        for id_ in candidate.admitted_ids
+        for file in files
+        if file.path == file.live_path
+        for id_ in file.admitted_ids
     }
     return [
-        candidate
-        for candidate in files
-        if current_ids
-        and candidate.admitted_ids
-        and not current_ids & candidate.admitted_ids
+        file
+        for file in files
+        if current_ids and file.admitted_ids and not current_ids & file.admitted_ids
     ]
 
 
 def _choose(files: Sequence[SurvivingFile], source: str | None) -> SurvivingFile:
-    named = [
-        candidate
-        for candidate in files
-        if source in (None, candidate.replica, candidate.path.name)
-    ]
+    named = [file for file in files if source in (None, file.replica, file.path.name)]
     if not named:
         raise ToolError(
             f"--from {source}: expected one of the files above, or its replica's name"
@@ -182,7 +175,7 @@ def _choose(files: Sequence[SurvivingFile], source: str | None) -> SurvivingFile
     usable = [file for file in named if not file.problem]
     if not usable:
         advice = (
-            "restore a backup, or see `Repairing a stopped group` in docs/operations.md"
+            "restore a backup, or see `Repairing a stopped group` in docs/repair.md"
             if all(file.problem for file in files)
             else "name an intact file, or leave --from out"
         )
@@ -209,11 +202,8 @@ def _describe_losses(
             )
     usable = [file for file in files if not file.problem and file.epoch == chosen.epoch]
     available = {file.replica for file in usable if file.path == file.live_path}
-    if absent := [
-        candidate
-        for candidate in chosen.voters
-        if candidate not in {*available, chosen.replica}
-    ]:
+    survivors = {*available, chosen.replica}
+    if absent := [voter for voter in chosen.voters if voter not in survivors]:
         yield (
             f"Writes that only {', '.join(absent)} held will be lost, even if they "
             "were acknowledged."
@@ -299,9 +289,8 @@ def _recover(
                     with suppress(FileNotFoundError):
                         Path(f"{draft}{part}").rename(f"{live_path}{part}")
             sync_folder(live_path.parent)
-    with suppress(
-        join_marker.MarkerWriteError
-    ):  # The replica also writes it at startup.
+    # A failure is harmless here, because the replica also writes its marker at startup.
+    with suppress(join_marker.MarkerWriteError):
         join_marker.write(live_path, epoch)
     return kept
 

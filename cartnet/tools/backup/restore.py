@@ -60,7 +60,7 @@ Warning: the backup is dated later than this host's clock. If this clock is wron
 it and restore again: otherwise new orders may get the ids of lost ones."""
 
 CLOCK_TOLERANCE_SECONDS: Final = 60
-"""How far in the future a backup may be dated without causing a warning."""
+"""A backup dated further in the future than this causes a warning."""
 
 
 def restore(
