@@ -104,7 +104,6 @@ class Mail:
 def list_subscribers(
     webhooks: tuple[Webhook, ...], mail: Mail | None
 ) -> tuple[str, ...]:
-    """Return the names of all configured subscribers."""
     hooks = [f"{PREFIX}{webhook.name}" for webhook in webhooks]
     mailboxes = [] if mail is None else [CUSTOMERS, *([OWNER] if mail.owner else [])]
     return (*hooks, *mailboxes)

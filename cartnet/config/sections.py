@@ -123,7 +123,6 @@ class Section:
         )
 
     def has(self, key: str) -> bool:
-        """Return whether ``key`` is set."""
         return key in self._values
 
     def raw(self, key: str) -> str:

@@ -161,7 +161,6 @@ class CommandRunner:
         return shard.apply(messages.finish_command(begun, decision, self._terms))
 
     def objects(self, transaction: Transaction, now: int) -> TransactionObjects:
-        """Return the group's objects for a new transaction."""
         return self._objects(transaction, self._group, now)
 
     def _objects(

@@ -69,7 +69,6 @@ class PasswordLock:
 
     @property
     def is_required(self) -> bool:
-        """Whether a password is required."""
         return self._password is not None
 
     def check(self, host: str, typed: str) -> None:

@@ -137,7 +137,6 @@ class LocalClient:
             watch.fail_over()
 
     def stop(self) -> None:
-        """Stop all watches."""
         for watch in self._watches:
             watch.stop()
 

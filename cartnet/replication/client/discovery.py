@@ -83,7 +83,6 @@ class Discovery:
             self._refresh_group(group)
 
     def stop(self) -> None:
-        """Stop polling."""
         timer, self._timer = self._timer, None
         if timer is not None and timer.active():
             timer.cancel()

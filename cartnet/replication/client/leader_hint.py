@@ -50,7 +50,6 @@ class LeaderHint:
             self.leader = redirect
 
     def record_unreachable(self, name: str) -> None:
-        """Record that ``name`` is unreachable."""
         if self.leader == name:
             self.leader = None
 

@@ -244,7 +244,6 @@ class Layout:
     ordered_by: str = ""
 
     def key_columns(self, key: Any) -> Row:
-        """Return an object's key as the values of its columns."""
         return key if len(self.table.key) > 1 else (key,)
 
     @cached_property

@@ -12,7 +12,6 @@ from cartnet.replication.raft.messages import (
 
 
 def find_configurations(entries: Iterable[Entry]) -> list[ClusterConfiguration]:
-    """Return the cluster configurations among ``entries``."""
     commands = (decode_group_command(bytes(entry.command)) for entry in entries)
     return [
         command for command in commands if isinstance(command, ClusterConfiguration)

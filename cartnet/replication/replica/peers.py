@@ -94,7 +94,6 @@ class Peers:
         self._last_encoded: tuple[PeerMessage | None, bytes] = (None, b"")
 
     def start(self) -> None:
-        """Start connecting to all peers."""
         for peer in list(self._peers.values()):
             peer.dial()
 
@@ -151,7 +150,6 @@ class Peers:
             peer.dial()
 
     def abort(self) -> None:
-        """Abort all connections."""
         self._ended = True
         for peer in self._peers.values():
             peer.end(OutboundConnection.abort)

@@ -556,7 +556,6 @@ class Replica:
         self._require_running().leadership.transfer(target)
 
     def status(self) -> Status:
-        """Return this replica's current status."""
         state = self.gate.state
         if self._components is None or state != "alive":
             address, waits = self.config.address, self.waits

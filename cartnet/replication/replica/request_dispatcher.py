@@ -208,7 +208,6 @@ class RequestDispatcher:
         return bool(self.in_flight or self.watches)
 
     def handle_line(self, line: bytes) -> None:
-        """Handle one request line."""
         try:
             request = decode_request(line, self._calls)
         except InvalidRequest as bad:

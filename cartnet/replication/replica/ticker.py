@@ -45,7 +45,6 @@ class Ticker:
         self._schedule()
 
     def stop(self) -> None:
-        """Stop ticking."""
         self._running = False
         if self._timer is not None:
             self._timer.cancel()

@@ -23,7 +23,6 @@ class MarkerWriteError(Exception):
 
 
 def marker_path(database: Path) -> Path:
-    """Return the path of a database's marker."""
     return database.with_suffix(_SUFFIX)
 
 

@@ -55,7 +55,6 @@ UNKNOWN_ACCOUNT: Final = CommandRejected("not_found", "There is no such account.
 
 
 def find(tables: Tables, username: str) -> AccountRow | None:
-    """Return the account of ``username``, or ``None``."""
     return tables.get(AccountRow, username)
 
 

@@ -31,13 +31,11 @@ class SessionUserCache:
         self._users: OrderedDict[str, str] = OrderedDict()
 
     def put(self, token: str, user: str) -> None:
-        """Remember the user of a session."""
         self._users[hash_token(token)] = user
         if len(self._users) > SESSIONS_CACHED_MAX:
             self._users.popitem(last=False)
 
     def get(self, token: str | None) -> str | None:
-        """Return the user of a session, or None if it is not cached."""
         return None if token is None else self._users.get(hash_token(token))
 
     async def load(self, context: RequestContext) -> None:

@@ -93,7 +93,6 @@ class Audit:
         }
 
     async def call_and_log(self, handler: Handler, context: RequestContext) -> object:
-        """Call a handler, and log the outcome."""
         token = context.request.session
         user_lookup = None
         if context.request.call in _CALLS_BY_USERNAME:

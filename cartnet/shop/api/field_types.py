@@ -305,7 +305,6 @@ Flag = Annotated[bool, Meta(description="true or false")]
 
 
 def is_valid(value: object, field_type: object) -> bool:
-    """Return whether a value is valid for one of these field types."""
     try:
         msgspec.convert(value, field_type)
     except msgspec.ValidationError:

@@ -139,7 +139,6 @@ class ShardCheck:
         self._running.addErrback(self._on_failure)
 
     def stop(self) -> None:
-        """Stop checking."""
         self._stopped = True
         if self._running is not None:
             self._running.cancel()

@@ -167,7 +167,6 @@ class CatalogueCache:
             self._watch.fail_over()
 
     def apply(self, event: InventoryEvent) -> None:
-        """Apply one event of the feed to the cache."""
         # If a replica was given our revision and still sends an older full catalogue,
         # the inventory has been recreated. Accept its state.
         rolled_back = event.full and event.revision < self._resumed_from

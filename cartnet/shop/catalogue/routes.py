@@ -143,7 +143,6 @@ class CatalogueRoutes:
         self._catalogue.advance(msgspec.json.decode(response, type=Inventory))
 
     async def _forward_staff_call(self, context: RequestContext) -> object:
-        """Forward a staff call to the inventory."""
         inventory, session = self._forwarder.inventory, context.request.session
         if self._rights.is_inventory_session(session):
             # The inventory checks the rights of its own sessions and API tokens.

@@ -193,7 +193,6 @@ def find(tables: Tables, item: str) -> Item | None:
 
 
 def with_description(tables: Tables, item: Item) -> DescribedItem:
-    """Return an item together with its description."""
     description_row = tables.get(DescriptionRow, item.id)
     return DescribedItem(
         **asdict(item),
@@ -216,7 +215,6 @@ def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedIt
 
 
 def size(tables: Tables) -> CatalogueSize:
-    """Return the current size of the catalogue."""
     known: CatalogueSize | None = tables.notes.get(CatalogueSize)
     if known is None:
         known = CatalogueSize()

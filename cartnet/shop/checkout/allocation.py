@@ -163,7 +163,6 @@ def _matches(
 def _stored_decision(
     tables: Tables, group_id: str, order_index: int
 ) -> Allocated | OutOfStock | PriceChanged | None:
-    """Return the stored decision for an order, or None."""
     allocation = None
     if order_index <= _last_allocated_index(tables, group_id):
         allocation = tables.get(AllocationRow, (group_id, order_index))

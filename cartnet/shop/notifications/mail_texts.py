@@ -155,7 +155,6 @@ def suspension_mail(
 def password_reset_mail(
     shop: ShopConfig, to: str, username: str, link: str, at: int
 ) -> MailMessage:
-    """Return the mail with a password reset link."""
     text = (
         "We received a request to reset the password for "
         f"{isolate_bidi(username)}. Use this link to choose a new one. It "

@@ -39,7 +39,6 @@ ALERT_SECONDS_MAX: Final = 60.0
 def make_subscribers(
     configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
 ) -> list[FeedSubscriber | MailSubscriber]:
-    """Create the webhook and mail subscribers that the configuration lists."""
     subscribers: list[FeedSubscriber | MailSubscriber] = [
         WebhookSubscriber(webhook, reactor, environment.wall)
         for webhook in configuration.webhooks

@@ -196,7 +196,6 @@ class OrderFeed:
         self._waiting.pop(wake, None)
 
     def stop(self) -> None:
-        """Stop following the feed."""
         following, self._following = self._following, None
         if following is not None:
             following.stop()
@@ -269,5 +268,4 @@ class OrderSubscription:
             writable.callback(None)
 
     def cancel(self) -> None:
-        """End the subscription."""
         self._sending.cancel()

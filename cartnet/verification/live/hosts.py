@@ -48,7 +48,6 @@ class LocalHosts:
             self._discovery.start()
 
     def clients(self, host: str, purpose: Purpose = "client") -> dict[str, GroupClient]:
-        """Return a host's client for each group, by group name."""
         known = self._clients.get((host, purpose))
         if known is None:
             known = group_clients(
@@ -72,7 +71,6 @@ class LocalHosts:
         return Random(f"{self._seed} {purpose}")
 
     async def all_refuse_connections(self, addresses: Iterable[str]) -> bool:
-        """Return whether every one of the addresses refuses connections."""
         for address in addresses:
             endpoint = self._environment.network.client(address)
             try:

@@ -276,7 +276,6 @@ class SimulatedCluster:
         self.topology = self.configuration.topology
 
     def committed_configuration(self, group: str) -> ClusterConfiguration:
-        """Return a group's last committed cluster configuration."""
         first = self._initial_topology.group(group)
         members = {member.name: member.address for member in first.members}
         return self.committed_configurations.get(group) or ClusterConfiguration(
@@ -410,7 +409,6 @@ class SimulatedCluster:
         return self.world.host(host).environment
 
     def random(self, purpose: str) -> Random:
-        """Return the random stream for the given purpose."""
         return self.world.random(purpose)
 
     def run_until_complete(self, work: Awaitable[T]) -> T:

@@ -52,7 +52,6 @@ class HttpStatusError(ApiError):
 
 
 def status_of(error: ApiError) -> int:
-    """Return the HTTP status for an error."""
     return error.status if isinstance(error, HttpStatusError) else STATUS_OF[error.code]
 
 

@@ -48,7 +48,6 @@ class TrustedProxies:
         return values[-1].rpartition(",")[2].strip().lower() == "https"
 
     def is_trusted(self, host: str) -> bool:
-        """Return whether ``host`` is a trusted proxy."""
         if not self._networks:
             return False
         try:

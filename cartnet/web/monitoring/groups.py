@@ -32,7 +32,6 @@ class GroupSummariser:
         self._balancers_only = all(group.kind == "balancer" for group in groups)
 
     def update_members(self, topology: Topology) -> None:
-        """Update each group's members from ``topology``."""
         self._groups = [
             (topology.group(group.name), commit_rate, comparison)
             for group, commit_rate, comparison in self._groups

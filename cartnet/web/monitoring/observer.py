@@ -93,7 +93,6 @@ class ClusterObserver:
         self._stopped = False
 
     def start(self) -> None:
-        """Start polling."""
         self._poll()
 
     def stop(self) -> None:
@@ -303,5 +302,4 @@ class _ReportSubscription:
         self._observer.send([self])
 
     def cancel(self) -> None:
-        """End the subscription."""
         self._observer.unsubscribe(self)

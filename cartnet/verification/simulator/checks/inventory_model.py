@@ -68,7 +68,6 @@ class InventoryModel(LogModel):
         self._tables: list[Table] = [{}]
 
     def at(self, revision: int) -> Table:
-        """Return the item table as of ``revision``."""
         return self._tables[bisect_right(self._indexes, revision) - 1]
 
     def apply(self, index: int, payload: bytes) -> None:

@@ -77,7 +77,6 @@ class Rollout:
                 self._schedule(self._random.uniform(0, duration), self._upgrade, name)
 
     def run_due_actions(self) -> None:
-        """Run the scheduled actions that are due."""
         now = self._clock.seconds()
         due = [each for each in self._due if each[0] <= now]
         self._due = [each for each in self._due if each[0] > now]
