@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-import binascii
 import re
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Annotated, Final, Literal
@@ -50,7 +49,7 @@ def _signing_key(section: Section, key: str) -> bytes:
     encoded = section.secret(key).removeprefix("whsec_")
     try:
         decoded = base64.b64decode(encoded, validate=True)
-    except binascii.Error:
+    except ValueError:  # Not Base64, or not even ASCII.
         decoded = b""
     if len(decoded) < WEBHOOK_SECRET_BYTES_MIN:
         section.reject(

@@ -140,3 +140,9 @@ def test_webhook_credentials_are_not_shown(credentials: str) -> None:
 
     assert "(set)@books.example/" in shown
     assert "hush" not in shown
+
+
+def test_webhook_secret_with_an_accent_is_a_configuration_error():
+    webhook = "[webhook:books]\nurl = https://books.example/\nsecret = sécret\n"
+    with pytest.raises(ConfigurationError, match="random bytes in Base64"):
+        parse(GROUPS + webhook, "x.ini")
