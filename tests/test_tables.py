@@ -136,7 +136,7 @@ def test_calls() -> None:
         definitions.ORDERS,
         CONSOLE_CALLS,
     )
-    head = "| call | args | ok | does | who | errors of its own |"
+    head = "| call | args | ok | description | access | specific errors |"
     compare("protocol.md", head, *(map(call_row, each.values()) for each in sections))
     assert definitions.CALLS.keys() <= set(definitions.INTERNAL).union(*sections)
 
