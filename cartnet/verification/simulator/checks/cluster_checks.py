@@ -151,7 +151,7 @@ class ClusterChecks:
                 states[name] = row
             if len(set(states.values())) > 1:
                 return f"{group.name} differs: {states}"
-            applied = self._committed_logs[group.name].applied_index
+            applied = self._applied_index(group)
             if any(row[0] < applied for row in states.values()):
                 return (
                     f"{group.name} has applied {applied}, but its files are at {states}"
@@ -164,6 +164,19 @@ class ClusterChecks:
             if (missed := missing(self._cluster)) is not None:
                 return missed
         return None
+
+    def _applied_index(self, group: Group) -> int:
+        """Return the highest index that any replica of a group has applied.
+
+        A network delivery is not a step, so the checkers learn of an entry that it
+        committed only at the replica's next timer or disk event.
+        """
+        running = [
+            replica.raft.applied_index
+            for replica in self._cluster.replicas.values()
+            if replica.group.name == group.name and replica.raft is not None
+        ]
+        return max([self._committed_logs[group.name].applied_index, *running])
 
     def check_all(self, workload: Workload) -> None:
         """Check the logs, the customers' responses and the tables of all replicas.

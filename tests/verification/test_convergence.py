@@ -1,0 +1,26 @@
+"""Tests for the simulator's decision that a cluster has converged."""
+
+from __future__ import annotations
+
+import pytest
+
+from cartnet.verification.simulator.run import Simulation
+from tests.simulator.profiles import DEFAULTS
+
+
+@pytest.mark.standard
+def test_entry_that_the_checkers_have_not_observed_delays_convergence() -> None:
+    simulation = Simulation(1, DEFAULTS)
+    cluster, checks = simulation.cluster, simulation.checks
+    cluster.start()
+    cluster.run_until_serving()
+    cluster.run_for(5)
+    assert checks.unconverged() is None
+    for name in cluster.replicas:
+        cluster.world.hosts[name].process.on_step = None
+
+    account = {"username": "ada", "password": "a password"}
+    client = cluster.client()
+    cluster.run_until_complete(client.call("create_account", account, resend=False))
+
+    assert checks.unconverged() is not None
