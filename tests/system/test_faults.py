@@ -53,7 +53,7 @@ class FaultTests(SynchronousTestCase):
         for group, name in leaders.items():
             self._wait_until_replaced(cluster, group, name)
             self.assertEqual(
-                cluster.admin_command(f"{end} {name}").split(), [_past(end), name]
+                cluster.admin_command(f"{end} {name}").split(), [_past_tense(end), name]
             )
             self.assertIn("error: ", cluster.admin_command(f"{end} {name}"))
 
@@ -171,5 +171,5 @@ def _leader(cluster: ProcessCluster, group: str) -> str | None:
     return None if reply.startswith("error") else reply.strip()
 
 
-def _past(end: str) -> str:
+def _past_tense(end: str) -> str:
     return {"resume": "resumed", "heal": "healed"}[end]

@@ -54,11 +54,11 @@ class FullDiskTests(SynchronousTestCase):
         folder = Path(self.mktemp()).absolute()
         unshare = mount_namespace_command()
         disk = LimitedFiles() if unshare is None else SmallFileSystem(unshare, folder)
-        self._stops_alone(folder, disk)
+        self._assert_only_it2_stops(folder, disk)
 
     def test_limited_files(self) -> None:
         """A file size limit stops a child's replica until it is lifted."""
-        self._stops_alone(Path(self.mktemp()).absolute(), LimitedFiles())
+        self._assert_only_it2_stops(Path(self.mktemp()).absolute(), LimitedFiles())
 
     def test_locked_database(self) -> None:
         """Another program's lock stops a replica for as long as it is held."""
@@ -106,7 +106,7 @@ class FullDiskTests(SynchronousTestCase):
             eventually(lambda: admitted in cluster.logs(), admitted)
             cluster.stop()
 
-    def _stops_alone(self, folder: Path, disk: Disk) -> None:
+    def _assert_only_it2_stops(self, folder: Path, disk: Disk) -> None:
         with temporary_cluster(folder, INVENTORY_OF_THREE) as cluster:
             disk.start(cluster)
             cluster.wait_until_leads("it0")

@@ -29,14 +29,14 @@ class LiveCheckTests(SynchronousTestCase):
     def folder(self) -> Path:
         return Path(self.mktemp())
 
-    def assert_as_before(self, cluster: ProcessCluster) -> None:
+    def assert_cleaned_up(self, cluster: ProcessCluster) -> None:
         """Check that all replicas are alive and the check's items were removed."""
         for name in cluster.addresses:
             cluster.wait_until_listed(name, "alive")
         self.assertIsNone(CHECK_ITEM.search(cluster.admin_command("stock")))
         self.assertIn("A  77", cluster.admin_command("stock"))
 
-    def assert_nothing_open(self, cluster: ProcessCluster) -> None:
+    def assert_no_carts_or_sessions(self, cluster: ProcessCluster) -> None:
         """Check that no cart lines or sessions remain. Accounts and orders may."""
         for group in ("s1", "s2", "it"):
             cluster.wait_until_caught_up(group)
@@ -56,7 +56,7 @@ class LiveCheckTests(SynchronousTestCase):
                 return []
             return list(connection.execute(f"SELECT * FROM {table}"))
 
-    def test_clean(self) -> None:
+    def test_healthy_cluster_passes(self) -> None:
         """A healthy cluster passes, and the check leaves other data untouched."""
         with temporary_cluster(
             self.folder(), {"lb": 3, "s1": 3, "s2": 1, "it": 3}
@@ -76,7 +76,7 @@ class LiveCheckTests(SynchronousTestCase):
             for guarantee in ("S1", "S2", "S5", "S6", "S8", "S9", "S10", "L1"):
                 (line,) = [each for each in lines if each.startswith(f"{guarantee} ")]
                 self.assertRegex(line, r" ok +\S")
-            self.assert_as_before(cluster)
+            self.assert_cleaned_up(cluster)
             html = (cluster.folder / "report.html").read_text("utf-8")
             self.assertIn("✓ clean", html)
             history = (cluster.folder / "history.jsonl").read_text("utf-8")
@@ -87,7 +87,7 @@ class LiveCheckTests(SynchronousTestCase):
             )
             for text in (html, history, done.stdout):
                 self.assertNotIn(cluster.operator_password(), text)
-            self.assert_nothing_open(cluster)
+            self.assert_no_carts_or_sessions(cluster)
             cluster.stop()
 
     def test_chaos(self) -> None:
@@ -98,7 +98,7 @@ class LiveCheckTests(SynchronousTestCase):
             done = cluster.tool("check", "--live", "--chaos", "--seconds", "5")
             self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
             self.assertRegex(done.stdout, r"; faults: \w+ \d")
-            self.assert_as_before(cluster)
+            self.assert_cleaned_up(cluster)
             cluster.stop()
 
     def test_interrupted(self) -> None:
@@ -125,7 +125,7 @@ class LiveCheckTests(SynchronousTestCase):
                 self.assertEqual((tool.returncode, err), (130, ""), out)
                 self.assertIn(", interrupted, 3 users", out)
                 self.assertTrue(out.endswith("clean\n"), out)
-                self.assert_as_before(cluster)
+                self.assert_cleaned_up(cluster)
             cluster.stop()
 
     def test_outage(self) -> None:
@@ -149,7 +149,7 @@ class LiveCheckTests(SynchronousTestCase):
                 self.start(cluster)
                 out, err = tool.communicate(timeout=CONDITION_SECONDS_MAX)
             self.assertEqual((tool.returncode, err), (0, ""), out)
-            self.assert_as_before(cluster)
+            self.assert_cleaned_up(cluster)
             cluster.stop()
 
     def test_failure_to_run_exits_with_2(self) -> None:

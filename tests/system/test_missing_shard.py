@@ -97,7 +97,7 @@ def test_missing_shard(
         try:
             with without_s2(cluster, files=files):
                 receiver = ScriptedWebhook(port)
-                check_refusals(cluster, customer, guest=guest)
+                check_errors(cluster, customer, guest=guest)
                 assert receiver.taken == []
             [event] = eventually(lambda: receiver.taken, "the webhook gets the order")
         finally:
@@ -109,7 +109,7 @@ def test_missing_shard(
         cluster.stop()
 
 
-def check_refusals(
+def check_errors(
     cluster: ProcessCluster, customer: RetryingClient, *, guest: bool
 ) -> None:
     eventually(lambda: "[shard:s2]" in request(cluster, "/readyz")[1], "s2 is named")

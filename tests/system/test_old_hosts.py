@@ -182,7 +182,7 @@ def wait_until_fenced(hosts: Hosts, old: str) -> None:
     )
 
 
-def wait_until_refused(hosts: Hosts, host: str, reason: str) -> None:
+def wait_until_rejected(hosts: Hosts, host: str, reason: str) -> None:
     """Wait until each replica of a host has logged a rejected peer."""
     logs = [hosts.data(host) / f"{name}.log" for name in hosts.replicas(host)]
     eventually(lambda: all(reason in log.read_text() for log in logs), reason)
@@ -251,7 +251,7 @@ def test_hosts_of_the_first_release(hosts: Hosts) -> None:
     hosts.cluster.environment = released
     hosts.start_again("bc")
 
-    wait_until_refused(hosts, "a", "has other members")
+    wait_until_rejected(hosts, "a", "has other members")
     check_orders(hosts, orders)
 
 
@@ -305,7 +305,7 @@ def test_same_backup_twice(hosts: Hosts, first: int) -> None:
     if first < 0:
         wait_until_fenced(hosts, "bc")
     else:
-        wait_until_refused(hosts, "a", "belongs to another restore")
+        wait_until_rejected(hosts, "a", "belongs to another restore")
     check_orders(hosts, orders)
 
 

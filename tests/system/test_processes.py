@@ -58,16 +58,18 @@ class ProcessesTests(SynchronousTestCase):
                 cluster.wait_until_caught_up("s1")
 
                 cluster.stop()
-                self.assertEqual(self._living(cluster), [])
+                self.assertEqual(self._running_replicas(cluster), [])
                 cluster.start_all("--processes")
                 order = ada.call("checkout")
                 self.assertEqual(order["total"], 300)
                 cluster.kill("all")
-                eventually(lambda: not self._living(cluster), "the children end")
+                eventually(
+                    lambda: not self._running_replicas(cluster), "the children end"
+                )
 
     def _pids(self, cluster: ProcessCluster) -> dict[str, int]:
         pids = {name: cluster.pid(name) for name in cluster.addresses}
         return {name: pid for name, pid in pids.items() if pid is not None}
 
-    def _living(self, cluster: ProcessCluster) -> list[str]:
+    def _running_replicas(self, cluster: ProcessCluster) -> list[str]:
         return [*self._pids(cluster)]

@@ -92,7 +92,7 @@ class ProxyTests(SynchronousTestCase):
             self.line.recv(1)
         self.line.settimeout(CONDITION_SECONDS_MAX)
 
-    def test_passes(self) -> None:
+    def test_messages_pass_without_faults(self) -> None:
         """Without faults, messages pass both ways even if they arrive in fragments."""
         self.send(b'{"id"')
         self.send(b":1}\n")

@@ -62,7 +62,7 @@ class SignalTests(SynchronousTestCase):
     def signal(self, cluster: ProcessCluster, number: signal.Signals) -> None:
         cluster.processes["all"].send_signal(number)
 
-    def test_children(self) -> None:
+    def test_reload_reaches_children(self) -> None:
         """A supervisor passes the reload on to its children without restarting them."""
         with temporary_cluster(Path(self.mktemp()), ONE_EACH) as cluster:
             cluster.start_all("--processes")

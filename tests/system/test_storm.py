@@ -150,7 +150,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("had a leader", self.judge(2, 5, "unavailable"))
         self.assertIn("3.00 s of that without", self.judge(2, 5))
 
-    def test_followers(self) -> None:
+    def test_follower_fault_excuses_nothing(self) -> None:
         """A follower's fault excuses nothing, and a leader's only a delay."""
         self.at(1).begin("kill", "s1r0")
         self.assertEqual(self.judge(1, 4), "")
@@ -162,7 +162,7 @@ class OutagesTests(SynchronousTestCase):
         self.assertIn("without an outage", self.judge(20, 23))
         self.assertIn("had a leader", self.judge(20, 20.5, "unavailable"))
 
-    def test_unlucky_elections(self) -> None:
+    def test_fault_during_election(self) -> None:
         """A fault during an election extends the outage by another election."""
         self.at(10).begin("pause", "s1r0")
         self.at(11).end("s1r0")
@@ -171,7 +171,7 @@ class OutagesTests(SynchronousTestCase):
         (window,) = self.outages.unavailable("s1")
         self.assertEqual(window, Window(10, 12.5 + ELECTION_SECONDS_MAX))
 
-    def test_balancers(self) -> None:
+    def test_faulty_balancer_is_inconclusive(self) -> None:
         """A lost connection is a violation only if the balancer had no fault."""
         self.at(5).begin("isolate", "lb0")
         self.at(6).end("lb0")
@@ -220,7 +220,7 @@ class OutagesTests(SynchronousTestCase):
         verdict = AvailabilityChecker(self.outages, cpu_clock)
         self.assertEqual(self.judge(32, 35, "timeout", verdict=verdict), "")
 
-    def test_machine(self) -> None:
+    def test_machine_capacity(self) -> None:
         """A machine is fast enough if it had nearly all CPU time and no slow fsync."""
         path = Path(self.mktemp())
         fast, slow = SLOWNESS_USUAL * WORK_SECONDS, 10 * SLOWNESS_USUAL * WORK_SECONDS
@@ -235,7 +235,7 @@ class OutagesTests(SynchronousTestCase):
             machine = CpuMeter(path).machine(0, 60)
             self.assertEqual(machine.was_fast_enough, enough, machine)
 
-    def test_groups_apart(self) -> None:
+    def test_partition_between_groups(self) -> None:
         """A partition between two groups excuses only the calls that need both."""
         self.now = 1
         with self.outages.partition_from_group("s1r0", "it"):

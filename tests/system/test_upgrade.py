@@ -94,7 +94,7 @@ class RollbackTests(SynchronousTestCase):
                 self._replace(cluster, 1)
                 (shopper,) = crowd.shoppers
                 eventually(lambda: shopper.units > 3 * LOG_KEPT, "a log that is cut")
-                self._go_back(cluster)
+                self._roll_back(cluster)
                 self._wait_until_logged(cluster, "s1r1", "installed a snapshot")
                 for name in self.HOSTS[1]:
                     admitted = f"the new file of {name} is admitted"
@@ -103,7 +103,7 @@ class RollbackTests(SynchronousTestCase):
                 self._replace(cluster, 1)
                 self._replace(cluster, 2)
                 cluster.wait_until_upgraded()
-                self._go_back(cluster)
+                self._roll_back(cluster)
                 for name, other in (("lb1", "lb0"), ("s1r1", "s1r0")):
                     reason = (
                         f"group {name[:2]} is at format version {versions.NEWEST}, but"
@@ -131,7 +131,7 @@ class RollbackTests(SynchronousTestCase):
         for name in self.HOSTS[host]:
             eventually(partial(knows_leader, cluster, name), f"{name} knows who leads")
 
-    def _go_back(self, cluster: ProcessCluster) -> None:
+    def _roll_back(self, cluster: ProcessCluster) -> None:
         """Restart host1 with the old release, deleting the files it rejects."""
         cluster.stop("host1")
         cluster.environment = {"PYTHONPATH": str(source())}

@@ -188,12 +188,12 @@ class ConsoleTestCase(SynchronousTestCase):
 class ShopTests(ConsoleTestCase):
     """The console handles the same shop calls as a balancer."""
 
-    def test_routed(self) -> None:
+    def test_call_is_routed_to_shard(self) -> None:
         """A customer's call goes to the session's shard."""
         result = self.call("whoami", session=SHOPPER)
         self.assertEqual(msgspec.json.decode(result)["user"], "ann")
 
-    def test_unknown(self) -> None:
+    def test_unknown_call(self) -> None:
         """Unknown calls and replica-only calls are rejected."""
         for call in ("fly", "status", "heartbeat", "take", "supervise", "conservation"):
             self.assertEqual(self.error_code(call, {}), "bad_request", call)
@@ -361,7 +361,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(len(self.inventory.calls), call_count)
         self.assertEqual(self.observed.watchers, [])
 
-    def test_broken(self) -> None:
+    def test_unexpected_error(self) -> None:
         """An unexpected error in the session check ends the watch and is logged."""
         self.inventory.answer = lambda request: ok(nonsense=1)
         self.pass_time(OPERATOR_WATCH_SECONDS + 1)
@@ -445,7 +445,7 @@ class ClusterTests(ConsoleTestCase):
         whole = self.call("get_log", session=OPERATOR)
         self.assertEqual(len(whole["lines"]), min(10, LOG_LINES_DEFAULT))
 
-    def test_reads(self) -> None:
+    def test_only_denied_reads_are_audited(self) -> None:
         """Reading a log is audited only when it is denied."""
         one = {"replica": "it0", "lines": 1}
         for session in (OPERATOR, SHOPPER, SHOPPER, OPERATOR, SHOPPER):
@@ -458,7 +458,7 @@ class ClusterTests(ConsoleTestCase):
             self.audited(), ["ann at 192.0.2.7: get_log it0 1: forbidden"] * 3
         )
 
-    def test_late(self) -> None:
+    def test_slow_command_times_out(self) -> None:
         """A slow command gets ``timeout``, but finishes and is then audited."""
         self.control("kill")
         self.small.starting["s1r1"] = started = Deferred[None]()
@@ -471,7 +471,7 @@ class ClusterTests(ConsoleTestCase):
         self.assertEqual(len(self.audited()), 2)
         self.assertEqual(self.observed.notes[-1][0], "started")
 
-    def test_broken(self) -> None:
+    def test_unexpected_error(self) -> None:
         """An unexpected error is logged, and its details are hidden from the caller."""
         self.observed.is_broken = True
 

@@ -128,7 +128,7 @@ class PipeEnd(asyncio.Protocol):
         self._pipe.pump()
 
     @property
-    def takes_more(self) -> bool:
+    def can_write(self) -> bool:
         return self._writable and self.open
 
     @property
@@ -201,10 +201,10 @@ class Stream:
     def feed(self, data: bytes) -> None:
         *lines, self._rest = (self._rest + data).split(b"\n")
         for line in lines:
-            self._take(line + b"\n")
+            self._handle_line(line + b"\n")
         self.pump()
 
-    def _take(self, line: bytes) -> None:
+    def _handle_line(self, line: bytes) -> None:
         pipe = self._pipe
         if SUPERVISOR in line and self is pipe.streams[0]:
             pipe.spared = True
@@ -217,7 +217,7 @@ class Stream:
             if fault.damaged and pipe.proxy.random.random() < fault.damaged:
                 line, damage = self._damage(line)
             if original.startswith(MESSAGE):
-                late += self._mix_up(original, fault)
+                late += self._reorder_or_repeat(original, fault)
         # Preserve the order of messages, except those that are reordered on purpose.
         self._due = max(self._due, self._loop.time() + delay)
         self._wait(QueuedMessage(self._due + late, line, damage))
@@ -228,7 +228,7 @@ class Stream:
         insort(self._waiting, waiting, key=attrgetter("due"))
         self._waiting_bytes += len(waiting.line)
 
-    def _mix_up(self, line: bytes, fault: LinkFault) -> float:
+    def _reorder_or_repeat(self, line: bytes, fault: LinkFault) -> float:
         """Randomly replay, duplicate or reorder; return this message's extra delay."""
         counts, random = self._pipe.proxy.counts, self._pipe.proxy.random
         if random.random() < fault.replayed and self._sent:
@@ -300,7 +300,7 @@ class Stream:
 
     def _forward(self) -> None:
         now = self._loop.time()
-        while self._waiting and self._waiting[0].due <= now and self._to.takes_more:
+        while self._waiting and self._waiting[0].due <= now and self._to.can_write:
             passed = self._waiting.popleft()
             self._waiting_bytes -= len(passed.line)
             self._to.transport.write(passed.line)
@@ -310,7 +310,7 @@ class Stream:
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None
-        if self._waiting and self._to.takes_more:
+        if self._waiting and self._to.can_write:
             self._timer = self._loop.call_at(self._waiting[0].due, self.pump)
         if self._last is not None and not self._waiting:
             self._last(self._to)

@@ -161,7 +161,7 @@ class FaultProxy:
     def undetected_damage(self) -> list[UndetectedDamage]:
         """Return the damaged messages whose connections stayed open."""
 
-        async def suffered() -> list[UndetectedDamage]:
+        async def collect() -> list[UndetectedDamage]:
             now = self.loop.time()
             still_open = [
                 UndetectedDamage(what, receiver, since, now)
@@ -170,7 +170,7 @@ class FaultProxy:
             ]
             return [*self._undetected, *still_open]
 
-        found: list[UndetectedDamage] = self._run_in_loop(suffered())
+        found: list[UndetectedDamage] = self._run_in_loop(collect())
         return found
 
     # --- Connections ---
@@ -182,11 +182,11 @@ class FaultProxy:
         for dialer, host in self._hosts.items():
             for name, port in self._ports.items():
                 # A leader also connects to its own port.
-                accept = self._accepting(dialer, name)
+                accept = self._acceptor(dialer, name)
                 server = await self.loop.create_server(accept, host, port)
                 self._servers.append(server)
 
-    def _accepting(self, dialer: str, name: str) -> Callable[[], PipeEnd]:
+    def _acceptor(self, dialer: str, name: str) -> Callable[[], PipeEnd]:
         def accept() -> PipeEnd:
             pipe = Pipe(self, dialer, name)
             if self._is_over:

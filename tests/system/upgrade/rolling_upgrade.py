@@ -173,7 +173,7 @@ class Upgrade:
             due = began + seconds * number / len(self._plan.order)
             if name == self._plan.killed:
                 cluster.kill(name)
-                self._start_again_and_again(name, due)
+                self._start_and_kill_repeatedly(name, due)
             else:
                 cluster.stop(name)
                 if name != absent:
@@ -187,7 +187,7 @@ class Upgrade:
         if self._seconds:
             _pause_until(time.monotonic() + SCRUBBED_SECONDS)
 
-    def _start_again_and_again(self, name: str, due: float) -> None:
+    def _start_and_kill_repeatedly(self, name: str, due: float) -> None:
         """Repeatedly start a replica and kill it at different points of its start."""
         log = self._cluster.folder / "logs" / f"{name}.log"
         moments: tuple[tuple[Callable[[], str], str], ...] = (

@@ -110,11 +110,11 @@ class MaintenanceScenario:
         self._hosts.wait_until_healthy()
         url = f"http://127.0.0.1:{self._cluster.console_port}"
 
-        def shows_the_new() -> bool:
+        def shows_only_new_hosts() -> bool:
             lines = self._hosts.tool("ctl", "--url", url, "list").splitlines()
             return {line.split()[0] for line in lines} == {*self._cluster.addresses}
 
-        eventually(shows_the_new, "the console shows only the new hosts")
+        eventually(shows_only_new_hosts, "the console shows only the new hosts")
 
     def renew_certificates(self) -> None:
         for path in (self._cluster.folder / "certs").iterdir():
@@ -138,7 +138,7 @@ class MaintenanceScenario:
         cluster.kill(f"host{first}")
         self._shoppers.wait_for_progress()
         for stem in STEMS.values():
-            self._wait_until_has(f"{stem}{left}", f"{stem}{second}")
+            self._wait_until_caught_up_with(f"{stem}{left}", f"{stem}{second}")
         cluster.kill(f"host{second}", f"host{left}")
         for group, stem in STEMS.items():
             hosts.tool("recover", group, "--from", f"{stem}{left}", "--yes")
@@ -156,7 +156,7 @@ class MaintenanceScenario:
         cluster.stop(f"host{left}")
         self._shoppers.wait_for_progress()
 
-    def _wait_until_has(self, name: str, other: str) -> None:
+    def _wait_until_caught_up_with(self, name: str, other: str) -> None:
         def applied(replica: str) -> int:
             with LineClient(self._cluster.addresses[replica]) as line:
                 return int(line.call("status")["applied"])

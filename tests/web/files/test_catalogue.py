@@ -37,7 +37,7 @@ class CatalogueFileTests(SynchronousTestCase):
         found = self.console.api("GET", "/inventory").json["items"]
         return {item["id"]: item for item in found}
 
-    def test_tight_limit(self) -> None:
+    def test_rate_limit(self) -> None:
         """An import counts as two calls against the ``all`` rate limit."""
         tight = ShopConfig(address_limit=(("all", 4),))
         self.console = ConsoleHarness(asset_folder(Path(self.mktemp())), settings=tight)
@@ -100,7 +100,7 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(rejected.status_and_code, (400, "bad_request"))
         self.assertEqual(self.items()["mug"]["price"], 800)
 
-    def test_wrong_file(self) -> None:
+    def test_file_with_errors(self) -> None:
         """A file with errors imports nothing, and a check lists all its errors."""
         wrong = PRICES + "x;Neu;;\ny;;5;\n"
         checked = self.send(wrong, "check=true")
@@ -116,7 +116,7 @@ class CatalogueFileTests(SynchronousTestCase):
                 self.send(data, query).status_and_code, (400, "bad_request")
             )
 
-    def test_for_staff(self) -> None:
+    def test_only_staff_may_import(self) -> None:
         """Only staff may import or export the catalogue."""
         shopper = f"Bearer {self.console.token()}"
         self.assertEqual(self.send(PRICES, Authorization=shopper).status, 403)
@@ -202,7 +202,7 @@ class PictureTests(SynchronousTestCase):
         headers = {"Authorization": self.bearer, "Content-Type": "image/png"} | headers
         return self.console.request("POST", "/api/v1/pictures", data, **headers)
 
-    def test_kept_and_served(self) -> None:
+    def test_picture_is_stored_and_served(self) -> None:
         """A picture is stored once under its content hash and served as immutable."""
         name = self.send(PNG).json["picture"]
 

@@ -124,7 +124,7 @@ class OrderExportTests(SynchronousTestCase):
         self.assertEqual(rows[0]["Phone"], "'+41 79 123 45 67")
         self.assertEqual(rows[0]["Address"], CONTACT["address"])
 
-    def test_days(self) -> None:
+    def test_date_range(self) -> None:
         """The date range includes both end days, and the search filters apply."""
         self.order(1)
         day = self.rows(self.send()[1])[0]["Date"]
@@ -196,7 +196,7 @@ class OrderExportTests(SynchronousTestCase):
         self.assertEqual(len(self.rows(self.received()[1])), 5)
         self.assertTrue(self.whole)
 
-    def test_cut_off(self) -> None:
+    def test_error_aborts_download(self) -> None:
         """An error in the middle of a download aborts the connection."""
         self.order(5)
         self.console.calls.holds = "find_orders"

@@ -32,7 +32,7 @@ class ProxiesTests(SynchronousTestCase):
         path = f"/api/v1{path}"
         return self.console.request("POST", path, body, address=peer, **headers)
 
-    def test_https_outside(self) -> None:
+    def test_forwarded_https(self) -> None:
         """A trusted proxy's X-Forwarded-Proto selects the HTTPS cookie and origin."""
         self.console.token()
         seen = {"X_Forwarded_Proto": "https", "Origin": "https://shop.example:8080"}

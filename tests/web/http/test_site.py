@@ -152,7 +152,7 @@ class HeaderTests(SiteTestCase):
         self.assertEqual(websocket.status, 405)
         self.assertGreater(int(websocket.headers["content-length"]), 0)
 
-    def test_spelling(self) -> None:
+    def test_encoded_and_absolute_targets(self) -> None:
         """Percent-encoded paths and absolute URLs are routed like plain paths."""
         for target in ("/health%7a", "http://shop.example:8080/healthz"):
             self.assertEqual(self.console.request("GET", target).status, 200, target)
@@ -218,7 +218,7 @@ class LimitTests(SiteTestCase):
             message = self.send_raw(data).json["error"]["message"]
             self.assertIn(expected, message, data[:60])
 
-    def test_phrases(self) -> None:
+    def test_reason_phrases(self) -> None:
         """Newer status codes have their reason phrases."""
         for path, phrase in (("/ws", b"426 Upgrade Required"), ("/", b"200 OK")):
             wire = self.console.connect()

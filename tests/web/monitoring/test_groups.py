@@ -172,7 +172,7 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.summarise(newest, status(B), turned_away).awaited, {})
         self.assertEqual(self.summarise(status(C, "dead", speaks=FIRST)).awaited, {})
 
-    def test_ahead(self) -> None:
+    def test_log_time_ahead(self) -> None:
         """``ahead_seconds`` comes from the leader."""
         leader = status(A, role="leader", ahead_seconds=90_000)
         self.assertEqual(self.summarise(leader, status(B)).ahead_seconds, 90_000)
@@ -204,13 +204,13 @@ class GroupsTests(SynchronousTestCase):
         self.assertEqual(self.summarise(status(A, commit=3)).writes_per_second, 0.0)
         self.assertEqual(self.summarise(status(A, commit=4)).writes_per_second, 4.0)
 
-    def test_console_that_comes_first(self) -> None:
+    def test_earlier_commits_are_not_writes(self) -> None:
         """Entries committed before the first status do not count as recent writes."""
         self.summarise(status(A, commit=0))
 
         self.assertEqual(self.summarise(status(A, commit=1000)).writes_per_second, 0.0)
 
-    def test_gap(self) -> None:
+    def test_index_jump_is_not_a_write(self) -> None:
         """An index jump after a restore or recovery does not count as writes."""
         self.summarise(status(A, commit=1000))
 

@@ -49,7 +49,7 @@ class HistoryTests(SynchronousTestCase):
         )
         self.assertEqual(history.read(3000, 1500).samples, [second])
 
-    def test_a_week(self) -> None:
+    def test_week_is_downsampled(self) -> None:
         """A week is downsampled across rotated files, keeping its worst p99."""
         history = self.start()
         for at in range(0, HISTORY_SECONDS_MAX, 30):

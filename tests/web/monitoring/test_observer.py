@@ -299,7 +299,7 @@ class ObserverTests(SynchronousTestCase):
 
         self.assertEqual(len(self.watcher.event_texts), TIMELINE_SHOWN_FIRST)
 
-    def test_one_encoding(self) -> None:
+    def test_subscribers_share_encoding(self) -> None:
         """Subscribers at the same position share one encoded report."""
         watchers = [FakeSink() for _ in range(5)]
         for watcher in watchers:

@@ -208,7 +208,7 @@ class TimelineTests(SynchronousTestCase):
     def kill(self) -> None:
         self.timeline.record_action("died", "s1", "s1r1", "s1r1 was killed", "operator")
 
-    def test_done_then_seen(self) -> None:
+    def test_action_then_observation(self) -> None:
         """An action and its later observation are merged into one event."""
         self.kill()
         self.become("s1r1", "dead")
@@ -217,7 +217,7 @@ class TimelineTests(SynchronousTestCase):
             self.new_event_summaries(), [("died", "s1r1 was killed", "operator")]
         )
 
-    def test_seen_then_done(self) -> None:
+    def test_observation_then_action(self) -> None:
         """An observed event keeps its id when the action is recorded later."""
         self.become("s1r1", "dead")
         (seen,) = self.new_events()
@@ -291,7 +291,7 @@ class TimelineTests(SynchronousTestCase):
 
     # --- Limits ---
 
-    def test_bounded(self) -> None:
+    def test_event_limit(self) -> None:
         """Only the newest events are kept, and a new subscriber gets fewer still."""
         for _ in range(TIMELINE_EVENTS_MAX):
             self.become("s1r1", "dead")

@@ -434,7 +434,7 @@ class BackpressureTests(SocketTestCase):
         self.assertTrue(client.is_read)
         self.assertEqual(client.codes(), [(2, "ok"), (3, "ok")])
 
-    def test_slow_again(self) -> None:
+    def test_queue_pauses_again(self) -> None:
         """Queued requests stop again as soon as the client stops reading."""
         client = self.harness.open()
         client.stop_reading()
@@ -569,7 +569,7 @@ class BackpressureTests(SocketTestCase):
         self.assertFalse(client.is_gone)
         self.assertTrue(dead.transport.aborted)
 
-    def test_idleness(self) -> None:
+    def test_idle_client_is_closed(self) -> None:
         """An idle client is closed, unless it has a watch."""
         idle, watching = self.harness.open(), self.harness.open()
         watching.request(1, "watch_inventory")
@@ -632,7 +632,7 @@ class StopTests(SocketTestCase):
         self.successResultOf(stopped)
         self.assertTrue(client.transport.aborted)
 
-    def test_lost(self) -> None:
+    def test_lost_connection(self) -> None:
         """A lost connection leaves nothing behind."""
         client = self.harness.open()
         client.request(1, "watch_inventory")

@@ -107,7 +107,7 @@ class CartsTests(SynchronousTestCase):
         assert isinstance(failure.value, ApiError)
         return failure.value.code
 
-    def test_priced(self) -> None:
+    def test_cart_has_names_and_prices(self) -> None:
         """The cart and each change to it are sent with names, prices and the total."""
         browser = self.watch()
         self.push(**{**CART, "version": 4, "items": [], "pending": "o1"})
@@ -137,7 +137,7 @@ class CartsTests(SynchronousTestCase):
 
         self.assertEqual(browser.versions, [3])
 
-    def test_source_that_is_cut_off(self) -> None:
+    def test_stale_replica_is_replaced(self) -> None:
         """After repeated stale events, the watch switches to another replica."""
         self.watch()
 
@@ -232,7 +232,7 @@ class CartsTests(SynchronousTestCase):
 
         self.assertEqual(self.error_code(started), "unauthenticated")
 
-    def test_shard_is_out(self) -> None:
+    def test_unresponsive_shard(self) -> None:
         """If the shard does not respond in time, the watch fails and is not retried."""
         self.shard.hangs = True
         started = self.begin()
