@@ -48,7 +48,7 @@ class FullCatalogueTests(SynchronousTestCase):
             rejected = cluster.tool("import-catalog", "long.csv")
             self.assertEqual((rejected.returncode, rejected.stdout), (1, ""))
             self.assertRegex(
-                rejected.stderr, "too long together.*; nothing was imported"
+                rejected.stderr, "catalogue is too large.*; nothing was imported"
             )
 
             exported = cluster.tool("export-catalog", "out.csv")
