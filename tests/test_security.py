@@ -172,7 +172,7 @@ EVIDENCE = {
     " web/http/test_site.py test_in_flight_limit"
     " shop/api/test_rate_limits.py test_address_limits_apply_per_call_and_in_total"
     " test_account_limit_spans_addresses",
-    68: "replication/replica/test_pending.py test_pending_limit"
+    68: "replication/replica/test_pending_requests.py test_pending_limit"
     " replication/replica/test_listener.py test_replica_request_limit",
     69: "web/http/test_app.py test_bad_queries",
     # Files, logs, releases

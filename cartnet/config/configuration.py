@@ -54,6 +54,7 @@ from cartnet.config.settings import (
 from cartnet.config.shop import ShopConfig, parse_shop
 from cartnet.replication.cluster.address import is_loopback, normalise_address, split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
+from cartnet.replication.cluster.tls_settings import TlsSettings
 from cartnet.replication.cluster.topology import (
     BALANCERS,
     INVENTORY,
@@ -97,7 +98,7 @@ def _engine(section: Section, key: str) -> str | None:
     return uri
 
 
-def _tls(section: Section, key: str) -> Tls | None:
+def _tls(section: Section, key: str) -> TlsSettings | None:
     mode = section.choice(key, ("off", "offered", "required"))
     if mode == "off":
         return None  # Release 0.1.0 accepts the TLS file keys but never encrypts.
@@ -106,7 +107,7 @@ def _tls(section: Section, key: str) -> Tls | None:
             needed = ", ".join(_TLS_KEYS)
             section.reject(file_key, f"expected a PEM file; TLS needs {needed}")
     paths = map(section.path, _TLS_KEYS)
-    return Tls(cast(Literal["offered", "required"], mode), *paths)
+    return TlsSettings(cast(Literal["offered", "required"], mode), *paths)
 
 
 def _bearer_token(section: Section, key: str) -> str:
@@ -163,22 +164,6 @@ class Timing:
 
 
 @dataclass(frozen=True)
-class Tls:
-    """The PEM files for TLS between the cluster's processes.
-
-    ``{replica}`` in a path is replaced with the replica's name.
-
-    :ivar mode: ``offered`` makes TLS optional; ``required`` enforces it for connections
-        from other machines.
-    """
-
-    mode: Literal["offered", "required"]
-    certificate: Path
-    key: Path
-    authority: Path
-
-
-@dataclass(frozen=True)
 class Backups:
     """The ``[backup]`` section: the folder, interval and number of backups kept."""
 
@@ -229,7 +214,7 @@ class Configuration:
     engine: Annotated[str | None, _ENGINE.at("cluster")] = field(
         default=None, repr=False
     )
-    tls: Annotated[Tls | None, _TLS.at("cluster")] = None
+    tls: Annotated[TlsSettings | None, _TLS.at("cluster")] = None
     tls_certificate: Annotated[str | None, TEXT.at("cluster")] = None
     tls_key: Annotated[str | None, TEXT.at("cluster")] = None
     tls_authority: Annotated[str | None, TEXT.at("cluster")] = None

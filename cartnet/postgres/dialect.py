@@ -7,7 +7,7 @@ from functools import lru_cache
 from itertools import count
 from typing import TYPE_CHECKING, Any, Final
 
-from cartnet.shop.machines.state import TABLES
+from cartnet.shop.machines.tables import TABLES
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable

@@ -21,7 +21,7 @@ def group_clients(
     environment: Environment,
     name: str,
     purpose: Purpose = "client",
-    book: MembershipView | None = None,
+    membership: MembershipView | None = None,
 ) -> dict[str, GroupClient]:
     """Return a client for every group, by group name, that calls as ``name``."""
     return {
@@ -34,7 +34,7 @@ def group_clients(
             name,
             configuration.timing.request_timeout,
             purpose,
-            book,
+            membership,
         )
         for group in configuration.topology.groups
     }
@@ -44,7 +44,7 @@ def with_tls(
     configuration: Configuration,
     environment: Environment,
     name: str,
-    book: MembershipView | None = None,
+    membership: MembershipView | None = None,
 ) -> Environment:
     """Return the environment with TLS between replicas, if that is configured.
 
@@ -65,7 +65,7 @@ def with_tls(
     network = SecureNetwork(
         environment.network,
         credentials,
-        book or MembershipView(configuration.topology),
+        membership or MembershipView(configuration.topology),
         environment.clock,
     )
     return replace(environment, network=network, server_tls=credentials)

@@ -65,7 +65,7 @@ def run_reactor(command: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
 
 
 def client_environment(
-    configuration: Configuration, reactor: Any, book: MembershipView
+    configuration: Configuration, reactor: Any, membership: MembershipView
 ) -> Environment:
     """Return the environment for a command that connects to replicas.
 
@@ -79,6 +79,8 @@ def client_environment(
     from cartnet.server.system_environment import system_environment
 
     try:
-        return with_tls(configuration, system_environment(reactor), "console", book)
+        return with_tls(
+            configuration, system_environment(reactor), "console", membership
+        )
     except StartError as error:
         raise ToolError(str(error)) from None

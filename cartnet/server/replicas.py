@@ -60,8 +60,8 @@ class ReplicaFactory:
         hasher: Hasher | None = None,
         groups: DatabaseGroups | None = None,
         reactor: Any = None,
-        checked_first_bytes: int = STARTUP_SCRUB_BYTES_MAX,
-        book: MembershipView | None = None,
+        startup_scrub_bytes: int = STARTUP_SCRUB_BYTES_MAX,
+        membership: MembershipView | None = None,
         health: ProcessHealth | None = None,
     ) -> None:
         """
@@ -69,16 +69,17 @@ class ReplicaFactory:
             any.
         :param hasher: the password hasher, Argon2id by default.
         :param groups: the groups that the gateways serve, if the shop is on PostgreSQL.
-        :param checked_first_bytes: a replica with a larger file starts before verifying
+        :param startup_scrub_bytes: a replica with a larger file starts before verifying
             it.
-        :param book: the process's view of the cluster's members. By default, a new one.
+        :param membership: the process's view of the cluster's members. By default, a
+            new one.
         :param health: the process's checks. Without it, backups and the shard check are
             off.
         """
         self._shard_check = health.shard_check if health else None
         self._schedule = health.schedule if health else None
-        self._book = book or MembershipView(plan.configuration.topology)
-        self._checked_first_bytes = checked_first_bytes
+        self._membership = membership or MembershipView(plan.configuration.topology)
+        self._startup_scrub_bytes = startup_scrub_bytes
         self._reactor = reactor
         self._groups = groups
         self._plan = plan
@@ -133,7 +134,7 @@ class ReplicaFactory:
         logger = self._logger(name, lambda: replica.term)
         gate = FaultGate(name, self._environment.clock, logger)
         environment = apply_gate(
-            with_tls(configuration, self._environment, name, self._book), gate
+            with_tls(configuration, self._environment, name, self._membership), gate
         )
         config = ReplicaConfig(
             cluster=configuration.topology.cluster,
@@ -144,7 +145,7 @@ class ReplicaFactory:
             lexical=configuration.prefer == "lexical",
             request_timeout=timing.request_timeout,
             log_kept=timing.log_kept,
-            book=self._book,
+            membership=self._membership,
         )
         storage = Storage(
             self._plan.database(name),
@@ -152,9 +153,11 @@ class ReplicaFactory:
             machine_for(group.kind),
             Owner.of(configuration.topology.cluster, group, name),
             environment.token_bytes,
-            self._checked_first_bytes,
+            self._startup_scrub_bytes,
         )
-        clients = group_clients(configuration, environment, name, book=self._book)
+        clients = group_clients(
+            configuration, environment, name, membership=self._membership
+        )
         catalogue = CatalogueCache(clients[configuration.topology.inventory.name])
 
         def make_calls(

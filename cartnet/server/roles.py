@@ -23,7 +23,6 @@ from cartnet.base.logs.terminal import warn
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
-from cartnet.replication.rpc.tls.expiry import certificate_expiries, expiry_warnings
 from cartnet.replication.storage.owner import StartError
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.process import Process
@@ -31,6 +30,7 @@ from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import system_environment
 from cartnet.shop.api.admin_commands import RUN_REPLICA
 from cartnet.shop.api.missing_shards import ShardCheck
+from cartnet.supervisor.certificate_expiry import certificate_expiries, expiry_warnings
 from cartnet.supervisor.child import command
 from cartnet.supervisor.child_processes import ChildProcessSupervisor
 from cartnet.supervisor.cluster import Cluster
@@ -69,13 +69,13 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     plain_environment = system_environment(
         reactor, plan.interfaces, plan.bind_addresses
     )
-    book = MembershipView(configuration.topology)
+    membership = MembershipView(configuration.topology)
     environment = with_tls(
-        configuration, plain_environment, (*plan.replicas, "console")[0], book
+        configuration, plain_environment, (*plan.replicas, "console")[0], membership
     )
     logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(environment.in_thread, logs.tail)
-    health = _make_process_health(plan, reactor, environment, book, logger)
+    health = _make_process_health(plan, reactor, environment, membership, logger)
     groups: DatabaseGroups | None = None
     if configuration.engine is not None:
         groups = _make_database_groups(
@@ -107,7 +107,7 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
             logs,
             groups=groups,
             reactor=reactor,
-            book=book,
+            membership=membership,
             health=health,
         )
         supervisor = replicas.supervisor = InProcessSupervisor(
@@ -125,24 +125,28 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
     def clients(name: str) -> Mapping[str, GroupClient | LocalClient]:
         if groups is not None:
             return groups.clients
-        return group_clients(configuration, environment, name, book=book)
+        return group_clients(configuration, environment, name, membership=membership)
 
     if health.schedule is not None:
         inventory = clients("backup")[configuration.topology.inventory.name]
         _run_schedule(health.schedule, inventory, groups, reactor)
-    admin_clients = group_clients(configuration, environment, "admin", book=book)
+    admin_clients = group_clients(
+        configuration, environment, "admin", membership=membership
+    )
     visible_clients: Mapping[str, GroupClient | LocalClient] = admin_clients
     if groups is None:
-        log_membership_changes(book, configuration.source, logger)
-        warn_on_member_mismatch(book, configuration.source, partial(warn, logger))
-        discovery = Discovery(book, admin_clients, environment.clock)
+        log_membership_changes(membership, configuration.source, logger)
+        warn_on_member_mismatch(membership, configuration.source, partial(warn, logger))
+        discovery = Discovery(membership, admin_clients, environment.clock)
         reactor.callWhenRunning(discovery.start)
         reactor.addSystemEventTrigger("during", "shutdown", discovery.stop)
     else:
         # Use real connections for the balancers, to get the status of other processes.
         balancers = configuration.topology.balancers.name
         visible_clients = {**groups.clients, balancers: admin_clients[balancers]}
-    cluster = _make_cluster_view(plan, environment, supervisor, visible_clients, book)
+    cluster = _make_cluster_view(
+        plan, environment, supervisor, visible_clients, membership
+    )
     console = _make_console(
         plan, reactor, environment, cluster, clients, health, logger
     )
@@ -166,14 +170,16 @@ def _make_process_health(
     plan: ProcessPlan,
     reactor: Any,
     environment: Environment,
-    book: MembershipView,
+    membership: MembershipView,
     logger: Logger,
 ) -> ProcessHealth:
     """Assemble the health checks of this process. The caller starts the backups."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_check = schedule = None
     if configuration.engine is None:
-        clients = group_clients(configuration, environment, "admin", book=book)
+        clients = group_clients(
+            configuration, environment, "admin", membership=membership
+        )
         witnesses = [clients[topology.balancers.name], clients[topology.inventory.name]]
         shard_check = ShardCheck(configuration, witnesses, environment, logger)
         reactor.callWhenRunning(shard_check.start)
@@ -241,23 +247,25 @@ def _make_cluster_view(
     environment: Environment,
     supervisor: Supervisor,
     clients: Mapping[str, GroupClient | LocalClient],
-    book: MembershipView,
+    membership: MembershipView,
 ) -> Cluster:
     """Create the admin line's view of all replicas, local and remote."""
 
     def run_command(name: str) -> str:
-        options = plan.options(name) if name in book.configured.names else ()
+        options = plan.options(name) if name in membership.configured.names else ()
         return " ".join([RUN_REPLICA, name, *options])
 
     return Cluster(
         environment.clock,
         environment.network,
-        book,
-        MembershipAdmin(plan, book, clients),
+        membership,
+        MembershipAdmin(plan, membership, clients),
         supervisor,
         clients,
         run_command,
-        group_clients(plan.configuration, environment, "admin", "supervisor", book),
+        group_clients(
+            plan.configuration, environment, "admin", "supervisor", membership
+        ),
         chaos=plan.configuration.chaos,
     )
 

@@ -2,12 +2,13 @@
 
 Read in this order::
 
-    interfaces.py        the Supervisor and HostedReplica protocols
-    in_process.py        runs replicas in this process's reactor
-    health.py            reports missing shards, backups and certificate expiry
-    child_processes.py   runs each replica in a child process
-    child.py             the entry point of a child process
-    lifeline.py          stops a child process when its parent exits
-    cluster.py           controls any replica, whichever process runs it
-    membership_admin.py  adds and removes replicas
+    interfaces.py          the Supervisor and HostedReplica protocols
+    in_process.py          runs replicas in this process's reactor
+    health.py              reports missing shards, backups and certificate expiry
+    certificate_expiry.py  warns before certificates expire
+    child_processes.py     runs each replica in a child process
+    child.py               the entry point of a child process
+    lifeline.py            stops a child process when its parent exits
+    cluster.py             controls any replica, whichever process runs it
+    membership_admin.py    adds and removes replicas
 """

@@ -109,14 +109,14 @@ class Cluster:
         return self._membership.topology
 
     @property
-    def everyone(self) -> Topology:
+    def combined_topology(self) -> Topology:
         """The topology, plus replicas that only the configuration file lists.
 
         Those replicas are not members, but they may be running.
         """
         return self._membership.combined
 
-    def seats(self, group: str) -> MembershipReport | None:
+    def latest_report(self, group: str) -> MembershipReport | None:
         """Return a group's members according to its log, or None if not yet known."""
         return self._membership.latest_report(group)
 
@@ -142,7 +142,7 @@ class Cluster:
         Each query has a short timeout. If two replicas claim to lead a group, only the
         one with the higher term is reported as leader.
         """
-        selected = self.everyone.names if names is None else names
+        selected = self.combined_topology.names if names is None else names
         statuses = await gatherResults(
             [Deferred.fromCoroutine(self._status(name)) for name in selected]
         )
@@ -160,7 +160,9 @@ class Cluster:
 
         :raises ApiError: ``not_found`` if there is no such group.
         """
-        return await self.statuses(self.everyone.group(self._group(group).name).names)
+        return await self.statuses(
+            self.combined_topology.group(self._group(group).name).names
+        )
 
     async def leader(self, group: str) -> str | None:
         """Return the name of a group's leader, or None if it has no leader.
@@ -179,7 +181,7 @@ class Cluster:
     async def _probe_status(self, name: str) -> Status:
         """Query a replica on its own port, or report it as dead or unreachable."""
         # Keep the topology now, because the replica may be removed during the wait.
-        topology = self.everyone
+        topology = self.combined_topology
         response = await self._try_status(name)
         if response is not None:
             return response
@@ -330,7 +332,7 @@ class Cluster:
         :raises ApiError: ``forbidden`` if fault injection is disabled.
         """
         require_chaos(self.chaos, "heal")
-        names = self.everyone.names
+        names = self.combined_topology.names
         healed = await DeferredList(
             [Deferred.fromCoroutine(self.inject("heal", name)) for name in names],
             consumeErrors=True,
@@ -400,7 +402,7 @@ class Cluster:
         """Find another live replica in the same process as ``name``, or return None."""
         others = [
             other
-            for other in self.everyone.names
+            for other in self.combined_topology.names
             if other != name and other not in self.local_names
         ]
         if not others:
@@ -449,7 +451,7 @@ class Cluster:
         extra_arguments: dict[str, Any] | None = None,
     ) -> msgspec.Raw:
         self._require_replica(via)
-        group = self._supervise_clients[self.everyone.group_of(via).name]
+        group = self._supervise_clients[self.combined_topology.group_of(via).name]
         arguments = {"command": command, "replica": name, **(extra_arguments or {})}
         request = Deferred.fromCoroutine(
             group.call_member(via, "supervise", arguments, timeout=seconds)
@@ -460,7 +462,7 @@ class Cluster:
             raise ApiError("timeout", f"{via} does not answer") from None
 
     def _require_replica(self, name: str) -> None:
-        if name not in self.everyone.names:
+        if name not in self.combined_topology.names:
             raise ApiError("not_found", f"no replica is called {name}")
 
     def _group(self, name: str) -> Group:

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from cartnet.base.environment import Environment
     from cartnet.ops.backups.schedule import BackupSchedule
     from cartnet.replication.replica.status import BackupStatus, Status
-    from cartnet.replication.rpc.tls.expiry import Expiry
     from cartnet.shop.api.missing_shards import ShardCheck
+    from cartnet.supervisor.certificate_expiry import Expiry
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
 """The cache lifetime of expiry dates. Statuses are requested four times a second."""

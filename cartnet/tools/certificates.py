@@ -20,7 +20,9 @@ AUTHORITY: Final = "authority"
 AUTHORITY_DAYS: Final = 10 * 365
 
 
-def make(folder: Path, cluster: str, names: Iterable[str], days: int) -> list[str]:
+def create_missing(
+    folder: Path, cluster: str, names: Iterable[str], days: int
+) -> list[str]:
     """Create the authority and a certificate for each name, unless they exist.
 
     :param days: the validity of new certificates. The authority is valid for ten years.

@@ -76,7 +76,7 @@ class HttpCluster:
     """Implements :class:`cartnet.ops.admin.commands.ClusterControl` over HTTP."""
 
     def __init__(self, console: ConsoleSession, topology: Topology) -> None:
-        self.topology = self.everyone = topology
+        self.topology = self.combined_topology = topology
         self.inventory = HttpInventory(console)
         self._console = console
 

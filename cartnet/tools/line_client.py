@@ -15,7 +15,8 @@ from cartnet.replication.rpc.replies import BadReply, Reply, decode_reply
 from cartnet.replication.rpc.tls.pem import for_replica
 
 if TYPE_CHECKING:
-    from cartnet.config.configuration import Configuration, Tls
+    from cartnet.config.configuration import Configuration
+    from cartnet.replication.cluster.tls_settings import TlsSettings
     from cartnet.replication.cluster.topology import Topology
     from cartnet.tools.operator_client import CallResult, ShopCall
 
@@ -51,7 +52,7 @@ class UntrustedPeerError(OSError):
 
 
 def start_tls(
-    connection: socket.socket, address: str, tls: Tls, topology: Topology
+    connection: socket.socket, address: str, tls: TlsSettings, topology: Topology
 ) -> ssl.SSLSocket:
     """Start TLS, and verify that the server is the replica at ``address``.
 

@@ -357,7 +357,7 @@ def _certs(parsed: argparse.Namespace, configuration: Configuration) -> int:
 
     topology, folder = configuration.topology, parsed.folder
     names = (*topology.names, "console")
-    created = certificates.make(folder, topology.cluster, names, parsed.days)
+    created = certificates.create_missing(folder, topology.cluster, names, parsed.days)
     sys.stdout.write(
         f"made in {folder}: {' '.join(created) or 'nothing, all are there'}\n"
         "add this to [cluster] in cartnet.ini on every host, and once all have it,"

@@ -209,7 +209,7 @@ class ConsoleDispatcher:
         await self._cluster.control(command, name)
         past_tense = ADMIN_COMMANDS[command].past_tense
         kind = cast("EventKind", ADMIN_COMMANDS[command].event or past_tense)
-        group = self._cluster.everyone.group_of(name).name
+        group = self._cluster.combined_topology.group_of(name).name
         self._observer.record_action(
             kind, group, name, f"{name} was {past_tense}", user
         )

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser, expect
 
-from cartnet.tools.certificates import make
+from cartnet.tools.certificates import create_missing
 from tests.browser.browsers import ShopHelper, open_browsers, violations
 from tests.browser.operator_page import open_page
 from tests.system.clusters import ProcessCluster, temporary_cluster
@@ -39,8 +39,10 @@ def test_separate_console_reports_backups_and_certificates(
     with temporary_cluster(tmp_path / "shop", groups, extra=extra) as cluster:
         cluster.tls = REQUIRED
         cluster.configure(extra=extra)
-        make(cluster.folder / "certs", "test", ["s1r0"], 10)
-        make(cluster.folder / "certs", "test", [*cluster.addresses, "console"], 700)
+        create_missing(cluster.folder / "certs", "test", ["s1r0"], 10)
+        create_missing(
+            cluster.folder / "certs", "test", [*cluster.addresses, "console"], 700
+        )
         daily = cluster.folder / "daily"
         daily.write_text("a file is in the folder's place")
         start_replicas(cluster)

@@ -12,10 +12,11 @@ from hypothesis import strategies as st
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.resources import resource
-from cartnet.config.configuration import Configuration, Timing, Tls, load, parse
+from cartnet.config.configuration import Configuration, Timing, load, parse
 from cartnet.config.notifications import Mail
 from cartnet.config.printer import to_ini
 from cartnet.config.sections import SECRET_KEYS, ConfigurationError, read_ini
+from cartnet.replication.cluster.tls_settings import TlsSettings
 
 GROUPS = """
 [balancer]
@@ -97,7 +98,9 @@ password = eight888
                 chaos=True,
                 console_listen="tcp:8080",
                 operator_password="eight888",
-                tls=Tls("required", Path("a.pem"), Path("b.pem"), Path("c.pem")),
+                tls=TlsSettings(
+                    "required", Path("a.pem"), Path("b.pem"), Path("c.pem")
+                ),
                 tls_certificate="a.pem",
                 tls_key="b.pem",
                 tls_authority="c.pem",

@@ -41,7 +41,7 @@ from cartnet.shop.machines.stored_rejections import _REWORDINGS, reword
 from cartnet.shop.orders.commands import ConfirmRefund, ExpireOrder, MarkOrder
 from cartnet.verification.simulator.release import load
 from tests.released import FORMATS, LATEST, source
-from tests.shop.feeding import Group
+from tests.shop.log_fixture import LogFixture
 
 pytestmark = pytest.mark.standard
 
@@ -49,8 +49,8 @@ VERSION = FORMATS[LATEST]
 LINES = (AllocatedLine("A", "Item A", 1, 100),)
 
 
-def cart_log() -> Group:
-    shard = Group("shard", version=VERSION)
+def cart_log() -> LogFixture:
+    shard = LogFixture("shard", version=VERSION)
     ada = shard.log_in("ada")
     shard.do(BeginCheckout(ada, "empty", None))
     shard.do(AddToCart(ada, "unknown", "Z", 1, unknown_item=True))
@@ -69,8 +69,8 @@ def cart_log() -> Group:
     return shard
 
 
-def order_log() -> Group:
-    shard = Group("shard", version=VERSION)
+def order_log() -> LogFixture:
+    shard = LogFixture("shard", version=VERSION)
     ada = shard.log_in("ada")
 
     def place(payment_seconds: int) -> str:
@@ -95,16 +95,16 @@ def order_log() -> Group:
     return shard
 
 
-def stock_log() -> Group:
-    inventory = Group("inventory", version=VERSION)
+def stock_log() -> LogFixture:
+    inventory = LogFixture("inventory", version=VERSION)
     inventory.do(ChangeStock(None, "unknown", "Z", 1))
     inventory.do(ChangeStock(None, "negative", "A", -101))
     inventory.do(ChangeStock(None, "large", "A", STOCK_MAX))
     return inventory
 
 
-def full_catalogue_log(version: int, name: str) -> Group:
-    inventory = Group("inventory", version=version)
+def full_catalogue_log(version: int, name: str) -> LogFixture:
+    inventory = LogFixture("inventory", version=version)
     for number in range(CATALOGUE_ITEMS_MAX):
         result = inventory.do(PutItem(None, None, f"i{number}", name, 1, 1))
         if isinstance(result, CommandRejected):
@@ -114,7 +114,7 @@ def full_catalogue_log(version: int, name: str) -> Group:
 
 
 @cache
-def logs() -> dict[str, tuple[int, Group]]:
+def logs() -> dict[str, tuple[int, LogFixture]]:
     """Return each test log by name, with its format version."""
     old = versions.V4_FULFILMENT
     return {
@@ -136,7 +136,7 @@ def stored_messages() -> set[str]:
     return messages
 
 
-def released_tables(version: int, group: Group) -> dict[str, list[tuple]]:
+def released_tables(version: int, group: LogFixture) -> dict[str, list[tuple]]:
     """Apply a group's log with the latest release, and return the tables' rows."""
     module = load(source(LATEST)).module
     machine = module("shop.machine").machine_for(group.kind)

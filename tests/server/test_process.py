@@ -18,7 +18,7 @@ from cartnet.base.limits import CONSOLE_DRAIN_SECONDS_MAX
 from cartnet.config.configuration import load
 from cartnet.config.placement import ProcessPlan
 from cartnet.server.process import Process
-from tests.replication.replica.listener_harness import logger, seams
+from tests.replication.replica.listener_harness import fake_environment, logger
 
 
 class FakePart:
@@ -52,7 +52,7 @@ class StartTests(SynchronousTestCase):
         process = Process(
             ProcessPlan(load(), ()),
             MemoryReactor(),
-            seams(Clock()),
+            fake_environment(Clock()),
             cast("Any", FakePart("replicas", [])),
             cast("Any", None),
             cast("Any", SimpleNamespace(listen=listen)),
@@ -86,7 +86,7 @@ class StopTests(SynchronousTestCase):
         process = Process(
             cast("Any", SimpleNamespace(configuration=configuration)),
             None,
-            seams(self.clock),
+            fake_environment(self.clock),
             cast("Any", self.replicas),
             cast("Any", SimpleNamespace(stop=lambda: self.events.append("links"))),
             cast("Any", self.console),

@@ -23,7 +23,7 @@ from cartnet.base.errors import ApiError
 from cartnet.config.configuration import load
 from cartnet.server.clients import group_clients, with_tls
 from cartnet.server.system_environment import system_environment
-from cartnet.tools.certificates import make
+from cartnet.tools.certificates import create_missing
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
 from tests.system.storm.namespaces import (
@@ -155,7 +155,7 @@ class Hosts:
         print("by TLS without a certificate: refused")
         shutil.copytree(self.folder / "certs", self.folder / "old")
         (self.folder / "old" / "s1r2.pem").unlink()
-        make(self.folder / "old", "test", ["s1r2"], days=0)
+        create_missing(self.folder / "old", "test", ["s1r2"], days=0)
         right = (self.folder / "cartnet.ini").read_text()
         for case, old, new, reason in (
             (
@@ -214,7 +214,9 @@ def main() -> int:
         hosts = Hosts(Path(folder))
         hosts.network.start()
         try:
-            make(hosts.folder / "certs", "test", hosts.cluster.addresses, days=1)
+            create_missing(
+                hosts.folder / "certs", "test", hosts.cluster.addresses, days=1
+            )
             with hosts.captured("without TLS") as readable:
                 hosts.start("")
                 hosts.shop("ada")

@@ -94,11 +94,11 @@ class HostsTests(SynchronousTestCase):
     def setUp(self) -> None:
         self.folder = Path(self.mktemp()).absolute()
         self.issued = self.folder / "issued"
-        certificates.make(self.issued, "shop", ["s1r2"], -1 / 48)
+        certificates.create_missing(self.issued, "shop", ["s1r2"], -1 / 48)
         for end in (".pem", "-key.pem"):
             (self.issued / f"s1r2{end}").rename(self.issued / f"expired{end}")
         names = [f"{group}{n}" for group in ("lb", "s1r", "it") for n in range(3)]
-        certificates.make(self.issued, "shop", [*names, "console"], 1)
+        certificates.create_missing(self.issued, "shop", [*names, "console"], 1)
 
     def host(self, cable: SharedNetwork, number: int, name: str) -> Host:
         """Create a host with the certificates that the docs prescribe for it."""

@@ -15,7 +15,7 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.config.configuration import load
 from cartnet.ops import ctl
 from cartnet.ops.errors import ToolError
-from cartnet.tools.certificates import make
+from cartnet.tools.certificates import create_missing
 from cartnet.tools.line_client import UntrustedPeerError, connect, start_tls
 from tests.system.clusters import temporary_cluster
 from tests.system.conditions import CONDITION_SECONDS_MAX, eventually
@@ -98,8 +98,8 @@ class TlsTests(SynchronousTestCase):
         ) as cluster:
             cluster.tls = REQUIRED.replace("certs/", f"{cluster.folder}/certs/")
             cluster.configure()
-            make(cluster.folder / "certs", "test", cluster.addresses, 1)
-            make(cluster.folder / "other", "test", (), 1)
+            create_missing(cluster.folder / "certs", "test", cluster.addresses, 1)
+            create_missing(cluster.folder / "other", "test", (), 1)
             cluster.start_all()
             cluster.wait_for_output("all", "serving")
             found, address = load(cluster.folder / "cartnet.ini"), cluster.balancers[0]
@@ -133,7 +133,7 @@ class TlsTests(SynchronousTestCase):
             Path(self.mktemp()), {"lb": 1, "s1": 1, "it": 1}
         ) as cluster:
             folder = cluster.folder
-            make(folder, "test", ("own", "new"), 1)
+            create_missing(folder, "test", ("own", "new"), 1)
             shutil.copy(folder / "own.pem", folder / "old.pem")
             port = f"ssl:{cluster.admin_port}:interface=127.0.0.1"
             cluster.start_all(

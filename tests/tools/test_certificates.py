@@ -7,19 +7,19 @@ from pathlib import Path
 import pytest
 
 from cartnet.ops.errors import ToolError
-from cartnet.tools.certificates import make
+from cartnet.tools.certificates import create_missing
 from tests.replication.rpc.tls.authorities import openssl, root, trust
 
 
 def test_two_authorities(tmp_path: Path) -> None:
     """If the file has two authorities, the one that matches the key signs."""
-    make(tmp_path, "shop", [], 1)
+    create_missing(tmp_path, "shop", [], 1)
     file, own = tmp_path / "authority.pem", tmp_path / "own.pem"
     own.write_bytes(file.read_bytes())
     file.write_bytes(
         root(tmp_path / "other").certificate.read_bytes() + own.read_bytes()
     )
-    make(tmp_path, "shop", ["lb0"], 1)
+    create_missing(tmp_path, "shop", ["lb0"], 1)
 
     report = openssl("verify", "-x509_strict", "-CAfile", own, tmp_path / "lb0.pem")
     assert report.endswith(b"OK\n")
@@ -27,11 +27,11 @@ def test_two_authorities(tmp_path: Path) -> None:
 
 def test_key_of_another_authority(tmp_path: Path) -> None:
     """No certificate is created if the key does not match the authority."""
-    make(tmp_path, "shop", [], 1)
+    create_missing(tmp_path, "shop", [], 1)
     trust(tmp_path / "authority.pem", root(tmp_path / "other"))
 
     with pytest.raises(ToolError, match=r"is not the key of authority\.pem"):
-        make(tmp_path, "shop", ["lb0"], 1)
+        create_missing(tmp_path, "shop", ["lb0"], 1)
     assert not list(tmp_path.glob("lb0*"))
 
 
@@ -42,4 +42,4 @@ def test_expired_authority(tmp_path: Path) -> None:
     (tmp_path / "authority-key.pem").write_bytes(expired.key.read_bytes())
 
     with pytest.raises(ToolError, match="the authority expired on"):
-        make(tmp_path, "shop", ["lb0"], 1)
+        create_missing(tmp_path, "shop", ["lb0"], 1)

@@ -22,8 +22,8 @@ from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
     FakeResponder,
     Transport,
+    fake_environment,
     logger,
-    seams,
 )
 
 TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
@@ -55,7 +55,7 @@ class WebSocketHarness:
         self.load = LoadMeter(cast("Any", self.clock))
         self.sockets = WebSocketServer(
             cast("Any", self.calls),
-            seams(self.clock),
+            fake_environment(self.clock),
             REQUEST_TIMEOUT,
             self.load,
             logger(self.events),

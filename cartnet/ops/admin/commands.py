@@ -10,7 +10,7 @@ from cartnet.base.errors import ApiError
 from cartnet.base.escapes import one_line
 from cartnet.base.limits import STOCK_MAX
 from cartnet.ops.admin.format import columns, format_list, format_status
-from cartnet.ops.admin.replies import Reply
+from cartnet.ops.admin.replies import AdminReply
 from cartnet.shop.api.admin_commands import (
     ADMIN_COMMANDS,
     REPLICA_CONTROLS,
@@ -59,7 +59,7 @@ class ClusterControl(Protocol):
     def topology(self) -> Topology: ...
 
     @property
-    def everyone(self) -> Topology: ...
+    def combined_topology(self) -> Topology: ...
 
     @property
     def inventory(self) -> InventoryClient: ...
@@ -90,7 +90,7 @@ class AdminCommandRunner:
     def __init__(self, cluster: ClusterControl) -> None:
         self._cluster = cluster
 
-    async def run(self, words: list[str]) -> Reply:
+    async def run(self, words: list[str]) -> AdminReply:
         """Run one command and return its reply.
 
         :raises ApiError: if the command fails.
@@ -142,13 +142,15 @@ class AdminCommandRunner:
             case _:
                 raise usage_error(words[0])
 
-    async def _list(self) -> Reply:
+    async def _list(self) -> AdminReply:
         statuses = await self._cluster.statuses()
-        not_added = {*self._cluster.everyone.names} - {*self._cluster.topology.names}
-        return Reply(tuple(format_list(statuses, not_added)), statuses)
+        not_added = {*self._cluster.combined_topology.names} - {
+            *self._cluster.topology.names
+        }
+        return AdminReply(tuple(format_list(statuses, not_added)), statuses)
 
-    async def _status(self, name: str | None) -> Reply:
-        topology = self._cluster.everyone
+    async def _status(self, name: str | None) -> AdminReply:
+        topology = self._cluster.combined_topology
         if name is None:
             statuses = await self._cluster.statuses()
         elif name in topology.names:
@@ -160,20 +162,20 @@ class AdminCommandRunner:
                 "not_found", f"no replica or group is called {one_line(name)}"
             )
         lines = [line for status in statuses for line in format_status(status)]
-        return Reply(tuple(lines), statuses)
+        return AdminReply(tuple(lines), statuses)
 
     async def _replica_status(self, name: str) -> list[Status]:
         # Query the whole group: only the new leader's term reveals a stale leader.
-        group = self._cluster.everyone.group_of(name).name
+        group = self._cluster.combined_topology.group_of(name).name
         statuses = await self._cluster.group_statuses(group)
         return [status for status in statuses if status.name == name]
 
-    async def _heal_all(self) -> Reply:
+    async def _heal_all(self) -> AdminReply:
         healed = await self._cluster.heal_all()
         text = f"healed {' '.join(healed)}" if healed else "nothing was isolated"
-        return Reply((text,), healed)
+        return AdminReply((text,), healed)
 
-    async def _leader(self, group: str) -> Reply:
+    async def _leader(self, group: str) -> AdminReply:
         leader = await self._cluster.leader(group)
         if leader is None:
             if not self._cluster.topology.group(group).members:
@@ -184,7 +186,7 @@ class AdminCommandRunner:
             raise ApiError("unavailable", f"{group} has no leader at the moment")
         return _text_reply(leader)
 
-    async def _stock(self, item: str | None) -> Reply:
+    async def _stock(self, item: str | None) -> AdminReply:
         response = await self._cluster.inventory.call("get_inventory", {}, resend=True)
         items = msgspec.json.decode(response, type=Inventory).items
         if item is not None:
@@ -192,9 +194,9 @@ class AdminCommandRunner:
             if not items:
                 raise ApiError("not_found", f"no item is called {one_line(item)}")
         rows = [[each.id, str(each.stock)] for each in items]
-        return Reply(tuple(columns(rows)), {each.id: each.stock for each in items})
+        return AdminReply(tuple(columns(rows)), {each.id: each.stock for each in items})
 
-    async def _set_stock(self, item: str, quantity: str) -> Reply:
+    async def _set_stock(self, item: str, quantity: str) -> AdminReply:
         if not (quantity.isascii() and quantity.isdigit() and len(quantity) <= 20):
             raise _bad_stock(quantity)
         stock = int(quantity)
@@ -204,9 +206,9 @@ class AdminCommandRunner:
         await self._cluster.inventory.call(
             "set_stock", {"item": item, "stock": stock}, resend=False
         )
-        return Reply((f"{item}  {stock}",), {item: stock})
+        return AdminReply((f"{item}  {stock}",), {item: stock})
 
-    async def _reset_operator_password(self) -> Reply:
+    async def _reset_operator_password(self) -> AdminReply:
         response = await self._cluster.inventory.call(
             "reset_operator_password", {}, resend=False
         )
@@ -214,7 +216,7 @@ class AdminCommandRunner:
         if password is None:
             # Keep this text: in JSON it is all that tells the reply from a password.
             return _text_reply("the operator's password is the configured one again")
-        return Reply((f"the operator's new password: {password}",), password)
+        return AdminReply((f"the operator's new password: {password}",), password)
 
 
 def usage_error(verb: str) -> ApiError:
@@ -227,7 +229,7 @@ def usage_error(verb: str) -> ApiError:
     )
 
 
-def _help(topics: list[str]) -> Reply:
+def _help(topics: list[str]) -> AdminReply:
     match topics:
         case []:
             entries = list(ADMIN_COMMANDS.values())
@@ -238,23 +240,25 @@ def _help(topics: list[str]) -> Reply:
         case _:
             raise usage_error("help")
     rows = [[entry.usage, entry.description] for entry in entries]
-    return Reply(
+    return AdminReply(
         tuple(columns(rows)), {entry.usage: entry.description for entry in entries}
     )
 
 
-def _text_reply(text: str) -> Reply:
-    return Reply((text,), text)
+def _text_reply(text: str) -> AdminReply:
+    return AdminReply((text,), text)
 
 
-def _membership_reply(summary: str, changed: MembershipChange, next_step: str) -> Reply:
+def _membership_reply(
+    summary: str, changed: MembershipChange, next_step: str
+) -> AdminReply:
     lines = (
         summary,
         f"put this into [{changed.section}] of the configuration, on every host:",
         f"replicas = {changed.replicas}",
         f"then {next_step}",
     )
-    return Reply(lines, changed)
+    return AdminReply(lines, changed)
 
 
 def _bad_stock(quantity: str) -> ApiError:

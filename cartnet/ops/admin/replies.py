@@ -11,16 +11,16 @@ from cartnet.base.escapes import one_line
 
 
 @dataclass(frozen=True)
-class Reply:
+class AdminReply:
     """A command's result, as lines of text and as a value for ``json`` mode."""
 
     lines: tuple[str, ...]
     value: object
 
 
-def reply_text(outcome: Reply | ApiError, as_json: bool) -> str:
+def reply_text(outcome: AdminReply | ApiError, as_json: bool) -> str:
     """Encode a reply or an error as newline-terminated text."""
-    if isinstance(outcome, Reply):
+    if isinstance(outcome, AdminReply):
         if as_json:
             return _json({"ok": outcome.value})
         return "".join(f"{line}\n" for line in outcome.lines)

@@ -16,7 +16,7 @@ from cartnet.base.limits import ADMIN_COMMAND_SECONDS_MAX
 from cartnet.base.logs.audit import AuditRecord
 from cartnet.ops.admin.commands import AdminCommandRunner, is_write_command, usage_error
 from cartnet.ops.admin.lines import printable
-from cartnet.ops.admin.replies import Reply, reply_text
+from cartnet.ops.admin.replies import AdminReply, reply_text
 from cartnet.replication.cluster.address import is_loopback
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS
 
@@ -173,7 +173,7 @@ class AdminSession:
 
     async def _run_with_timeout(
         self, words: list[str]
-    ) -> tuple[Reply, ConnectionAction]:
+    ) -> tuple[AdminReply, ConnectionAction]:
         pending = Deferred.fromCoroutine(self._run(words))
         pending.addTimeout(ADMIN_COMMAND_SECONDS_MAX, self._clock)
         try:
@@ -190,14 +190,14 @@ class AdminSession:
                 "internal", "the command failed with an internal error: see the log"
             ) from None
 
-    async def _run(self, words: list[str]) -> tuple[Reply, ConnectionAction]:
+    async def _run(self, words: list[str]) -> tuple[AdminReply, ConnectionAction]:
         match words:
             case ["quit"]:
-                return Reply(("bye",), "bye"), ConnectionAction.CLOSE
+                return AdminReply(("bye",), "bye"), ConnectionAction.CLOSE
             case ["password", typed]:
                 self._lock.check(self._host, typed)
                 self._is_authenticated = True
-                return Reply(("ok",), "ok"), ConnectionAction.STAY
+                return AdminReply(("ok",), "ok"), ConnectionAction.STAY
             case []:
                 raise usage_error("json")
             case [verb, *_] if not self._is_authenticated and verb != "help":
@@ -207,7 +207,7 @@ class AdminSession:
             case _:
                 return await self._commands.run(words), ConnectionAction.STAY
 
-    def _exit(self, confirmation: list[str]) -> Reply:
+    def _exit(self, confirmation: list[str]) -> AdminReply:
         if confirmation not in ([], [self._cluster_name]):
             raise usage_error("exit")
         if not confirmation and not self._is_local:
@@ -216,7 +216,7 @@ class AdminSession:
                 "this stops all replicas of this process; to confirm, type: "
                 f"exit {self._cluster_name}",
             )
-        return Reply(("stopping",), "stopping")
+        return AdminReply(("stopping",), "stopping")
 
 
 def _is_command(words: list[str]) -> bool:

@@ -9,7 +9,7 @@ from typing import Any, Final
 import msgspec
 
 from cartnet.replication.cluster.topology import Kind
-from cartnet.shop.machines.state import TABLES
+from cartnet.shop.machines.tables import TABLES
 
 FORMAT: Final = 1
 CONTENTS: Final = "contents.json"

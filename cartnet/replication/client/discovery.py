@@ -30,14 +30,16 @@ found.
 """
 
 
-def log_membership_changes(book: MembershipView, source: str, logger: Logger) -> None:
+def log_membership_changes(
+    membership: MembershipView, source: str, logger: Logger
+) -> None:
     """Log each membership change once, with the line to put in the file ``source``."""
     logged_lines = {
-        group.name: group.replicas_setting for group in book.configured.groups
+        group.name: group.replicas_setting for group in membership.configured.groups
     }
 
     def on_change() -> None:
-        for group in book.topology.groups:
+        for group in membership.topology.groups:
             if group.replicas_setting != logged_lines[group.name]:
                 logged_lines[group.name] = group.replicas_setting
                 logger.info(
@@ -50,7 +52,7 @@ def log_membership_changes(book: MembershipView, source: str, logger: Logger) ->
                     line=group.replicas_setting,
                 )
 
-    book.watch(on_change)
+    membership.watch(on_change)
 
 
 class Discovery:
@@ -58,17 +60,17 @@ class Discovery:
 
     If the membership seems out of date, all replicas of the group are queried at once.
 
-    :param clients: a client for every group, created with ``book``. The caller is
+    :param clients: a client for every group, created with ``membership``. The caller is
         responsible for stopping them.
     """
 
     def __init__(
         self,
-        book: MembershipView,
+        membership: MembershipView,
         clients: Mapping[str, GroupClient],
         clock: IReactorTime,
     ) -> None:
-        self._book = book
+        self._membership = membership
         self._clients = clients
         self._clock = clock
         self._refreshed_at: dict[str, float] = {}
@@ -77,7 +79,7 @@ class Discovery:
 
     def start(self) -> None:
         """Query all replicas now, then keep polling."""
-        self._book.request_refresh = self._refresh_group
+        self._membership.request_refresh = self._refresh_group
         self._timer = self._clock.callLater(MEMBERS_POLL_SECONDS, self._poll, 0)
         for group in self._clients:
             self._refresh_group(group)
@@ -92,8 +94,8 @@ class Discovery:
         replies.
         """
         known = None
-        while known != self._book.combined.names:
-            known = self._book.combined.names
+        while known != self._membership.combined.names:
+            known = self._membership.combined.names
             await gatherResults(
                 [
                     self._start_query(name)
@@ -104,17 +106,17 @@ class Discovery:
 
     def _replica_names(self, group: str) -> list[str]:
         """Return a group's known replicas, except any whose address was reassigned."""
-        members = self._book.combined.group(group).members
+        members = self._membership.combined.group(group).members
         return [
             member.name
             for member in members
-            if self._book.name_at(member.address) == member.name
+            if self._membership.name_at(member.address) == member.name
         ]
 
     def _poll(self, turn: int) -> None:
         self._timer = self._clock.callLater(MEMBERS_POLL_SECONDS, self._poll, turn + 1)
         for group in self._clients:
-            if names := self._book.topology.group(group).names:
+            if names := self._membership.topology.group(group).names:
                 self._start_query(names[turn % len(names)])
 
     def _refresh_group(self, group: str) -> None:
@@ -130,7 +132,7 @@ class Discovery:
     async def _query(self, name: str) -> None:
         if name in self._queries_in_flight:
             return
-        group = self._book.combined.group_of(name).name
+        group = self._membership.combined.group_of(name).name
         self._queries_in_flight.add(name)
         try:
             reply = await self._clients[group].call_member(
@@ -141,4 +143,4 @@ class Discovery:
             return  # The replica is down, not admitted yet, or too old for this call.
         finally:
             self._queries_in_flight.remove(name)
-        self._book.update(group, members)
+        self._membership.update(group, members)

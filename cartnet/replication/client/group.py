@@ -66,7 +66,7 @@ class GroupClient:
     :param name: the name of the calling replica or tool, for the server's log.
     :param request_timeout: the default number of seconds for which a call is retried.
     :param purpose: see :class:`cartnet.replication.rpc.handshake.Identity`.
-    :param book: supplies membership changes. Without it the members are fixed.
+    :param membership: supplies membership changes. Without it the members are fixed.
     """
 
     def __init__(
@@ -79,7 +79,7 @@ class GroupClient:
         name: str,
         request_timeout: float,
         purpose: Purpose = "client",
-        book: MembershipView | None = None,
+        membership: MembershipView | None = None,
     ) -> None:
         self.group = group
         self._calls = calls
@@ -90,7 +90,7 @@ class GroupClient:
             group,
             environment,
             make_dialer(environment, cluster, secrets, name, group, purpose),
-            book,
+            membership,
         )
         self._in_flight_count = 0
         # Dicts serve as ordered sets, so that stop() is deterministic.
@@ -252,7 +252,7 @@ class GroupClient:
         """Send a call to one member, whether or not it leads, without retrying.
 
         :param timeout: total seconds allowed for connecting and for the reply.
-        :raises Refused: the member's own error; ``unavailable`` if it cannot be
+        :raises ApiError: the member's own error; ``unavailable`` if it cannot be
             reached; ``timeout`` if it did not reply.
         :raises KeyError: the group never had a member of this name.
         """

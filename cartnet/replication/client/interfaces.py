@@ -68,8 +68,8 @@ class GroupCalls(Protocol):
     ) -> msgspec.Raw:
         """Send a call to one member, whatever its role. ``timeout`` is in seconds.
 
-        :raises Refused: ``unavailable`` if the member cannot be reached, or ``timeout``
-            if it does not reply.
+        :raises ApiError: ``unavailable`` if the member cannot be reached, or
+            ``timeout`` if it does not reply.
         """
 
     def stop(self) -> None:

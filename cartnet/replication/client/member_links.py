@@ -75,7 +75,7 @@ class MemberLinks:
         group: Group,
         environment: Environment,
         dial: Dial,
-        book: MembershipView | None = None,
+        view: MembershipView | None = None,
     ) -> None:
         self.ids = count(1)
         self._group = group
@@ -91,7 +91,7 @@ class MemberLinks:
         self._all_links = dict(self.links)
         self._removed_links: list[Link] = []
         self._dial = dial
-        self._book = book
+        self._view = view
         self._membership: MembershipReport | None = None
         self._leader_waiters: list[_LinkWaiter] = []
         self._any_member_waiters: list[_LinkWaiter] = []
@@ -103,9 +103,9 @@ class MemberLinks:
         self._swept_at = 0.0
         self._stopped = False
         self._unwatch = None
-        if book is not None:
-            self._unwatch = book.watch(partial(self._update_members, book))
-            self._update_members(book)
+        if view is not None:
+            self._unwatch = view.watch(partial(self._update_members, view))
+            self._update_members(view)
 
     @property
     def leader(self) -> str | None:
@@ -134,9 +134,9 @@ class MemberLinks:
 
     # --- membership changes ------------------------------------------------------
 
-    def _update_members(self, book: MembershipView) -> None:
-        group = book.topology.group(self._group.name)
-        previous, membership = self._membership, book.latest_report(group.name)
+    def _update_members(self, view: MembershipView) -> None:
+        group = view.topology.group(self._group.name)
+        previous, membership = self._membership, view.latest_report(group.name)
         if membership is None or membership is previous or not group.members:
             return
         self._group, self._membership = group, membership
@@ -170,8 +170,8 @@ class MemberLinks:
                 link.drop()
 
     def _request_refresh(self) -> None:
-        if self._book is not None:
-            self._book.request_refresh(self._group.name)
+        if self._view is not None:
+            self._view.request_refresh(self._group.name)
 
     # --- waiting for a link ------------------------------------------------------
 

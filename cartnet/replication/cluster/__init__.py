@@ -8,4 +8,5 @@ Read in this order::
     topology.py          groups and members, as configured
     membership_view.py   the current members, according to the logs
     endpoint_strings.py  parses Twisted's server endpoint strings
+    tls_settings.py      the certificate files for TLS between processes
 """

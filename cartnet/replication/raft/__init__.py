@@ -8,7 +8,7 @@ Read in this order::
 
     messages.py        peer messages, log entries and the hard state
     raft.py            the Raft class: tick, step, propose, read, ready, advance
-    voting.py          the rules for granting votes and pre-votes
+    votes.py           the rules for granting votes and pre-votes
     follower.py        the follower role
     candidate.py       the pre-candidate and candidate roles
     leader.py          the leader role: replication, commitment and reads

@@ -21,7 +21,7 @@ from cartnet.replication.raft.messages import (
     RequestVoteReply,
     TimeoutNow,
 )
-from cartnet.replication.raft.voting import handle_pre_vote
+from cartnet.replication.raft.votes import handle_pre_vote
 
 if TYPE_CHECKING:
     from cartnet.replication.raft.raft import Raft

@@ -50,7 +50,7 @@ from cartnet.replication.raft.messages import (
 from cartnet.replication.raft.preference import Preference, TransferBackoff
 from cartnet.replication.raft.reads import ConfirmedRead
 from cartnet.replication.raft.timing import Ticks
-from cartnet.replication.raft.voting import (
+from cartnet.replication.raft.votes import (
     handle_pre_vote,
     handle_vote,
     should_ignore_vote,

@@ -9,7 +9,7 @@ Read in this order::
     driver.py              the loop around Raft: messages, storage and replies
     flush_schedule.py      staggers the members' flushes to their tables
     ticker.py              the timer that drives Raft's ticks
-    pending.py             proposals and reads that wait for the log
+    pending_requests.py    proposals and reads that wait for the log
     leadership.py          redirects to the leader, and leadership transfer
     log_time.py            the clock with which a leader timestamps commands
     snapshots.py           sends, receives and installs snapshots

@@ -94,7 +94,8 @@ class BackupSource:
     def read(self, copy: str, part: int) -> CopyPart:
         """Return one part of a copy.
 
-        :raises Refused: ``not_found`` if the copy has expired or is on another replica.
+        :raises ApiError: ``not_found`` if the copy has expired or is on another
+            replica.
         """
         snapshot = self._snapshot
         if copy != self._copy_id or snapshot is None or part >= snapshot.parts:

@@ -24,7 +24,7 @@ class ReplicaConfig:
 
     :ivar group: the group as the configuration file lists it. The log may have other
         members.
-    :ivar book: the process's view of the membership, which this replica updates.
+    :ivar membership: the process's view of the membership, which this replica updates.
     :ivar secrets: the cluster's secrets. The first is used and any is accepted. A
         cluster without a secret has one empty value.
     :ivar lexical: whether the member with the smallest address should lead.
@@ -40,7 +40,7 @@ class ReplicaConfig:
     lexical: bool
     request_timeout: float
     log_kept: int
-    book: MembershipView | None = None
+    membership: MembershipView | None = None
 
     @property
     def address(self) -> str:

@@ -21,7 +21,7 @@ from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX, APPLY_BYTE
 from cartnet.replication.objects.tables import NotInMemory, Tables
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.replica.flush_schedule import FlushSchedule
-from cartnet.replication.replica.pending import PendingProposals, PendingReads
+from cartnet.replication.replica.pending_requests import PendingProposals, PendingReads
 from cartnet.replication.replica.snapshots import SnapshotTransfers
 from cartnet.replication.storage.transaction import Write
 
@@ -215,7 +215,7 @@ class Driver:
         ``not_leader`` or ``unavailable`` the command had no effect. After ``timeout``
         it may have had one.
 
-        :raises cartnet.base.errors.Refused: ``not_leader``, ``unavailable`` or
+        :raises cartnet.base.errors.ApiError: ``not_leader``, ``unavailable`` or
             ``overloaded``.
         """
         self.check_undisputed()
@@ -236,7 +236,7 @@ class Driver:
 
         The Deferred fails with ``not_leader`` or ``unavailable``.
 
-        :raises cartnet.base.errors.Refused: ``not_leader``, ``unavailable`` or
+        :raises cartnet.base.errors.ApiError: ``not_leader``, ``unavailable`` or
             ``overloaded``.
         """
         self.check_undisputed()
@@ -250,7 +250,7 @@ class Driver:
     def read_applied(self, query: Callable[[Tables], T]) -> Deferred[T]:
         """Run ``query`` as a stale read of the applied state, in any role.
 
-        :raises cartnet.base.errors.Refused: ``unavailable``.
+        :raises cartnet.base.errors.ApiError: ``unavailable``.
         """
         self.check_undisputed()
         try:
@@ -275,7 +275,7 @@ class Driver:
 
         The tables may be wrong, so not even stale reads are served.
 
-        :raises Refused: ``unavailable``.
+        :raises ApiError: ``unavailable``.
         """
         if self.raft.digests.dispute is not None:
             raise _dispute_error()

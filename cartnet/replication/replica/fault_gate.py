@@ -86,7 +86,7 @@ class FaultGate:
     def inject(self, fault: Fault) -> None:
         """Start or end a fault.
 
-        :raises Refused: ``conflict`` if the replica is already in that state.
+        :raises ApiError: ``conflict`` if the replica is already in that state.
         """
         name = self._name
         match fault:

@@ -98,7 +98,8 @@ class Responder(Protocol):
     def rejection_reason(self, identity: Identity) -> str | None:
         """Return the reason to reject a connection that claims ``identity``, or None.
 
-        :raises cartnet.replication.rpc.handshake.NotYet: the remote side should retry.
+        :raises cartnet.replication.rpc.handshake.PeerNotReady: the remote side should
+            retry.
         """
 
     def on_inbound_peer(self, identity: Identity) -> None:

@@ -55,7 +55,7 @@ class LeadershipControl:
     def transfer(self, target: str) -> None:
         """Start a graceful transfer of leadership to ``target``.
 
-        :raises Refused: ``not_leader``, or ``unavailable`` if the target is
+        :raises ApiError: ``not_leader``, or ``unavailable`` if the target is
             disconnected or does not vote.
         """
         raft = self._driver.raft

@@ -39,7 +39,7 @@ class PeerSet:
     ) -> None:
         group = config.group
         self._raft = raft
-        self._book = config.book
+        self._membership = config.membership
         self._configured = {each.name: each.address for each in group.members}
         self._announced: dict[str, str] = {}
         self._from_log: dict[str, str] = {}
@@ -87,8 +87,8 @@ class PeerSet:
         address = self.address(name)
         if name == self._raft.name or not address:
             return
-        if self._book is not None:
-            self._book.record_address(
+        if self._membership is not None:
+            self._membership.record_address(
                 name, address
             )  # TLS looks up the expected name there.
         self._raft.add_peers(name)

@@ -64,7 +64,7 @@ class Reconfiguration:
     def members(self) -> MembershipReport:
         """Return the members according to this replica's applied log.
 
-        :raises Refused: ``unavailable`` until this replica is admitted, because its
+        :raises ApiError: ``unavailable`` until this replica is admitted, because its
             view may be out of date.
         """
         if not self._raft.admitted:
@@ -81,7 +81,7 @@ class Reconfiguration:
     def add(self, name: str, address: str) -> Deferred[MembershipReport]:
         """Add a learner, and fire once the change is applied. Idempotent.
 
-        :raises Refused: the change was rejected and had no effect.
+        :raises ApiError: the change was rejected and had no effect.
         """
         try:
             socket = normalise_address(*split(address))
@@ -117,7 +117,7 @@ class Reconfiguration:
     def remove(self, name: str) -> Deferred[MembershipReport]:
         """Remove a member, and fire once the change is applied. Idempotent.
 
-        :raises Refused: the change was rejected and had no effect.
+        :raises ApiError: the change was rejected and had no effect.
         """
         membership = self._require_changeable()
         if self._config.was_removed(name, membership):
@@ -185,7 +185,7 @@ class Reconfiguration:
 
     def publish(self) -> None:
         """Log a newly applied configuration, and update the process's view of it."""
-        membership, book = self._raft.applied_configuration, self._config.book
+        membership, view = self._raft.applied_configuration, self._config.membership
         if membership.index == self._published_index or not self._raft.admitted:
             return
         self._published_index = membership.index
@@ -194,8 +194,8 @@ class Reconfiguration:
             voters=", ".join(membership.voters),
             learners=", ".join(membership.learners) or "none",
         )
-        if book is not None:
-            book.update(self._config.group.name, self.members())
+        if view is not None:
+            view.update(self._config.group.name, self.members())
 
     def tick(self) -> None:
         """On the leader, admit or promote any member that has caught up."""

@@ -28,7 +28,7 @@ from cartnet.replication.replica.scrubber import (
     requires_quarantine,
 )
 from cartnet.replication.replica.startup import ReplicaComponents, build_components
-from cartnet.replication.replica.status import Heartbeat as Pulse
+from cartnet.replication.replica.status import Heartbeat as HeartbeatResponse
 from cartnet.replication.replica.status import Status
 from cartnet.replication.replica.ticker import Ticker
 from cartnet.replication.rpc.arguments import AddReplica, ReadCopy, RemoveReplica
@@ -467,7 +467,7 @@ class Replica:
     def rejection_reason(self, identity: Identity) -> str | None:
         """Return the reason to reject a connection that claims ``identity``, or None.
 
-        :raises NotYet: the database is not open yet.
+        :raises PeerNotReady: the database is not open yet.
         """
         if identity.purpose != "peer":
             return None
@@ -540,9 +540,9 @@ class Replica:
         barrier: Deferred[Any] = driver.read(lambda _: None)
         return barrier.addCallback(lambda _: self._backup_source.take(arguments.copy))
 
-    def _heartbeat(self) -> Pulse:
+    def _heartbeat(self) -> HeartbeatResponse:
         if self._components is None or self.gate.state != "alive":
-            return Pulse(self.name)
+            return HeartbeatResponse(self.name)
         return self._components.reporter.heartbeat()
 
     # --- the HostedReplica interface, used by the supervisor -------------------------
@@ -550,7 +550,7 @@ class Replica:
     def transfer(self, target: str) -> None:
         """Start a graceful transfer of leadership to ``target`` (thesis 3.10).
 
-        :raises Refused: ``not_leader``, or ``unavailable`` if the target is
+        :raises ApiError: ``not_leader``, or ``unavailable`` if the target is
             disconnected or does not vote.
         """
         self._require_running().leadership.transfer(target)

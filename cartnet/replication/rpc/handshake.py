@@ -207,7 +207,7 @@ class Handshake:
     def receive(self, line: bytes) -> bytes | None:
         """Process the remote side's next line, and return the reply, if any.
 
-        :raises HelloRefused: the handshake has failed.
+        :raises HandshakeError: the handshake has failed.
         """
         assert not self.done
         try:

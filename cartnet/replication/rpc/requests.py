@@ -73,7 +73,8 @@ class InvalidRequest(Exception):
 def decode_request(line: bytes, calls: CallTable) -> Request:
     """Decode a request line, leaving its arguments undecoded.
 
-    :raises BadLine: the line is invalid. The error has its id, if that is usable.
+    :raises InvalidRequest: the line is invalid. The error has its id, if that is
+        usable.
     """
     # An escape may hide NUL or a lone surrogate, so such lines take the strict path.
     if BACKSLASH not in line:

@@ -23,7 +23,7 @@ from cartnet.shop.accounts.results import ShardAssigned
 from cartnet.shop.accounts.tables import ShardAssignmentRow
 from cartnet.shop.machines.registry import DirectoryCommand
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.state import DIRECTORY_TABLES
+from cartnet.shop.machines.tables import DIRECTORY_TABLES
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor

@@ -83,7 +83,7 @@ class Logins:
         token = new_token(
             self._dispatcher.store.group.name, random_bytes, new_hash or stored_hash
         )
-        seconds = self._dispatcher.idleness.lifetime_seconds
+        seconds = self._dispatcher.session_keep_alive.lifetime_seconds
         command = OpenSession(
             username, stored_hash, hash_token(token), new_hash, seconds
         )

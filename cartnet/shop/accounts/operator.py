@@ -122,7 +122,7 @@ class OperatorAccount:
         await self._on_disk(self._password_store.publish)
         return password
 
-    def applied(self) -> None:
+    def on_applied(self) -> None:
         """Check whether this replica's pending password has been decided."""
         if self._resolved or self._check is not None or self._stopped:
             return

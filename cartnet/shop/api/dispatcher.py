@@ -67,7 +67,9 @@ class Dispatcher:
         self._audit = Audit(
             SessionUserCache(self._session_user), environment.clock, logger
         )
-        self.idleness = SessionKeepAlive(store, environment.clock, idle_minutes)
+        self.session_keep_alive = SessionKeepAlive(
+            store, environment.clock, idle_minutes
+        )
         self._handlers: dict[str, Handler] = {}
         self._internal: set[str] = set()
         # A dict serves as an ordered set, so that cancellation order is deterministic.
@@ -80,11 +82,11 @@ class Dispatcher:
             name: partial(self._audited, handler) if name in AUDITED else handler
             for name, handler in handlers.items()
         }
-        self._handlers |= self.idleness.wrap(audited)
+        self._handlers |= self.session_keep_alive.wrap(audited)
 
     def add_internal(self, handlers: Mapping[str, Handler]) -> None:
         """Register handlers, by call name, that only trusted processes may call."""
-        self._handlers |= self.idleness.wrap(handlers)
+        self._handlers |= self.session_keep_alive.wrap(handlers)
         self._internal.update(handlers)
 
     def dispatch(self, request: Request, caller: Caller) -> Deferred[object]:

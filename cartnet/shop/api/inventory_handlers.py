@@ -145,7 +145,7 @@ class InventoryHandlers:
         """Notify the feeds and the operator's account that entries were applied."""
         self._catalogue.on_applied()
         self._offsets.on_applied()
-        self._operator.applied()
+        self._operator.on_applied()
 
     def stop(self) -> None:
         """Cancel all requests, watches and tasks."""

@@ -56,7 +56,7 @@ class CachedCatalogueFeed(Feed[_CacheSubscription]):
     def subscribe(self, from_revision: int | None, sink: Sink) -> FeedSubscription:
         """Send ``sink`` all past and future changes after ``from_revision``."""
         assert self._catalogue.ready
-        if self._unlisten is None:
+        if self._unlisten is None and not self._stopped:
             self._unlisten = self._catalogue.listen(self._on_change)
         return self._add(_CacheSubscription(self, sink, from_revision))
 

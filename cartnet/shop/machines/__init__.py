@@ -6,7 +6,7 @@ write, and return rejections instead of raising them.
 
 Read in this order::
 
-    state.py              the list of each machine's tables
+    tables.py             the list of each machine's tables
     commands.py           the base classes of the features' commands
     locks.py              the locks that commands declare for PostgreSQL
     registry.py           the commands that each machine accepts

@@ -18,7 +18,7 @@ import msgspec
 
 from cartnet.base.limits import KEY_SECONDS_MAX, KEYS_PER_USER_MAX
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.machines.state import IdempotencyKeyRow
+from cartnet.shop.machines.tables import IdempotencyKeyRow
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables

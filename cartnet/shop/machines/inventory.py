@@ -54,8 +54,8 @@ from cartnet.shop.checkout.commands import AllocateStock, Restock
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.registry import InventoryCommand
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.state import INVENTORY_TABLES
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.machines.tables import INVENTORY_TABLES
 from cartnet.shop.notifications import rules as undelivered
 from cartnet.shop.notifications.commands import (
     PruneSubscribers,

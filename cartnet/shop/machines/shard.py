@@ -50,8 +50,8 @@ from cartnet.shop.machines import idempotency, read_ahead
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.registry import ShardCommand
 from cartnet.shop.machines.results import NoResult
-from cartnet.shop.machines.state import SHARD_TABLES
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.machines.tables import SHARD_TABLES
 from cartnet.shop.orders import contacts, fulfilment
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (

@@ -137,7 +137,7 @@ async def _copy_cluster(
 ) -> int:
     membership = MembershipView(configuration.topology)
     environment = command_reactor.client_environment(configuration, reactor, membership)
-    clients = group_clients(configuration, environment, "backup", book=membership)
+    clients = group_clients(configuration, environment, "backup", membership=membership)
     discovery = Discovery(membership, clients, environment.clock)
     discovery.start()
     try:

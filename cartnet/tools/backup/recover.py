@@ -68,7 +68,9 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
 async def _leader(reactor: Any, configuration: Configuration, group: str) -> str | None:
     membership = MembershipView(configuration.topology)
     environment = command_reactor.client_environment(configuration, reactor, membership)
-    clients = group_clients(configuration, environment, "recover", book=membership)
+    clients = group_clients(
+        configuration, environment, "recover", membership=membership
+    )
     client = clients[group]
     try:
         await Discovery(membership, {group: client}, environment.clock).query_all()

@@ -226,7 +226,7 @@ class Chaos:
     async def _command(self, *words: str) -> None:
         """Run one admin command.
 
-        :raises Refused: the cluster rejected the command.
+        :raises ApiError: the cluster rejected the command.
         :raises ToolError: there was no response.
         """
         run: Callable[..., Any] = ctl.run

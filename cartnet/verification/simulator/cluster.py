@@ -218,8 +218,8 @@ class SimulatedCluster:
                 environment,
                 logs,
                 QuickHasher(),
-                checked_first_bytes=self.checked_first_bytes,
-                book=self._membership_view(name, self._plans[name]),
+                startup_scrub_bytes=self.checked_first_bytes,
+                membership=self._membership_view(name, self._plans[name]),
             ).make(name)
         assert self.old_release is not None
         return self.old_release.adapter.replica(
@@ -233,7 +233,9 @@ class SimulatedCluster:
                 plan.configuration.topology
             )
             environment = self.environment(host)
-            clients = group_clients(plan.configuration, environment, host, book=view)
+            clients = group_clients(
+                plan.configuration, environment, host, membership=view
+            )
             environment.clock.callLater(
                 0, Discovery(view, clients, environment.clock).start
             )
@@ -402,7 +404,7 @@ class SimulatedCluster:
                     self._configuration_text, environment, host
                 )
         view = self._membership_view(host, self._plan)
-        return group_clients(self.configuration, environment, host, book=view)
+        return group_clients(self.configuration, environment, host, membership=view)
 
     def environment(self, host: str) -> Environment:
         """Return the environment of a customer's host."""

@@ -275,7 +275,7 @@ class WorkloadClient:
     async def log_out(self) -> None:
         """Log out of all sessions that this client has opened.
 
-        :raises Refused: a logout failed.
+        :raises ApiError: a logout failed.
         """
         sessions = [
             each.response["session"]

@@ -48,7 +48,7 @@ def read_catalogue(
 
     :param decimals: the number of decimals in the shop's prices.
     :param currency: the shop's ISO 4217 code, if it has one.
-    :raises Unreadable: the file is not a catalogue, or exceeds a limit.
+    :raises UnreadableFile: the file is not a catalogue, or exceeds a limit.
     """
     if not is_workbook(data):
         return read_file(data, options, decimals, currency)

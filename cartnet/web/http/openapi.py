@@ -106,6 +106,7 @@ class Details(msgspec.Struct, omit_defaults=True):
     leader: str | None = None
     groups: list[str] = []
     request_id: str = ""
+    upgrading: bool = False
 
 
 class Problem(msgspec.Struct):

@@ -240,7 +240,7 @@ class ClusterObserver:
         known = demote_stale_leaders(list(self._statuses.values()))
         groups = self._groups.summarise(known, self._clock.seconds())
         for group in groups:
-            if (members := self._cluster.seats(group.name)) is not None:
+            if (members := self._cluster.latest_report(group.name)) is not None:
                 self._timeline.observe_members(group.name, members)
         self._timeline.observe(known, groups)
         found = {status.name: status for status in known}

@@ -30,7 +30,7 @@ class DiscoveryTests(SynchronousTestCase):
         self.clock = self.group.world.clock
         self.members = self.group.members
         configured = replace(self.group.group, members=self.group.group.members[:1])
-        self.book = MembershipView(Topology(CLUSTER, (configured,)))
+        self.membership = MembershipView(Topology(CLUSTER, (configured,)))
         environment = self.group.world.host("client").environment
         self.client = GroupClient(
             configured,
@@ -40,12 +40,12 @@ class DiscoveryTests(SynchronousTestCase):
             SECRETS,
             "client",
             3.0,
-            book=self.book,
+            membership=self.membership,
         )
         self.addCleanup(self.client.stop)
         self.index = 0
         self.set_members(0)
-        discovery = Discovery(self.book, {"s1": self.client}, environment.clock)
+        discovery = Discovery(self.membership, {"s1": self.client}, environment.clock)
         discovery.start()
         self.addCleanup(discovery.stop)
 
@@ -96,7 +96,9 @@ class DiscoveryTests(SynchronousTestCase):
     def test_older_release(self) -> None:
         self.members_reply = error("bad_request")
         self.wait()
-        self.assertEqual((self.answered_by(), self.book.latest_report("s1")), (0, None))
+        self.assertEqual(
+            (self.answered_by(), self.membership.latest_report("s1")), (0, None)
+        )
 
     def test_removed_member_answers_what_it_has(self) -> None:
         """A removed member's link stays open until its calls are answered."""

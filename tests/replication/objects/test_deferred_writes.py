@@ -33,7 +33,7 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines import idempotency
-from tests.shop.feeding import START, Replica
+from tests.shop.log_fixture import START, MachineFixture
 
 SMALL = {
     (idempotency, "KEYS_PER_USER_MAX"): 8,
@@ -47,7 +47,7 @@ SMALL = {
 }
 
 
-class LazyReplica(Replica):
+class LazyReplica(MachineFixture):
     """A replica that flushes and restarts at random moments.
 
     It applies entries from the cache when it can, even while detached changes wait to
@@ -95,7 +95,7 @@ class DeferredWriteTests(SynchronousTestCase):
     def feed(self, kind: Any, seed: int) -> None:
         """Apply one log to an eager and a lazy replica, and compare the results."""
         random = Random(seed)
-        eager, lazy = Replica(kind), LazyReplica(kind, Random(seed + 1))
+        eager, lazy = MachineFixture(kind), LazyReplica(kind, Random(seed + 1))
         generator = (
             ShardCommands(random) if kind == "shard" else InventoryCommands(random)
         )

@@ -70,7 +70,7 @@ def logger(events: list[LogEvent]) -> Logger:
     return Logger(namespace="test", observer=cast("Any", events.append))
 
 
-def seams(clock: Clock) -> Environment:
+def fake_environment(clock: Clock) -> Environment:
     """Return a minimal environment, with only what connections need."""
     numbers = count(1)
 
@@ -244,7 +244,7 @@ class ListenerHarness:
         self.responder = FakeResponder()
         self.events: list[LogEvent] = []
         environment = replace(
-            seams(self.clock), is_low_on_descriptors=lambda: self.crowded
+            fake_environment(self.clock), is_low_on_descriptors=lambda: self.crowded
         )
         self.listener = Listener(
             self.responder,

@@ -29,9 +29,9 @@ from tests.replication.replica.listener_harness import (
     REQUEST_TIMEOUT,
     FakeConnection,
     ListenerHarness,
+    fake_environment,
     identity,
     logger,
-    seams,
 )
 
 
@@ -371,7 +371,7 @@ class InboundConnectionTests(SynchronousTestCase):
         log = logger(self.harness.events)
         self.gate = FaultGate("s1r0", self.clock, log)
         # A real replica would give its listener a gated environment.
-        environment = seams(self.clock)
+        environment = fake_environment(self.clock)
         self.harness.listener = Listener(
             self.responder, CALL_TABLE, environment, log, REQUEST_TIMEOUT, self.gate
         )

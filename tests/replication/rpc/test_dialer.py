@@ -23,9 +23,9 @@ from tests.replication.replica.listener_harness import (
     SECRETS,
     FakeResponder,
     Transport,
+    fake_environment,
     identity,
     logger,
-    seams,
 )
 
 
@@ -199,7 +199,7 @@ class SocketTests(TestCase):
         host = FakeResponder()
         host.answers["whoami"] = lambda request: {"user": "ann"}
         clock: Any = reactor
-        listener = Listener(host, CALL_TABLE, seams(clock), logger([]), 3.0)
+        listener = Listener(host, CALL_TABLE, fake_environment(clock), logger([]), 3.0)
         endpoint = await self.listen(listener.factory)
         lines: list[bytes] = []
         line: Deferred[None] = Deferred()
@@ -218,7 +218,7 @@ class SocketTests(TestCase):
         """A client that half-closes after its requests still gets every reply."""
         host = FakeResponder()
         clock: Any = reactor
-        listener = Listener(host, CALL_TABLE, seams(clock), logger([]), 3.0)
+        listener = Listener(host, CALL_TABLE, fake_environment(clock), logger([]), 3.0)
         endpoint = await self.listen(listener.factory)
         received: list[bytes] = []
         gone: Deferred[None] = Deferred()

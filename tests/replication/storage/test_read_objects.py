@@ -16,7 +16,7 @@ from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.commands import AddToCart, RemoveFromCart
 from cartnet.shop.machines.factory import machine_for
 from tests.replication.storage.doubles import Contents, InlineDisk, entry, storage
-from tests.shop import feeding
+from tests.shop import log_fixture
 
 
 def total(objects):
@@ -77,7 +77,7 @@ def test_unknown_sessions_are_not_cached(tmp_path):
 
 def test_read_ahead_in_small_steps():
     """A user with many keys takes a whole step, and later adds hit the cache."""
-    shard = feeding.shard()
+    shard = log_fixture.shard()
     sessions = [shard.log_in(name) for name in ("ada", "bob")]
     for number in range(KEYS_PER_USER_MAX):
         shard.do(RemoveFromCart(sessions[1], f"k{number}", "A"))

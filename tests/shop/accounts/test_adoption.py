@@ -12,7 +12,7 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
-from tests.shop.feeding import START, shard
+from tests.shop.log_fixture import START, shard
 
 CONTACT = '{"email":"guest@example.org"}'
 TAKEN = Allocated((AllocatedLine("A", "Apple", 1, 100),), 100, START)

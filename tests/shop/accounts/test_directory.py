@@ -14,14 +14,14 @@ from cartnet.replication.objects.group import (
 from cartnet.shop.accounts import directory
 from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.results import ShardAssigned
-from tests.shop.feeding import Group
+from tests.shop.log_fixture import LogFixture
 
 
 class DirectoryTests(SynchronousTestCase):
     """A username is assigned to one shard permanently (S9)."""
 
     def test_first_assignment_wins(self) -> None:
-        group = Group("balancer")
+        group = LogFixture("balancer")
 
         first = group.do(AssignShard("ada", "s2"))
         second = group.do(AssignShard("ada", "s1"))
@@ -31,7 +31,7 @@ class DirectoryTests(SynchronousTestCase):
         self.assertEqual(group.read(lambda c: directory.locate(c, "ada")), "s2")
 
     def test_unassigned_username_has_no_shard(self) -> None:
-        group = Group("balancer")
+        group = LogFixture("balancer")
 
         self.assertIsNone(group.read(lambda c: directory.locate(c, "ada")))
 
@@ -42,7 +42,7 @@ class GroupStateTests(SynchronousTestCase):
     def test_first_id_wins(self) -> None:
         """If two leaders initialise a group, the first id in the log wins."""
         for kind in ("balancer", "shard", "inventory"):
-            group = Group(kind, "first")
+            group = LogFixture(kind, "first")
 
             group.do(InitGroup("second"))
 
@@ -50,7 +50,7 @@ class GroupStateTests(SynchronousTestCase):
 
     def test_log_time_never_moves_back(self) -> None:
         """A leader whose clock is behind does not turn the log's time back."""
-        group = Group("balancer")
+        group = LogFixture("balancer")
         time = group.time
         group.time -= 100
 
@@ -61,7 +61,7 @@ class GroupStateTests(SynchronousTestCase):
 
     def test_clock_skew_is_compensated(self) -> None:
         """After the clocks are corrected, log time advances and dates are right."""
-        group = Group("balancer")
+        group = LogFixture("balancer")
         real_time, group.time = group.time, group.time + 5_000
         group.do(AssignShard("ada", "s1"))
         group.time = real_time

@@ -47,7 +47,7 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders.commands import MarkOrder
 from cartnet.shop.orders.results import Contact
 from tests import examples
-from tests.shop.feeding import shard
+from tests.shop.log_fixture import shard
 
 NAMES = st.sampled_from(("copa", "сора", "zoë", "ada@example.com"))
 CHOICES = st.integers(0, 1000)

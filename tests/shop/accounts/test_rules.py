@@ -26,10 +26,10 @@ from cartnet.shop.accounts.rules import (
 )
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.carts.commands import RemoveFromCart
-from tests.shop.feeding import Group, inventory, shard
+from tests.shop.log_fixture import LogFixture, inventory, shard
 
 
-def session_user(group: Group, session: str) -> str | None:
+def session_user(group: LogFixture, session: str) -> str | None:
     return group.read(lambda c: accounts.session_user(c, session, group.time))
 
 

@@ -21,7 +21,7 @@ from cartnet.shop.accounts.staff_rules import STAFF_MAX, TOKENS_MAX
 from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.machines import inventory as shop
-from tests.shop.feeding import inventory
+from tests.shop.log_fixture import inventory
 
 DAY = 24 * 3_600
 

@@ -21,10 +21,10 @@ from cartnet.shop.carts.results import Cart, CartFrozen, CartLine
 from cartnet.shop.carts.rules import LINES_TOO_MANY, QUANTITY_TOO_LARGE
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.machines.shard import UNKNOWN_ITEM
-from tests.shop.feeding import Group, shard
+from tests.shop.log_fixture import LogFixture, shard
 
 
-def cart_of(group: Group, username: str) -> Cart:
+def cart_of(group: LogFixture, username: str) -> Cart:
     return group.read(lambda c: carts.read(c, username))
 
 

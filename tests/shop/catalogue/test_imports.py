@@ -16,8 +16,8 @@ from cartnet.shop.catalogue.commands import ImportItems, PutItem, StagedItem, St
 from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from tests import examples
-from tests.shop.feeding import Group
-from tests.shop.feeding import inventory as inventory_group
+from tests.shop.log_fixture import LogFixture
+from tests.shop.log_fixture import inventory as inventory_group
 
 IDS = st.sampled_from("ABCDEF")
 TEXTS = st.none() | st.sampled_from(["", "x", "Zoë\nline"])
@@ -149,7 +149,7 @@ class ImportTests(SynchronousTestCase):
 
     def test_old_format_keeps_its_rejection_text(self) -> None:
         """Before format version 5, the rejection is the same as an older replica's."""
-        self.group = Group("inventory", version=versions.V4_FULFILMENT)
+        self.group = LogFixture("inventory", version=versions.V4_FULFILMENT)
         for n in range(CATALOGUE_ITEMS_MAX - 3):
             put = PutItem(None, None, f"i{n}", f"{n:095}", 1, 1)
             self.assertNotIsInstance(self.group.do(put), CommandRejected)

@@ -16,7 +16,7 @@ from cartnet.shop.catalogue.commands import (
     SetStock,
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
-from tests.shop.feeding import inventory
+from tests.shop.log_fixture import inventory
 
 
 class StockLedgerTests(SynchronousTestCase):

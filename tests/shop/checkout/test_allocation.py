@@ -28,15 +28,15 @@ from cartnet.shop.checkout.commands import (
 )
 from cartnet.shop.machines import inventory
 from tests.shop.accounting import assert_conserved
-from tests.shop.feeding import START, Replica
-from tests.shop.feeding import inventory as inventory_group
+from tests.shop.log_fixture import START, MachineFixture
+from tests.shop.log_fixture import inventory as inventory_group
 
 
 class UninitialisedTests(SynchronousTestCase):
     """An inventory that has not applied its first command yet."""
 
     def test_allocation_before_initialisation_is_postponed(self) -> None:
-        replica = Replica("inventory")
+        replica = MachineFixture("inventory")
 
         def do(index: int, command: Command) -> CommandResult:
             payload = msgspec.json.encode(TimestampedCommand(START, command))

@@ -13,7 +13,7 @@ from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.results import Order
-from tests.shop.feeding import inventory, shard
+from tests.shop.log_fixture import inventory, shard
 
 TERMS = Terms(payment_seconds=60, shipping=500, tax=800)
 

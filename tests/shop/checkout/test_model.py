@@ -39,9 +39,9 @@ from cartnet.shop.orders.commands import CancelOrder, ConfirmPayment, ExpireOrde
 from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.accounting import assert_conserved
-from tests.shop.feeding import Group
-from tests.shop.feeding import inventory as inventory_group
-from tests.shop.feeding import shard as shard_group
+from tests.shop.log_fixture import LogFixture
+from tests.shop.log_fixture import inventory as inventory_group
+from tests.shop.log_fixture import shard as shard_group
 
 USERS = ("ada", "bob", "eve")
 ITEMS = st.sampled_from(("A", "B"))
@@ -72,7 +72,7 @@ class Checkouts(RuleBasedStateMachine):
         self.carts_begun: dict[str, Cart] = {}
         self.attempts = 0
 
-    def shard_of(self, user: str) -> Group:
+    def shard_of(self, user: str) -> LogFixture:
         return self.shards["s2" if user == "eve" else "s1"]
 
     @rule(user=st.sampled_from(USERS), item=ITEMS, quantity=st.integers(1, 4))

@@ -20,8 +20,8 @@ from cartnet.shop.checkout.results import CheckoutBegun
 from cartnet.shop.machines import inventory
 from cartnet.shop.orders.results import Order
 from tests.shop.accounting import assert_conserved
-from tests.shop.feeding import inventory as inventory_group
-from tests.shop.feeding import shard
+from tests.shop.log_fixture import inventory as inventory_group
+from tests.shop.log_fixture import shard
 
 
 class DefectTests(SynchronousTestCase):

@@ -26,7 +26,7 @@ from cartnet.shop.machines import shard
 from cartnet.shop.machines.idempotency import CONFLICT, KEYS_EXPIRED_AT_ONCE_MAX
 from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM
 from cartnet.shop.orders.results import Order
-from tests.shop.feeding import shard as shard_group
+from tests.shop.log_fixture import shard as shard_group
 
 TAKEN = Allocated((AllocatedLine("A", "Item A", 1, 100),), 100, 1_700_000_000)
 

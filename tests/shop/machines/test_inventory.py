@@ -34,7 +34,7 @@ from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
 from cartnet.shop.machines import inventory
 from cartnet.shop.machines.idempotency import CONFLICT
 from cartnet.shop.machines.inventory import ITEM_UNKNOWN
-from tests.shop.feeding import inventory as inventory_group
+from tests.shop.log_fixture import inventory as inventory_group
 
 
 class InventoryCase(SynchronousTestCase):

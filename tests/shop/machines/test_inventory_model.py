@@ -44,7 +44,7 @@ from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples
 from tests.shop.accounting import assert_conserved
-from tests.shop.feeding import inventory as inventory_group
+from tests.shop.log_fixture import inventory as inventory_group
 
 ITEMS = st.sampled_from(("A", "B", "D", "E"))
 LINES = st.lists(

@@ -14,7 +14,7 @@ from cartnet.shop.machines.registry import (
     InventoryCommand,
     ShardCommand,
 )
-from cartnet.shop.machines.state import TABLES
+from cartnet.shop.machines.tables import TABLES
 
 COMMANDS = [
     command

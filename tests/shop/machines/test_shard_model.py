@@ -47,7 +47,7 @@ from cartnet.shop.machines.shard import EMPTY_CART, UNKNOWN_ITEM, CartCommand
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, ShownLine
 from tests import examples
-from tests.shop.feeding import shard
+from tests.shop.log_fixture import shard
 
 USERS = st.sampled_from(("ada", "bob"))
 ITEMS = st.sampled_from(("A", "B", "C"))

@@ -13,7 +13,7 @@ from cartnet.shop.notifications.commands import (
     UpdateSubscriber,
 )
 from cartnet.shop.orders import feed_offsets
-from tests.shop.feeding import START, inventory
+from tests.shop.log_fixture import START, inventory
 
 LATER = START + 60
 

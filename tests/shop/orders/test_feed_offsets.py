@@ -10,7 +10,7 @@ from cartnet.shop.notifications.commands import PruneSubscribers, UpdateSubscrib
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
 from tests import examples
-from tests.shop.feeding import inventory
+from tests.shop.log_fixture import inventory
 
 REPORTS = st.lists(
     st.tuples(st.sampled_from(["s1", "s2", "s3"]), st.integers(0, 12)), max_size=12

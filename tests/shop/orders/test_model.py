@@ -36,7 +36,7 @@ from cartnet.shop.orders.commands import (
 )
 from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
 from tests import examples
-from tests.shop.feeding import shard
+from tests.shop.log_fixture import shard
 
 PAYMENT_SECONDS = 60
 ANY = st.integers(0, 1000)

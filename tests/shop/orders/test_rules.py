@@ -29,7 +29,7 @@ from cartnet.shop.machines.results import NoResult
 from cartnet.shop.machines.shard import EMPTY_CART, ShardMachine
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Order, Orders, ShownLine
-from tests.shop.feeding import Replica, shard
+from tests.shop.log_fixture import MachineFixture, shard
 
 SHORT = OutOfStock((Shortage("B", 2, 1),))
 
@@ -214,7 +214,7 @@ class OrderTests(OrderCase):
     def test_checkout_before_bootstrap(self) -> None:
         """Until the group has an id, a checkout is rejected and nothing is stored."""
         group = self.group
-        group.replica, log = Replica("shard"), group.log[1:]
+        group.replica, log = MachineFixture("shard"), group.log[1:]
         for index, payload in log:
             group.replica.apply(index, payload)
         group.do(AddToCart(self.session, None, "A", 1))

@@ -12,7 +12,7 @@ from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
-from tests.shop.feeding import Group, inventory, shard
+from tests.shop.log_fixture import LogFixture, inventory, shard
 
 TODAY = Currency("EUR", 3)
 
@@ -51,4 +51,4 @@ def test_latest():
 @pytest.mark.parametrize(("version", "first"), [(6, 0), (versions.V7, versions.V7)])
 def test_only_new_groups_record_their_first_version(version, first):
     """An older release would not store it, and its digest would differ."""
-    assert Group("inventory", version=version).read(group.first_version) == first
+    assert LogFixture("inventory", version=version).read(group.first_version) == first

@@ -57,7 +57,7 @@ class TablesTests(SynchronousTestCase, abc.ABC):
     def check(self) -> None:
         """Compare the tables with the reference model.
 
-        :raises Incorrect: they differ.
+        :raises GuaranteeViolation: they differ.
         """
 
     def assert_incorrect(self, sql: str, check: str) -> None:

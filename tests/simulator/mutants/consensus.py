@@ -16,7 +16,7 @@ from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.raft.reads import ConfirmedRead
 from cartnet.replication.replica.bootstrap import Bootstrap
-from cartnet.replication.replica.pending import PendingReads
+from cartnet.replication.replica.pending_requests import PendingReads
 from tests.simulator.mutants.mutant import Replace, mutant
 
 

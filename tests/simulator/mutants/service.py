@@ -12,7 +12,7 @@ from cartnet.replication.client.link import Link
 from cartnet.replication.client.outcome import CallOutcome
 from cartnet.replication.client.watch import Watch
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.replica.pending import PendingProposals
+from cartnet.replication.replica.pending_requests import PendingProposals
 from cartnet.replication.replica.reconfiguration import Reconfiguration
 from cartnet.replication.replica.replica import Replica
 from cartnet.shop.accounts import handlers, logins

@@ -20,7 +20,8 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import allocation
 from cartnet.shop.checkout.commands import Allocated
-from cartnet.shop.machines import idempotency, inventory, state
+from cartnet.shop.machines import idempotency, inventory
+from cartnet.shop.machines.tables import IdempotencyKeyRow
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.tables import OrderRow
 from tests.simulator.mutants.mutant import Replace, mutant
@@ -183,7 +184,7 @@ def _(replace: Replace) -> None:
 @mutant("M72", "an idempotency key matches even with other arguments")
 def _(replace: Replace) -> None:
     def find_outcome(tables: Any, keyed: Any, now: int) -> Any:
-        key = tables.get(state.IdempotencyKeyRow, (keyed.username, keyed.key))
+        key = tables.get(IdempotencyKeyRow, (keyed.username, keyed.key))
         if key is not None:
             keyed = changed(keyed, call=key.call, arguments=key.arguments)
         return original(tables, keyed, now)

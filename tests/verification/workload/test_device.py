@@ -17,7 +17,7 @@ from cartnet.verification.workload.findings import Tally
 from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.load_profile import LoadProfile
 from cartnet.verification.workload.scope import Scope
-from tests.replication.replica.listener_harness import seams
+from tests.replication.replica.listener_harness import fake_environment
 
 
 class FakeGroup:
@@ -48,7 +48,7 @@ class DeviceTests(SynchronousTestCase):
         profile = LoadProfile(1, 0.1, 1, "")
         random, history = Random(1), OperationHistory()
         context = ClientContext(
-            clients, seams(Clock()), random, history, Tally(), Scope()
+            clients, fake_environment(Clock()), random, history, Tally(), Scope()
         )
         self.device = Device(context, "ada", 0, 1, profile, None)
         self.device.session = "s1.secret"

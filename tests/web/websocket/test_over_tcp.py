@@ -35,7 +35,11 @@ from cartnet.web.http.site import ConsoleSite
 from cartnet.web.monitoring.load import LoadMeter
 from cartnet.web.monitoring.metrics import ConsoleMetrics
 from cartnet.web.websocket.server import WebSocketServer
-from tests.replication.replica.listener_harness import REQUEST_TIMEOUT, logger, seams
+from tests.replication.replica.listener_harness import (
+    REQUEST_TIMEOUT,
+    fake_environment,
+    logger,
+)
 from tests.web.websocket_harness import ScriptedDispatcher
 
 reactor: Any = global_reactor
@@ -112,7 +116,7 @@ class TcpTestCase(TestCase):
         self.calls = ScriptedDispatcher()
         self.sockets = WebSocketServer(
             cast("Any", self.calls),
-            seams(reactor),
+            fake_environment(reactor),
             REQUEST_TIMEOUT,
             LoadMeter(reactor),
             logger([]),
@@ -122,7 +126,7 @@ class TcpTestCase(TestCase):
             self.sockets.resource,
             cast("Any", None),
             ConsoleMetrics(),
-            seams(reactor),
+            fake_environment(reactor),
             logger([]),
             resource("web_console"),
         )

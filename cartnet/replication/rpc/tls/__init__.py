@@ -7,5 +7,4 @@ Read in this order::
     peer_identity.py  identifies a peer by its certificate
     negotiation.py    protocol negotiation, and why a handshake failed
     server_port.py    an ssl: port that reloads renewed certificates
-    expiry.py         warns before certificates expire
 """

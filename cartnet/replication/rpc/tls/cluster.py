@@ -47,8 +47,8 @@ if TYPE_CHECKING:
     )
 
     from cartnet.base.environment import Network, ServerTls
-    from cartnet.config.configuration import Tls
     from cartnet.replication.cluster.membership_view import MembershipView
+    from cartnet.replication.cluster.tls_settings import TlsSettings
 
 TLS_RETRY_SECONDS: Final = 30.0
 """With ``tls = offered``, a peer that does not support TLS is dialled in plain text for
@@ -65,7 +65,7 @@ class Credentials:
     :raises ValueError: a file is invalid, or other users can read the key.
     """
 
-    def __init__(self, tls: Tls, name: str) -> None:
+    def __init__(self, tls: TlsSettings, name: str) -> None:
         self.required = tls.mode == "required"
         files = for_replica(tls, name)
         self._paths = (files.certificate, files.key, files.authority)
@@ -96,7 +96,7 @@ class Credentials:
         """Reload the files if they have changed, keeping the old ones on an error.
 
         The renewal may be incomplete. A lasting error is reported by the daily check in
-        :mod:`cartnet.replication.rpc.tls.expiry`.
+        :mod:`cartnet.supervisor.certificate_expiry`.
         """
         if (current := contents(self._paths)) != self._contents:
             self._contents = current
@@ -160,17 +160,20 @@ class SecureNetwork:
         self,
         network: Network,
         credentials: Credentials,
-        book: MembershipView,
+        membership: MembershipView,
         clock: IReactorTime,
     ) -> None:
         self._network = network
         self._credentials = credentials
-        self._book = book
+        self._membership = membership
         self._clock = clock
         self._plain_until: dict[str, float] = {}
 
     def client(self, address: str) -> IStreamClientEndpoint:
-        endpoint, name = self._network.client(address), self._book.name_at(address)
+        endpoint, name = (
+            self._network.client(address),
+            self._membership.name_at(address),
+        )
         use_plain = self._clock.seconds() < self._plain_until.get(address, 0.0)
         if name is None or use_plain:
             return endpoint

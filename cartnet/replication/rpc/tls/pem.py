@@ -11,10 +11,10 @@ if TYPE_CHECKING:
 
     from cryptography.x509 import Certificate
 
-    from cartnet.config.configuration import Tls
+    from cartnet.replication.cluster.tls_settings import TlsSettings
 
 
-def for_replica(tls: Tls, name: str) -> Tls:
+def for_replica(tls: TlsSettings, name: str) -> TlsSettings:
     """Return the cluster's TLS settings with ``{replica}`` filled in."""
     certificate, key, authority = (
         Path(str(path).replace("{replica}", name))

@@ -20,8 +20,8 @@ from twisted.protocols.tls import TLSMemoryBIOFactory
 from twisted.trial.unittest import TestCase
 from typing_extensions import override
 
-from cartnet.config.configuration import Tls
 from cartnet.replication.cluster.membership_view import MembershipView
+from cartnet.replication.cluster.tls_settings import TlsSettings
 from cartnet.replication.cluster.topology import Group, Member, Topology
 from cartnet.replication.replica.listener import Listener
 from cartnet.replication.rpc.dialer import OutboundConnection, dial
@@ -115,10 +115,10 @@ class ReplicaPortCase(TestCase):
     def credentials(self, name: str, mode: str, folder: Path | None = None) -> Any:
         return Credentials(self.tls(mode, folder), name)
 
-    def tls(self, mode: Any, folder: Path | None = None) -> Tls:
+    def tls(self, mode: Any, folder: Path | None = None) -> TlsSettings:
         folder = folder or self.folder
         paths = [folder / each for each in ("{replica}.pem", "{replica}-key.pem")]
-        return Tls(mode, *paths, self.folder / "authority.pem")
+        return TlsSettings(mode, *paths, self.folder / "authority.pem")
 
     def dial(
         self, credentials: Any, name: str = "s1r1"
@@ -170,7 +170,7 @@ class TlsTests(ReplicaPortCase):
     @override
     def setUp(self) -> None:
         super().setUp()
-        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 1)
+        certificates.create_missing(self.folder, "demo", ["s1r0", "s1r1"], 1)
 
     def test_renewed_file_by_file(self) -> None:
         """The old files stay in use until the renewed ones are complete."""
@@ -180,7 +180,7 @@ class TlsTests(ReplicaPortCase):
             path.unlink()
         old = own._own["certificate"]
         own.client_options("s1r1")
-        certificates.make(self.folder, "demo", ["s1r0", "s1r1"], 90)
+        certificates.create_missing(self.folder, "demo", ["s1r0", "s1r1"], 90)
         certificate = paths[0].read_bytes()
         paths[0].write_bytes(certificate[:200])
         own.server_options()
@@ -225,10 +225,10 @@ class TlsTests(ReplicaPortCase):
             own.server_options(), False, Factory.forProtocol(Leaving)
         )
         address = f"127.0.0.1:{await self.listen(leaving)}"
-        book = MembershipView(
+        membership = MembershipView(
             Topology("demo", (Group("s1", "shard", (Member("s1r0", address),)),))
         )
-        network = SecureNetwork(SocketNetwork(reactor), own, book, Clock())
+        network = SecureNetwork(SocketNetwork(reactor), own, membership, Clock())
         sending = await connectProtocol(network.client(address), Sending())
         sending.transport.write(b"hello")
 
@@ -274,7 +274,7 @@ class TlsTests(ReplicaPortCase):
     async def test_another_name(self) -> None:
         """A peer with the secret but another replica's certificate is rejected."""
         await self.open("required")
-        certificates.make(self.folder, "demo", ["s1r2"], 1)
+        certificates.create_missing(self.folder, "demo", ["s1r2"], 1)
         reason = await self.failure_of(self.dial(self.credentials("s1r2", "required")))
         self.assertIn("its certificate is for s1r2", reason)
 
@@ -282,7 +282,7 @@ class TlsTests(ReplicaPortCase):
         """A certificate from an unknown authority is rejected."""
         await self.open("required")
         own = Path(self.mktemp())
-        certificates.make(own, "demo", ["s1r1"], 1)
+        certificates.create_missing(own, "demo", ["s1r1"], 1)
         await self.failure_of(self.dial(self.credentials("s1r1", "required", own)))
 
         self.assertNotIn(b"hello", b"".join(self.seen))
@@ -290,7 +290,7 @@ class TlsTests(ReplicaPortCase):
     async def test_expired(self) -> None:
         """An expired certificate is rejected."""
         await self.open("required")
-        certificates.make(self.folder, "demo", ["old"], -1 / 48)
+        certificates.create_missing(self.folder, "demo", ["old"], -1 / 48)
         for end in (".pem", "-key.pem"):
             (self.folder / f"old{end}").replace(self.folder / f"s1r1{end}")
         reason = await self.failure_of(self.dial(self.credentials("s1r1", "required")))
@@ -302,7 +302,7 @@ class TlsTests(ReplicaPortCase):
         credentials = self.credentials("s1r1", "required")
         for end in (".pem", "-key.pem"):
             (self.folder / f"s1r1{end}").unlink()
-        certificates.make(self.folder, "demo", ["s1r1"], 1)
+        certificates.create_missing(self.folder, "demo", ["s1r1"], 1)
         before = credentials._own["certificate"].serial_number
         await self.dial(credentials)
 

@@ -50,7 +50,7 @@ class PendingProposals:
     def add(self, payload: Raw) -> Deferred[Any]:
         """Queue a command, for the driver to propose in its next round.
 
-        :raises Refused: ``overloaded``.
+        :raises ApiError: ``overloaded``.
         """
         if len(self) >= PROPOSALS_WAITING_MAX:
             raise ApiError(
@@ -215,7 +215,7 @@ class PendingReads:
     def add(self, query: Callable[[Tables], Any]) -> tuple[int, Deferred[Any]]:
         """Queue a query. Return its confirmation ticket and its Deferred.
 
-        :raises Refused: ``overloaded``.
+        :raises ApiError: ``overloaded``.
         """
         if len(self) >= READS_WAITING_MAX:
             raise ApiError(

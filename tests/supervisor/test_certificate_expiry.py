@@ -12,14 +12,15 @@ from twisted.internet.task import Clock
 from twisted.logger import formatEvent
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.config.configuration import Tls, load
+from cartnet.config.configuration import load
 from cartnet.config.placement import ProcessPlan
-from cartnet.replication.rpc.tls.expiry import (
+from cartnet.replication.cluster.tls_settings import TlsSettings
+from cartnet.server.system_environment import system_environment
+from cartnet.supervisor.certificate_expiry import (
     DAY_SECONDS,
     certificate_expiries,
     expiry_warnings,
 )
-from cartnet.server.system_environment import system_environment
 from tests.replication.replica.listener_harness import logger
 from tests.replication.rpc.tls.authorities import root, trust
 
@@ -31,7 +32,7 @@ class ExpiryTests(SynchronousTestCase):
         trust(folder / "authority.pem", self.root)
         self.root.issue("s1r0", days=200).install(folder, "s1r0")
         names = ("{replica}.pem", "{replica}-key.pem", "authority.pem")
-        tls = Tls("required", *(folder / name for name in names))
+        tls = TlsSettings("required", *(folder / name for name in names))
         self.plan = ProcessPlan(replace(load(), tls=tls), ("s1r0",))
 
     def days_left(self) -> list[tuple[str, int]]:

@@ -9,7 +9,7 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import PROPOSALS_WAITING_MAX
-from cartnet.replication.replica.pending import PendingProposals
+from cartnet.replication.replica.pending_requests import PendingProposals
 from cartnet.replication.storage.transaction import AppliedEntry
 
 TIMEOUT = 3.0

@@ -31,7 +31,7 @@ START = 1_700_000_000
 """The time at which the tests' logs begin, in Unix seconds."""
 
 
-class Replica:
+class MachineFixture:
     """A state machine on an in-memory database."""
 
     def __init__(self, kind: Kind, version: int = versions.NEWEST) -> None:
@@ -64,14 +64,14 @@ class Replica:
         return sorted(self.cursor.fetchall(), key=repr)
 
 
-class Group:
+class LogFixture:
     """A group whose log the test writes. ``time`` is the leader's clock."""
 
     def __init__(
         self, kind: Kind, group_id: str = "feed", version: int = versions.NEWEST
     ) -> None:
         self.kind: Kind = kind
-        self.replica = Replica(kind, version)
+        self.replica = MachineFixture(kind, version)
         self.index = 0
         self.time = START
         self.log: list[tuple[int, bytes]] = []
@@ -89,9 +89,9 @@ class Group:
         """Run a query against the flushed tables."""
         return query(Tables(self.replica.cursor))
 
-    def replay(self) -> Replica:
+    def replay(self) -> MachineFixture:
         """Return a second replica that has applied the same log."""
-        other = Replica(self.kind)
+        other = MachineFixture(self.kind)
         for index, payload in self.log:
             other.apply(index, payload)
         return other
@@ -110,9 +110,9 @@ class Group:
         return "session-of-operator"
 
 
-def shard(group_id: str = "feed") -> Group:
-    return Group("shard", group_id)
+def shard(group_id: str = "feed") -> LogFixture:
+    return LogFixture("shard", group_id)
 
 
-def inventory() -> Group:
-    return Group("inventory", "stock")
+def inventory() -> LogFixture:
+    return LogFixture("inventory", "stock")
