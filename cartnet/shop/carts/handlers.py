@@ -18,7 +18,7 @@ from cartnet.shop.carts.commands import AddToCart, MergeCart, SetQuantity
 from cartnet.shop.carts.feed import CartFeed
 from cartnet.shop.carts.results import Cart, CartFrozen
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.checkout.coordinator import Coordinator, LeadershipLostError
+from cartnet.shop.checkout.saga import LeadershipLostError
 from cartnet.shop.machines import shard
 from cartnet.shop.machines.commands import KeyedCommand
 
@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.checkout.coordinator import Coordinator
 
 
 class CartHandlers:

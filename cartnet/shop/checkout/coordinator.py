@@ -22,7 +22,12 @@ from cartnet.shop.checkout.commands import (
     Restock,
 )
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.checkout.saga import CheckoutSaga, RestockSaga, SagaOutcome
+from cartnet.shop.checkout.saga import (
+    CheckoutSaga,
+    LeadershipLostError,
+    RestockSaga,
+    SagaOutcome,
+)
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.tables import ShardCountersRow
@@ -39,6 +44,7 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.objects.tables import Tables
+
 
 SETTLEMENTS_AT_ONCE_MAX: Final = 256
 """The most checkouts that a shard's leader has in progress with the inventory. Further
@@ -64,10 +70,6 @@ PENDING_SCAN_SECONDS: Final = 1.0
 """The interval at which a shard's leader scans for pending orders that no request is
 waiting for.
 """
-
-
-class LeadershipLostError(Exception):
-    """This replica is no longer the leader. The next leader finishes the order."""
 
 
 _SagaKey = tuple[type[CheckoutBegun] | type[RestockBegun], str]

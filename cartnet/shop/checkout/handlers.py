@@ -17,9 +17,8 @@ from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.carts import rules as carts
 from cartnet.shop.carts.results import Cart
 from cartnet.shop.checkout.commands import AllocateStock, BeginCheckout, Restock
-from cartnet.shop.checkout.coordinator import Coordinator, LeadershipLostError
 from cartnet.shop.checkout.results import CheckoutBegun
-from cartnet.shop.checkout.saga import Superseded
+from cartnet.shop.checkout.saga import LeadershipLostError, Superseded
 from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Contact, Order
@@ -33,6 +32,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.carts.handlers import CartHandlers
+    from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.checkout.saga import SagaOutcome
 
 ANY_ITEM: Final = "A"

@@ -37,6 +37,10 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.machine import CommandResult
 
 
+class LeadershipLostError(Exception):
+    """This replica is no longer the leader. The next leader finishes the order."""
+
+
 @dataclass(frozen=True)
 class Superseded:
     """Another coordinator finished the order, and the shard has its outcome."""

@@ -14,8 +14,8 @@ from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.deletion import GUEST_PREFIX
 from cartnet.shop.api.definitions import writes_via
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.checkout.coordinator import LeadershipLostError
 from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.checkout.saga import LeadershipLostError
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders import search
 from cartnet.shop.orders.fulfilment import UNKNOWN

@@ -12,10 +12,9 @@ from cartnet.shop.checkout.coordinator import (
     PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
     SETTLEMENTS_AT_ONCE_MAX,
-    LeadershipLostError,
 )
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.checkout.saga import SagaOutcome
+from cartnet.shop.checkout.saga import LeadershipLostError, SagaOutcome
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import CancelOrder
 from cartnet.shop.orders.results import Order

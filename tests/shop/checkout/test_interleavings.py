@@ -20,9 +20,9 @@ from cartnet.shop.carts.results import CartFrozen
 from cartnet.shop.checkout.coordinator import (
     PENDING_SCAN_SECONDS,
     SETTLEMENT_RETRY_SECONDS_MAX,
-    LeadershipLostError,
 )
 from cartnet.shop.checkout.results import CheckoutBegun
+from cartnet.shop.checkout.saga import LeadershipLostError
 from cartnet.shop.orders.results import Order
 from tests import examples
 from tests.shop.checkout.world import REQUEST_TIMEOUT, World
