@@ -341,12 +341,13 @@ def parse(text: str, source: str) -> Configuration:
     fields: dict[str, Any] = {}
     for section in sections.values():
         fields |= parse_fields(Configuration, section)
+    timing = _timing(sections["timing"])
     groups = _postgres_groups(sections) if fields.get("engine") else _groups(sections)
     fields["topology"] = Topology(fields.get("topology", "demo"), groups)
     backups = parse_fields(Backups, sections["backup"])
     configuration = Configuration(
         **fields,
-        timing=_timing(sections["timing"]),
+        timing=timing,
         shop=parse_shop(sections["shop"]),
         webhooks=parse_webhooks(sections),
         mail=parse_mail(sections["mail"]),
