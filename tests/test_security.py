@@ -180,7 +180,7 @@ EVIDENCE = {
     " shop/api/test_audit.py test_secrets_are_never_logged"
     " web/http/test_app.py test_passwords_are_not_repeated"
     " tools/test_databases.py test_hashes_are_never_whole",
-    71: "base/logs/test_files.py test_one_event_is_one_line"
+    71: "base/logs/test_loggers.py test_one_event_is_one_line"
     " test_control_characters_are_escaped",
     72: "system/test_first_run.py test_terminal"
     " replication/storage/test_storage.py test_the_files_are_private"

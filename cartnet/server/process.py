@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from twisted.logger import Logger
 
     from cartnet.base.environment import Environment
-    from cartnet.base.logs.files import Logs
+    from cartnet.base.logs.loggers import Logs
     from cartnet.config.placement import ProcessPlan
     from cartnet.ops.admin.protocol import AdminFactory, AdminProtocol
     from cartnet.supervisor.cluster import Cluster

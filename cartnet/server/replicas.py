@@ -14,7 +14,7 @@ from twisted.internet.defer import Deferred, DeferredLock
 from twisted.logger import Logger
 
 from cartnet.base.limits import STARTUP_SCRUB_BYTES_MAX, TICK_SECONDS
-from cartnet.base.logs.files import Logs
+from cartnet.base.logs.loggers import Logs
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.raft.timing import Ticks
 from cartnet.replication.replica.config import ReplicaConfig

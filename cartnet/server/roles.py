@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, Final
 from twisted.internet.defer import succeed
 from twisted.logger import Logger
 
-from cartnet.base.logs.files import LoggedService, Logs
+from cartnet.base.logs.loggers import LoggedService, Logs
 from cartnet.base.logs.terminal import warn
 from cartnet.replication.client.discovery import Discovery, log_membership_changes
 from cartnet.replication.client.group import GroupClient

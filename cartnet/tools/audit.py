@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from cartnet.base.logs.audit import AuditRecord
-from cartnet.base.logs.files import append_audit_record
+from cartnet.base.logs.loggers import append_audit_record
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator

@@ -3,7 +3,7 @@
 Read in this order::
 
     terminal.py    output to the terminal that started the process
-    files.py       one log file per replica, and one for the process
+    loggers.py     one log file per replica, and one for the process
     audit.py       the records of the audit log
     log_file.py    a rotating file that several processes can append to
     rate_limit.py  limits the lines that unauthenticated clients can cause

@@ -7,6 +7,7 @@ from operator import attrgetter
 from typing import TYPE_CHECKING, Final, assert_never
 
 from cartnet.base.limits import APPEND_BYTES_MAX, APPEND_ENTRIES_MAX
+from cartnet.replication.raft.leader_preference import TransferPolicy
 from cartnet.replication.raft.messages import (
     AppendEntries,
     AppendEntriesReply,
@@ -24,7 +25,6 @@ from cartnet.replication.raft.messages import (
     RequestVoteReply,
     TimeoutNow,
 )
-from cartnet.replication.raft.preference import TransferPolicy
 from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.quorum import majority, reached_by_majority
 from cartnet.replication.raft.reads import ReadIndexQueue

@@ -29,6 +29,7 @@ from cartnet.replication.raft.configurations import ConfigurationHistory
 from cartnet.replication.raft.digests import DigestTracker
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.leader_preference import Preference, TransferBackoff
 from cartnet.replication.raft.log import Log
 from cartnet.replication.raft.messages import (
     Admission,
@@ -47,7 +48,6 @@ from cartnet.replication.raft.messages import (
     RequestVote,
     RequestVoteReply,
 )
-from cartnet.replication.raft.preference import Preference, TransferBackoff
 from cartnet.replication.raft.reads import ConfirmedRead
 from cartnet.replication.raft.timing import Ticks
 from cartnet.replication.raft.votes import (

@@ -9,7 +9,7 @@ Read in this order::
     rules.py           accounts and sessions in the state machine
     shard_rules.py     applies a shard's account commands, including resets
     deletion.py        erases deleted accounts, and guests who have left
-    adoption.py        moves a guest's orders to a new account
+    guest_orders.py    moves a guest's orders to a new account
     directory.py       the state machine that assigns usernames to shards
     staff_rules.py     staff rights and API tokens in the state machine
     usernames.py       validates usernames and detects confusable ones

@@ -10,7 +10,7 @@ from cartnet.base import versions
 from cartnet.base.limits import SESSIONS_ENDED_AT_ONCE_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.shop.accounts import adoption, deletion
+from cartnet.shop.accounts import deletion, guest_orders
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     ChangeAccount,
@@ -69,7 +69,7 @@ def apply_account_command(
         case CreateAccount():
             created = accounts.create_account(tables, now, command)
             if isinstance(created, AccountCreated) and command.guest_session:
-                adoption.adopt(tables, now, command.guest_session, command.username)
+                guest_orders.adopt(tables, now, command.guest_session, command.username)
             return created
         case CreateGuest():
             return accounts.open_guest(tables, index, now, command)

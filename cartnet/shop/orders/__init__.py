@@ -2,22 +2,22 @@
 
 Read in this order::
 
-    calls.py          the API calls and their arguments
-    tables.py         the stored orders, events, holds, payments and feed offsets
-    commands.py       the commands that change an order
-    results.py        orders and events as the API returns them
-    rules.py          creates and reads orders in the state machine
-    fulfilment.py     payment, shipping, cancellation and refund
-    events.py         the numbered events of a shard's orders
-    contacts.py       encodes a customer's contact details
-    search.py         searches a shard's orders
-    views.py          the parts of an order that each audience may see
-    handlers.py       handles order calls in a shard
-    routes.py         routes order calls at a balancer
-    shard_ids.py      finds the shard of an order id
-    event_reports.py  reports a shard's event count to the inventory
-    feed_offsets.py   assigns feed offsets in the inventory's state machine
-    feed_handlers.py  handles the calls about offsets in the inventory
-    offset_feed.py    tells readers that the feed has grown
-    feed.py           reads and follows the feed of all orders
+    calls.py            the API calls and their arguments
+    tables.py           the stored orders, events, holds, payments and feed offsets
+    commands.py         the commands that change an order
+    results.py          orders and events as the API returns them
+    rules.py            creates and reads orders in the state machine
+    fulfilment.py       payment, shipping, cancellation and refund
+    events.py           the numbered events of a shard's orders
+    contacts.py         encodes a customer's contact details
+    search.py           searches a shard's orders
+    views.py            the parts of an order that each audience may see
+    handlers.py         handles order calls in a shard
+    routes.py           routes order calls at a balancer
+    shard_ids.py        finds the shard of an order id
+    event_reports.py    reports a shard's event count to the inventory
+    feed_offsets.py     assigns feed offsets in the inventory's state machine
+    feed_handlers.py    handles the calls about offsets in the inventory
+    new_event_watch.py  tells readers that the feed has grown
+    feed.py             reads and follows the feed of all orders
 """

@@ -10,7 +10,7 @@ from cartnet.replication.objects.group import NOT_BOOTSTRAPPED, group_id
 from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
-from cartnet.shop.orders.offset_feed import OffsetFeed
+from cartnet.shop.orders.new_event_watch import OffsetFeed
 from cartnet.shop.orders.results import OffsetRanges
 
 if TYPE_CHECKING:

@@ -3,7 +3,7 @@
 The shared steps, in reading order::
 
     pipeline.py        read, reconcile, verify, write
-    shop_copy.py       working copies of the groups' tables, and their checks
+    working_copy.py    working copies of the groups' tables, and their checks
     archive.py         reads and writes a backup file
     file_reader.py     reads a group's tables from replica files
     file_writer.py     writes replica files for a new cluster
@@ -14,7 +14,7 @@ The shared steps, in reading order::
 The commands and their own checks::
 
     backup.py          cartnet backup
-    coverage.py        checks that a backup has every shard
+    completeness.py    checks that a backup has every shard
     verification.py    cartnet backup --verify
     restore.py         cartnet restore
     live_shop.py       keeps a restore from replacing a running shop

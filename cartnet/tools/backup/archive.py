@@ -29,7 +29,7 @@ from cartnet.ops.errors import ToolError
 from cartnet.replication.storage import digest
 from cartnet.replication.storage.folders import sync_folder
 from cartnet.shop.machines.tables import TABLES
-from cartnet.tools.backup.coverage import Coverage
+from cartnet.tools.backup.completeness import Coverage
 from cartnet.web.files.pictures import NAME, stem_of
 
 if TYPE_CHECKING:

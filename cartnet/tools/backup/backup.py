@@ -30,7 +30,11 @@ from cartnet.server.clients import group_clients
 from cartnet.shop.api.missing_shards import describe_missing, shards_with_files
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.file_reader import open_group
-from cartnet.tools.backup.shop_copy import TableStore, groups_in_copy_order, tables_of
+from cartnet.tools.backup.working_copy import (
+    TableStore,
+    groups_in_copy_order,
+    tables_of,
+)
 from cartnet.verification.report import count
 from cartnet.web.files.pictures import NAME
 

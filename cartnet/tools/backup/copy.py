@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
     from cartnet.config.configuration import Configuration
     from cartnet.replication.cluster.topology import Topology
-    from cartnet.tools.backup.shop_copy import ShopCopy
+    from cartnet.tools.backup.working_copy import ShopCopy
     from cartnet.verification.report import Progress
 
 _STILL_RUNNING: Final = (

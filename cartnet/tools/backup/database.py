@@ -20,7 +20,7 @@ from cartnet.replication.storage import digest
 from cartnet.shop.orders.tables import InventoryCountersRow
 from cartnet.tools.backup.file_writer import add_empty_group, writing_to
 from cartnet.tools.backup.pipeline import Destination
-from cartnet.tools.backup.shop_copy import tables_of
+from cartnet.tools.backup.working_copy import tables_of
 from cartnet.verification.report import count
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
     from cartnet.replication.cluster.topology import Group, Topology
     from cartnet.replication.objects.layout import Row, Table
-    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy, TableStore
+    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, TableStore
     from cartnet.verification.report import Progress
 
 PROGRESS_INTERVAL_ROWS: Final = 50_000

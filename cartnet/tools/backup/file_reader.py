@@ -18,7 +18,7 @@ from cartnet.replication.raft.quorum import majority
 from cartnet.replication.storage import apply, digest
 from cartnet.replication.storage.database import choose_library
 from cartnet.shop.machines.factory import machine_for
-from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy, groups_in_copy_order
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy, groups_in_copy_order
 from cartnet.tools.databases import connect_read_only
 from cartnet.verification.offline.digests import latest_state
 from cartnet.verification.offline.files import (

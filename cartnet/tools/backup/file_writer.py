@@ -28,7 +28,7 @@ from cartnet.replication.storage.folders import sync_folder
 from cartnet.replication.storage.owner import FILE_ID_BYTES, Owner, StartError
 from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.pipeline import Destination
-from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 from cartnet.verification.offline.files import PARTS
 
 if TYPE_CHECKING:

@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from collections.abc import Mapping
 
     from cartnet.config.shop import Terms
-    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
+    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 
 def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:

@@ -16,7 +16,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from cartnet.tools.backup.shop_copy import ShopCopy
+from cartnet.tools.backup.working_copy import ShopCopy
 
 if TYPE_CHECKING:
     from collections.abc import Callable

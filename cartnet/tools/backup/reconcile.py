@@ -40,7 +40,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.config.shop import Terms
-    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
+    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 DAY_SECONDS: Final = 24 * 3600
 

@@ -29,7 +29,7 @@ from cartnet.server.clients import group_clients
 from cartnet.shop.machines.factory import machine_for
 from cartnet.tools.backup.reconcile import after_recovery
 from cartnet.tools.backup.recover_files import SurvivingFile, lock_surviving_files
-from cartnet.tools.backup.shop_copy import GroupCopy
+from cartnet.tools.backup.working_copy import GroupCopy
 from cartnet.verification.offline.files import PARTS, copy_database
 from cartnet.verification.report import FINDING_CHARACTERS_MAX
 

@@ -18,7 +18,7 @@ from cartnet.replication.storage.recovery import (
     latest_configuration,
 )
 from cartnet.shop.machines.factory import machine_for
-from cartnet.verification.offline import digests, logs
+from cartnet.verification.offline import digests, raft_logs
 from cartnet.verification.offline.files import copy_database, open_copies
 from cartnet.verification.report import CheckReport
 
@@ -123,7 +123,7 @@ def _inspect(
                 surviving.epoch, surviving.applied = file.epoch, file.applied_index
                 surviving.last, surviving.term = file.last
                 surviving.admitted_ids = frozenset(owner.founders(file.meta).values())
-                logs.check(files, report)
+                raft_logs.check(files, report)
                 digests.check(files, findings, progress)
                 with findings.reading("its log"), file.transaction():
                     surviving.configuration = latest_configuration(file.cursor)

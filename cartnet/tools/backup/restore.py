@@ -27,7 +27,7 @@ from cartnet.tools.backup.file_writer import (
 )
 from cartnet.tools.backup.pipeline import Destination, transfer_shop
 from cartnet.tools.backup.reconcile import after_restore
-from cartnet.tools.backup.shop_copy import tables_of
+from cartnet.tools.backup.working_copy import tables_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from cartnet.config.configuration import Configuration
     from cartnet.ops.backups.format import GroupPart
     from cartnet.tools.backup.archive import BackupReader
-    from cartnet.tools.backup.shop_copy import GroupCopy, ShopCopy
+    from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
     from cartnet.verification.report import Progress
 
 LOGGED_OUT_NOTE: Final = """

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 from cartnet.config.configuration import Configuration
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
 from cartnet.tools.backup.archive import open_backup
-from cartnet.tools.backup.coverage import Coverage
+from cartnet.tools.backup.completeness import Coverage
 from cartnet.tools.backup.restore import restore
 from cartnet.verification.report import count
 

@@ -16,7 +16,7 @@ from cartnet.verification.live.final_checks import (
 )
 from cartnet.verification.live.outages import Outages
 from cartnet.verification.report import SAFETY, CheckReport, count
-from cartnet.verification.workload import models, orders, stale
+from cartnet.verification.workload import models, orders, stale_reads
 
 if TYPE_CHECKING:
     from cartnet.verification.live.observations import Observations
@@ -55,7 +55,7 @@ def evaluate(observations: Observations) -> CheckReport:
     end_state.check_feeds(observations)
     end_state.check_revisions(observations)
     orders.check(observations.history, observations.findings)
-    stale.check(observations.history, observations.findings)
+    stale_reads.check(observations.history, observations.findings)
     models.check(
         observations.history,
         observations.findings,

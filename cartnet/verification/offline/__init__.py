@@ -2,9 +2,9 @@
 
 Read in this order::
 
-    check.py    runs all checks
-    files.py    copies and opens the replicas' files
-    logs.py     checks one group's logs (S1 to S3)
-    digests.py  checks one group's tables (S4)
-    help.py     the text of --help, which loads quickly
+    check.py      runs all checks
+    files.py      copies and opens the replicas' files
+    raft_logs.py  checks one group's logs (S1 to S3)
+    digests.py    checks one group's tables (S4)
+    help.py       the text of --help, which loads quickly
 """

@@ -10,7 +10,7 @@ from cartnet.replication.cluster.address import split
 from cartnet.replication.raft.quorum import majority
 from cartnet.verification import table_checks
 from cartnet.verification.offline import digests
-from cartnet.verification.offline import logs as check_logs
+from cartnet.verification.offline import raft_logs as check_logs
 from cartnet.verification.offline.files import (
     ReplicaFile,
     admitted_files,

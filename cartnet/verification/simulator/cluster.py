@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from cartnet.base.environment import Environment
-    from cartnet.base.logs.files import Logs
+    from cartnet.base.logs.loggers import Logs
     from cartnet.config.shop import Terms
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.release import Release

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.base.environment import Environment
-    from cartnet.base.logs.files import Logs
+    from cartnet.base.logs.loggers import Logs
     from cartnet.replication.client.group import GroupClient
     from cartnet.replication.raft.messages import PeerMessage
     from cartnet.replication.replica.replica import Replica

@@ -14,10 +14,10 @@ Read in this order::
     merchant.py      staff who handle payments, shipping and cancellations
     order_reader.py  a reader of the order feed
     watcher.py       a subscriber to the inventory feed
-    page.py          a subscriber to one cart
+    cart_page.py     a subscriber to one cart
     prober.py        checks that every group accepts writes after healing
     workload.py      starts and stops all of these clients
-    stale.py         checks on stale reads
+    stale_reads.py   checks on stale reads
     orders.py        checks on order totals and order lists
     linearizable.py  the linearizability checker
     models.py        sequential models of carts, usernames and the inventory (S5)

@@ -10,9 +10,9 @@ from cartnet.verification.workload.caller import (
     CHECKOUT_REPEAT_PROBABILITY,
     WorkloadClient,
 )
+from cartnet.verification.workload.cart_page import CartPage
 from cartnet.verification.workload.findings import LivenessTimeout
 from cartnet.verification.workload.orders import immutable_fields
-from cartnet.verification.workload.page import CartPage
 
 if TYPE_CHECKING:
     from cartnet.replication.client.group import GroupClient

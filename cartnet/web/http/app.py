@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.routes import HttpRoute
-    from cartnet.web.monitoring.endpoints import MonitoringEndpoints
+    from cartnet.web.monitoring.health_routes import MonitoringEndpoints
     from cartnet.web.pages.static_files import StaticFile, StaticFiles
 
 HTTP_REQUESTS_MAX: Final = 4_096

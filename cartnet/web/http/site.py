@@ -33,7 +33,7 @@ from cartnet.web.http.app import HttpApp
 from cartnet.web.http.channel import HttpChannel, HttpRequest
 from cartnet.web.http.proxies import TrustedProxies
 from cartnet.web.http.responses import new_request_id
-from cartnet.web.monitoring.endpoints import MonitoringEndpoints
+from cartnet.web.monitoring.health_routes import MonitoringEndpoints
 from cartnet.web.pages.static_files import StaticFiles
 
 if TYPE_CHECKING:
@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.web.http.requests import CallDispatcher
-    from cartnet.web.monitoring.endpoints import ReportSource
+    from cartnet.web.monitoring.health_routes import ReportSource
     from cartnet.web.monitoring.metrics import ConsoleMetrics
 
 HTTP_IDLE_SECONDS_MAX: Final = 60.0

@@ -2,14 +2,14 @@
 
 Read in this order::
 
-    endpoints.py    /healthz, /readyz and /metrics
-    metrics.py      the Prometheus metrics
-    observer.py     polls all replicas
-    report.py       the state of the cluster at one moment
-    groups.py       summarises the replicas of one group
-    maintenance.py  the state of backups and certificates
-    stock_check.py  whether stock is conserved
-    load.py         this console's call rate and latency
-    timeline.py     derives events from consecutive reports
-    history.py      stores charts and events in files
+    health_routes.py  /healthz, /readyz and /metrics
+    metrics.py        the Prometheus metrics
+    observer.py       polls all replicas
+    report.py         the state of the cluster at one moment
+    groups.py         summarises the replicas of one group
+    maintenance.py    the state of backups and certificates
+    stock_check.py    whether stock is conserved
+    load.py           this console's call rate and latency
+    timeline.py       derives events from consecutive reports
+    history.py        stores charts and events in files
 """

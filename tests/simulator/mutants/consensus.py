@@ -10,8 +10,8 @@ from cartnet.replication.raft import candidate, leader, quorum, raft
 from cartnet.replication.raft.candidate import Candidate
 from cartnet.replication.raft.follower import Follower
 from cartnet.replication.raft.leader import Leader
+from cartnet.replication.raft.leader_preference import TransferPolicy
 from cartnet.replication.raft.messages import RequestVoteReply
-from cartnet.replication.raft.preference import TransferPolicy
 from cartnet.replication.raft.progress import Progress
 from cartnet.replication.raft.raft import Raft
 from cartnet.replication.raft.reads import ConfirmedRead

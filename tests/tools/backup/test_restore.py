@@ -27,7 +27,7 @@ from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.orders.commands import AssignOffsets
 from cartnet.tools.backup.archive import BackupWriter, create_archive
 from cartnet.tools.backup.restore import restore
-from cartnet.tools.backup.shop_copy import groups_in_copy_order
+from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.verification.offline import check
 from cartnet.web.files.pictures import stem_of
 from tests.replication.storage.doubles import sqlite

@@ -12,7 +12,7 @@ from twisted.internet.task import Clock
 
 from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.tools.backup.archive import BackupWriter, create_archive
-from cartnet.tools.backup.shop_copy import groups_in_copy_order
+from cartnet.tools.backup.working_copy import groups_in_copy_order
 from cartnet.tools.main import main
 from tests.verification.offline.cluster_files import ClusterFiles, topology
 

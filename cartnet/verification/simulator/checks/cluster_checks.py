@@ -25,7 +25,7 @@ from cartnet.verification.simulator.checks.replay import replay
 from cartnet.verification.simulator.checks.requests import RequestChecker
 from cartnet.verification.simulator.checks.shard_model import ShardModel
 from cartnet.verification.simulator.checks.votes import VoteChecker
-from cartnet.verification.workload import models, orders, stale
+from cartnet.verification.workload import models, orders, stale_reads
 
 if TYPE_CHECKING:
     from collections.abc import Collection
@@ -245,7 +245,7 @@ class ClusterChecks:
                 workload.order_reader, inventory, shards, self._tally
             )
         orders.check(workload.history, self._tally)
-        stale.check(workload.history, self._tally)
+        stale_reads.check(workload.history, self._tally)
         return replayed, inventory, shards.values()
 
     def _replay(self, committed_log: CommittedLog, model: tables.GroupModel) -> Any:

@@ -7,10 +7,10 @@ from typing import Any
 import msgspec
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.verification.workload import stale
+from cartnet.verification.workload import stale_reads
+from cartnet.verification.workload.cart_page import CartPage
 from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 from cartnet.verification.workload.history import OperationHistory
-from cartnet.verification.workload.page import CartPage
 
 
 class FakeGroup:
@@ -50,7 +50,7 @@ class PageTests(SynchronousTestCase):
         self.shard.send({})
         self.read(2, 5)
 
-        stale.check(self.history, self.tally)
+        stale_reads.check(self.history, self.tally)
 
         self.assertEqual(self.page.seen, (2, [("A", 5)]))
 
@@ -60,4 +60,4 @@ class PageTests(SynchronousTestCase):
         self.read(1, 3)
 
         with self.assertRaisesRegex(GuaranteeViolation, "a state that existed"):
-            stale.check(self.history, self.tally)
+            stale_reads.check(self.history, self.tally)

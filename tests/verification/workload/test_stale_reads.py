@@ -6,7 +6,7 @@ from typing import Any
 
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.verification.workload import stale
+from cartnet.verification.workload import stale_reads
 from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 from cartnet.verification.workload.history import Operation, OperationHistory
 
@@ -34,7 +34,7 @@ class StaleTests(SynchronousTestCase):
 
     def check(self) -> Tally:
         tally = Tally()
-        stale.check(self.history, tally)
+        stale_reads.check(self.history, tally)
         return tally
 
     def test_old(self) -> None:

@@ -20,7 +20,7 @@ from twisted.logger import (
 from twisted.python.failure import Failure
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.base.logs.files import (
+from cartnet.base.logs.loggers import (
     LOG_MESSAGE_CHARACTERS_MAX,
     LoggedService,
     Logs,
