@@ -22,17 +22,17 @@ _ISO_DECIMALS: Final = {
 
 
 def iso_decimals(code: str | None) -> int:
-    """Return the decimals that ISO 4217 gives a currency."""
+    """Return the number of decimal places that ISO 4217 gives a currency."""
     return _ISO_DECIMALS.get(code or "", 2)
 
 
 def decimals_before_v7(code: str | None) -> int:
-    """Return the decimals that releases up to 0.5.0 gave a currency."""
+    """Return a currency's number of decimal places in releases up to 0.5.0."""
     return _DECIMALS_BEFORE_V7.get(code or "", 2)
 
 
 class Currency(NamedTuple):
-    """A currency's ISO 4217 code, if there is one, and the decimals of its amounts."""
+    """A currency: its ISO 4217 code, if any, and its number of decimal places."""
 
     code: str | None
     decimals: int

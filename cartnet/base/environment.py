@@ -70,10 +70,13 @@ class Disk(Protocol):
         """Open the database at ``path``, creating it unless ``read_only`` is set."""
 
     def write_join_marker(self, path: Path, epoch: int) -> None:
-        """Durably write the join marker of ``path``. Call it in a worker thread."""
+        """Durably mark the database ``path`` as one that must join an existing group.
+
+        Call this in a worker thread.
+        """
 
     def read_join_marker(self, path: Path) -> int | None:
-        """Return the epoch in the join marker of ``path``, or None if it has none."""
+        """Return the recovery epoch in the marker file beside ``path``, or None."""
 
     def yield_to_threads(self) -> None:
         """Pause a long job in a worker thread, so that other threads can run."""

@@ -29,11 +29,13 @@ Code = Literal[
 CODES: Final[frozenset[str]] = frozenset(get_args(Code))
 
 OUTCOME_UNKNOWN: Final[frozenset[str]] = frozenset({"timeout", "internal"})
-"""The codes after which a request may have taken effect. Any other means it did not."""
+"""The error codes after which a request may or may not have taken effect. After any
+other code, the request had no effect.
+"""
 
 
 CODE_VERSIONS: Final[dict[str, int]] = {"cart_changed": 3}
-"""The format version that introduced each code that release 0.1.0 does not know."""
+"""For each error code added after release 0.1.0, the format version that added it."""
 
 
 class ApiError(Exception):

@@ -52,8 +52,8 @@ KEY_CHARACTERS_MAX: Final = 64
 """The longest idempotency key."""
 
 RESPONSE_BACKSTOP_SECONDS: Final = 0.7
-"""The grace period after the request timeout. A request that is still unanswered then
-fails with ``timeout``.
+"""The grace period after the request timeout. A request that is still unanswered at the
+end of this period fails with ``timeout``.
 """
 
 QUOTED_CHARACTERS_MAX: Final = 60
@@ -72,17 +72,17 @@ once. Loopback is exempt.
 """
 
 UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX: Final = 16
-"""When only reserved file descriptors are left, a port with this many unauthenticated
-connections closes the oldest one for each new one.
+"""When the process is nearly out of file descriptors, a port keeps at most this many
+unauthenticated connections. Each new one then closes the oldest.
 """
 
 REQUESTS_PER_CONNECTION_MAX: Final = 1_024
 """The most requests in flight on one connection. Further ones get ``overloaded``."""
 
 PENDING_RESPONSE_BYTES_MAX: Final = 4 * 1024 * 1024
-"""The estimated total size of the responses to one client's in-flight requests. Beyond
-this, further requests wait, so that a client that reads its responses never overflows
-its send buffer.
+"""A limit on the estimated total size of the responses that one client is waiting for.
+Further requests wait, so that the send buffer of a client that keeps reading never
+overflows.
 """
 
 SEND_BUFFER_BYTES_MAX: Final = 8 * 1024 * 1024
@@ -91,7 +91,7 @@ messages to a peer are dropped.
 """
 
 WEBSOCKETS_UNREAD_BYTES_MAX: Final = 64 * 1024 * 1024
-"""The most unsent bytes on all of a console's WebSockets together. Beyond this, a
+"""The most unsent bytes on all WebSockets of one web server together. Beyond this, a
 client that does not read what it is sent is disconnected.
 """
 
@@ -137,16 +137,17 @@ PASSWORD_CHARACTERS_MAX: Final = 128
 """The shortest and the longest password."""
 
 SESSION_SECONDS_MAX: Final = 30 * 24 * 3600
-"""A session expires this long after login, in log time."""
+"""A session expires this long after login, by the group's replicated clock."""
 
 SESSIONS_CACHED_MAX: Final = 20_000
-"""The most sessions in each in-memory cache, such as that of their users or of their
-last use. Other sessions are read from the tables again.
+"""The most login sessions in each in-memory cache, such as the cache of each session's
+user. Other sessions are read from the database again.
 """
 
 SESSIONS_ENDED_AT_ONCE_MAX: Final = 256
-"""The most expired sessions that one log entry deletes, at most once per second of log
-time. The rest already count as expired and are deleted later.
+"""The most expired sessions that one log entry deletes. This cleanup runs at most once
+per second of the replicated clock. The rest already count as expired and are deleted
+later.
 """
 
 LOGIN_DELAY_SECONDS_MAX: Final = 60.0
@@ -161,7 +162,7 @@ KEYS_PER_USER_MAX: Final = 1_000
 """The most idempotency keys remembered per user. The oldest are evicted first."""
 
 KEY_SECONDS_MAX: Final = 24 * 3600
-"""An idempotency key expires after this long, in log time."""
+"""An idempotency key expires after this long, by the group's replicated clock."""
 
 # --- Catalogue, carts and orders ------------------------------------------------------
 
@@ -196,8 +197,8 @@ QUANTITY_MAX: Final = 1_000_000
 """The most units of one item in a cart."""
 
 ORDER_CHANGES_MAX: Final = 100
-"""The most changes to one order. Further ones are ``too_large``, except for payments
-and a cancellation.
+"""The most changes to one order. Further ones fail with ``too_large``, except for
+payments and a cancellation.
 """
 
 ORDERS_PAGE_BYTES_MAX: Final = 960 * 1024
@@ -218,31 +219,37 @@ counted.
 """
 
 STAGED_ITEMS_MAX: Final = 100
-"""The most items in one part of a staged catalogue import."""
+"""The most items in one part of a catalogue import that is sent in several parts."""
 
 IMPORT_PART_BYTES_MAX: Final = 48 * 1024
-"""The largest part of a staged catalogue import."""
+"""The largest part of a catalogue import that is sent in several parts."""
 
 IMPORT_PART_DELIMITERS_MAX: Final = 1_800
-"""The most quotes, commas and brackets in one part of a staged catalogue import."""
+"""The most quotes, commas and brackets in the JSON of one part of a catalogue import.
+"""
 
 # --- Feeds and notifications ----------------------------------------------------------
 
 FEED_SECONDS_MIN: Final = 0.02
-"""The shortest interval between two polls of a feed. Changes within it are merged."""
+"""The shortest interval between two checks for changes to send to subscribers. Changes
+within one interval are merged.
+"""
 
 FEED_RETRY_SECONDS: Final = 1.0
-"""The delay before a feed retries after it could not read its tables."""
+"""The delay before a change feed retries after it could not read the replica's state.
+"""
 
 WATCH_KEEPALIVE_SECONDS: Final = 4.0
-"""A watch gets an empty keep-alive event after this long without a change."""
+"""A subscriber gets an empty keep-alive event after this long without a change."""
 
 FEED_SILENCE_SECONDS_MAX: Final = 6.5
-"""A watch moves to another member when its current one has been silent for this long.
+"""A subscription moves to another replica when its current replica has been silent for
+this long.
 """
 
 EVENT_REPORT_SECONDS: Final = 0.5
-"""The interval at which a shard reports its new order events to the inventory's feed.
+"""The interval at which a shard reports its new order events to the inventory group,
+which publishes them in its feed.
 """
 
 DELIVERY_CONNECT_SECONDS_MAX: Final = 5.0
@@ -276,7 +283,7 @@ WINDOW_BYTES_MAX: Final = 4 * 1024 * 1024
 """The most bytes of unacknowledged entries in flight to one follower."""
 
 CACHE_ENTRIES_MAX: Final = 16_384
-"""The most recent log entries kept in memory. Older ones are read from disk."""
+"""The maximum number of recent log entries in memory. Older ones are read from disk."""
 
 CACHE_BYTES_MAX: Final = 8 * 1024 * 1024
 """The most bytes of recent log entries kept in memory."""
@@ -288,23 +295,24 @@ APPLY_BYTES_MAX: Final = 4 * 1024 * 1024
 """The most bytes of committed entries that one transaction applies."""
 
 OBJECTS_CACHED_MAX: Final = 400_000
-"""The most objects, including their lines, in a replica's cache. The cache is cleared
-when it grows beyond this.
+"""The most objects in a replica's cache, counting child rows such as cart lines. The
+cache is cleared when it grows beyond this.
 """
 
 STARTUP_SCRUB_BYTES_MAX: Final = 8 * 1024 * 1024
-"""A database up to this size is scrubbed before the replica starts, which takes a
-fraction of a second. A larger one is scrubbed later, in the background.
+"""A database file up to this size is checked for damage before the replica starts,
+which takes a fraction of a second. A larger one is checked later, in the background.
 """
 
 CLOCK_SKEW_SECONDS_MIN: Final = 60
-"""Log time must be this far ahead of the clocks before the skew is recorded in the log.
+"""The replicated clock must be this far ahead of real time before the difference is
+recorded in the Raft log.
 """
 
 # --- Clients of a group ---------------------------------------------------------------
 
 CALLS_PER_LINK_MAX: Final = 1_000
-"""The most calls in flight on one connection to a member. Further ones are queued."""
+"""The most calls in flight on one connection to a replica. Further ones are queued."""
 
 LEADER_SEARCH_SECONDS_MIN: Final = 0.02
 LEADER_SEARCH_SECONDS_MAX: Final = 0.05
@@ -327,8 +335,8 @@ SWEEP_SECONDS: Final = 0.05
 # --- Gaps after a restore or recovery -------------------------------------------------
 
 REVISIONS_BEHIND_MAX: Final = 500_000_000
-"""A client that is more than this many revisions behind gets the whole catalogue
-instead of the changes.
+"""A client whose copy of the catalogue is more than this many revisions old gets the
+whole catalogue instead of the changes.
 """
 
 ENTRIES_LOST_MAX: Final = 2 * REVISIONS_BEHIND_MAX
@@ -337,18 +345,19 @@ this many indexes, so that none is reused.
 """
 
 ENTRIES_PER_SECOND_MAX: Final = 100_000
-"""An upper bound on how fast a log grows. Multiplied by Unix time, it gives an index
-that no earlier log has reached, and that has 15 digits until the year 2286.
+"""An upper bound on how fast a Raft log grows. This rate times the Unix time is a log
+index that no earlier log can have reached. That index has 15 digits until the year
+2286.
 """
 
 ORDER_NUMBERS_SKIPPED_MIN: Final = 1_000
-"""The fewest order numbers that a restore or recovery skips, however little time was
-lost.
+"""After a restore or recovery, at least this many order numbers are skipped, because
+lost orders may have used them.
 """
 
 ORDERS_PER_DAY_MAX: Final = 100_000
-"""The number of orders assumed to be lost per day, when a restore or recovery skips
-order numbers.
+"""The assumed number of orders per day. A restore or recovery uses it to estimate how
+many order numbers the lost orders had, and skips those numbers.
 """
 
 # --- PostgreSQL -----------------------------------------------------------------------
@@ -371,26 +380,28 @@ effect.
 """
 
 SUPERVISE_REPLY_SECONDS: Final = 0.1
-"""A replica that is killed through its own port keeps running for this long, so that it
-can send the reply.
+"""When a ``kill`` command arrives on a replica's own port, the replica keeps running
+for this long so that it can send the reply.
 """
 
 OBSERVE_TIMEOUT_SECONDS: Final = 0.1
-"""A replica that does not report its status within this time is shown with its previous
-status, so that it does not delay the others.
+"""When the status of all replicas is collected, one that does not answer within this
+time is shown with its previous status, so that it does not delay the report.
 """
 
 LOG_LINES_DEFAULT: Final = 200
 """The default number of lines shown from a replica's log."""
 
 CHECK_FINDINGS_SHOWN_MAX: Final = 20
-"""The most findings that a check lists per guarantee. Further ones are only counted."""
+"""The most violations of each guarantee that a consistency check lists. Further ones
+are only counted.
+"""
 
 DRAIN_SECONDS_MAX: Final = 3.5
 """The longest that a graceful shutdown waits for in-flight requests."""
 
 CONSOLE_DRAIN_SECONDS_MAX: Final = 0.7
-"""During shutdown, the replicas keep running for up to this long so that the console
+"""During shutdown, the replicas keep running for up to this long so that the web server
 can finish its requests.
 """
 

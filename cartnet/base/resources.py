@@ -14,4 +14,6 @@ def resource(name: str) -> Path:
     for candidate in (here / name, here.parent / name):
         if candidate.exists():
             return candidate
-    raise FileNotFoundError(f"{name} is neither in {here} nor beside it")
+    raise FileNotFoundError(
+        f"incomplete installation: {name} is neither in {here} nor in its parent folder"
+    )

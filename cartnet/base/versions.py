@@ -1,7 +1,7 @@
-"""Format versions. One number covers the files, tables and messages.
+"""Format versions: one number for database files, tables and network messages.
 
-A release supports every version from :data:`FIRST` to :data:`NEWEST`. A group moves to
-a newer version through a log entry, once all its members support it.
+A release supports every version from :data:`FIRST` to :data:`NEWEST`. A Raft group
+moves to a newer version through a log entry, once all its members support that version.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 FIRST: Final = 2
-"""The version of release 0.1.0, which does not announce a version."""
+"""The format version of release 0.1.0, which sends no version number to its peers."""
 
 V4_FULFILMENT: Final = 4
 """Adds order fulfilment: orders can be paid, packed and cancelled."""
@@ -32,4 +32,6 @@ V7: Final = 7
 """Adds the columns, tables and commands of release 0.6.0."""
 
 NEWEST: Final = V7
-"""The newest version that this release supports. It marks each opened file with it."""
+"""The newest format version that this release supports. Every database file that a
+replica opens is marked with this version.
+"""

@@ -64,7 +64,7 @@ class LogFile:
         return os.open(self.path, flags, 0o600)
 
     def write(self, text: str) -> None:
-        """Append ``text``, counting a failed write instead of raising.
+        """Append ``text``. If the write fails, count the loss instead of raising.
 
         A replica must keep serving even if it cannot log.
         """

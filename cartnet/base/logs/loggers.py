@@ -51,7 +51,8 @@ AUDIT: Final = "audit"
 _NOISE: Final = frozenset(
     {"Starting factory {factory!r}", "Stopping factory {factory!r}"}
 )
-"""Twisted logs these on every connection attempt, so a dead peer would flood the log.
+"""Twisted messages that are not logged. They occur on every connection attempt, so an
+unreachable peer would flood the log.
 """
 
 
@@ -187,7 +188,7 @@ class Logs:
         return Logger(namespace=f"cartnet.{name}", observer=observe)
 
     def tail(self, name: str, lines_max: int) -> list[str]:
-        """Return the last lines of a replica's log; none before its first start.
+        """Return the last lines of a replica's log, or no lines if it never ran.
 
         :param name: a replica name from the topology, never raw client input.
         :raises ApiError: ``unavailable`` if the file cannot be read.

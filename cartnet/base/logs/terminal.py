@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
 
 def escape_unencodable_output() -> None:
-    """Make standard output escape what its encoding lacks, instead of raising."""
+    """Make standard output escape characters it cannot encode, instead of raising."""
     codecs.register_error("cartnet.escape", _escape)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(errors="cartnet.escape")

@@ -25,15 +25,18 @@ members.
 """
 
 MEMBERS_REFRESH_SECONDS_MIN: Final = 0.1
-"""The shortest interval between polls of all a group's replicas while no leader is
-found.
+"""While a group's leader cannot be found, all its replicas are asked for the member
+list, but at most once in this interval.
 """
 
 
 def log_membership_changes(
     membership: MembershipView, source: str, logger: Logger
 ) -> None:
-    """Log each membership change once, with the line to put in the file ``source``."""
+    """Log each membership change once, with the matching configuration line.
+
+    :param source: the name of the configuration file, for the message.
+    """
     logged_lines = {
         group.name: group.replicas_setting for group in membership.configured.groups
     }
@@ -56,7 +59,7 @@ def log_membership_changes(
 
 
 class Discovery:
-    """Polls one replica of each group for its members, in rotation.
+    """Periodically asks each group for its member list, one replica at a time.
 
     If the membership seems out of date, all replicas of the group are queried at once.
 

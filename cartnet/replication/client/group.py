@@ -213,7 +213,7 @@ class GroupClient:
             self._members.release_slot()
 
     async def _wait_for_link(self, stale: bool, deadline: float) -> Link | None:
-        """Wait for a link with spare capacity. Return None at the deadline."""
+        """Wait for a connection that can take another call; None at the deadline."""
         members = self._members
         while not self._stopped and self._clock.seconds() < deadline:
             link = members.link(stale)
@@ -284,16 +284,16 @@ class GroupClient:
         session: str | None = None,
         on_end: Callable[[ApiError], None] | None = None,
     ) -> Watch:
-        """Subscribe to a feed, failing over between members until the watch is stopped.
+        """Subscribe to a feed of events, switching to another replica if one fails.
 
         :param resume: returns the arguments to resume with; called on each
             subscription.
         :param on_event: called with each event.
-        :param on_state: called with True at the first event from a member, and with
-            False when that member is lost.
+        :param on_state: called with True at the first event from a replica, and with
+            False when that replica is lost.
         :param session: the session token, for a feed that belongs to a user.
-        :param on_end: called if the session is invalid or has ended, which stops the
-            watch.
+        :param on_end: called if the session is invalid or has ended, which ends the
+            subscription.
         """
         watch = Watch(
             self._members,
@@ -313,7 +313,7 @@ class GroupClient:
         return watch
 
     def stop(self) -> None:
-        """Close all connections and stop all watches.
+        """Close all connections and end all subscriptions.
 
         Calls in flight fail as if their deadline had passed. The client must not be
         used afterwards.

@@ -1,4 +1,4 @@
-"""Interfaces for calling a group, whether its replicas or this process serve it."""
+"""Client interfaces for calling a group, either on its replicas or in-process."""
 
 from __future__ import annotations
 

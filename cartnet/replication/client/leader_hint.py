@@ -22,7 +22,10 @@ class LeaderHint:
         self._denied_at: dict[str, float] = {}
 
     def record_claim(self, name: str, term: int | None, now: float) -> None:
-        """Record that ``name`` claims to lead. A claim in a handshake has no term."""
+        """Record that replica ``name`` claims to be the leader.
+
+        A claim that was made in a handshake has no ``term``.
+        """
         if self._has_denied(name, now - LEADER_SEARCH_SECONDS_MIN):
             # It leads but cannot serve yet, so wait for the next search round.
             return
@@ -36,7 +39,7 @@ class LeaderHint:
             self.leader = name
 
     def record_denial(self, name: str, redirect: str | None, now: float) -> None:
-        """Record that ``name`` does not lead, and whom it redirects to."""
+        """Record that ``name`` is not the leader, and whom it named instead."""
         self._denied_at[name] = now
         if self.leader is not None and self.leader != name:
             return

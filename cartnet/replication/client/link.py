@@ -42,7 +42,7 @@ class LinkOwner(Protocol):
     """The callbacks through which a link reports changes of its state."""
 
     def on_link_up(self, link: Link, leads: bool) -> None:
-        """Handle a completed handshake. ``leads`` is the member's claim to lead."""
+        """Handle a completed handshake. ``leads`` is true if the peer is the leader."""
 
     def on_link_lost(self, link: Link) -> None:
         """Handle a connection that ended or could not be made."""
@@ -52,11 +52,11 @@ class LinkOwner(Protocol):
 
 
 class Link:
-    """The connection to one member. The link outlives each single connection.
+    """A client's connection to one replica, which can be reopened after it is lost.
 
     :ivar attempts: the requests that await a reply, by request id.
-    :ivar feeds: the callbacks of watches and probes, by request id.
-    :ivar last_received_at: when the member last sent a line.
+    :ivar feeds: the callbacks of subscriptions and heartbeat probes, by request id.
+    :ivar last_received_at: when the replica last sent a line.
     :ivar probed_at: when the outstanding heartbeat probe was sent, or None.
     """
 

@@ -1,4 +1,4 @@
-"""A client's links to a group's members, with leader search and deadlines."""
+"""A client's connections to a group's replicas, with leader search and deadlines."""
 
 from __future__ import annotations
 
@@ -31,7 +31,9 @@ if TYPE_CHECKING:
     from cartnet.replication.rpc.replies import Reply
 
 PROBE_SECONDS: Final = 0.25
-"""A member with calls in flight is probed after it has been silent for this long."""
+"""A replica that has unanswered calls is sent a heartbeat request after it has been
+silent for this long.
+"""
 
 PROBE_TIMEOUT_SECONDS: Final = 0.6
 """A member that does not answer a probe within this time is disconnected."""
@@ -64,9 +66,9 @@ class _LinkWaiter:
 
 
 class MemberLinks:
-    """Keeps a link to each member of a group, and finds the leader.
+    """Keeps a connection (link) to each member of a group, and finds the leader.
 
-    :ivar ids: the source of request ids, shared by all calls and watches.
+    :ivar ids: the source of request ids, shared by all calls and subscriptions.
     :ivar links: the links to the current members, by name.
     """
 
@@ -113,7 +115,10 @@ class MemberLinks:
         return self._leader_hint.leader
 
     def link(self, stale: bool) -> Link | None:
-        """Return the leader's link if connected. With ``stale``, return any."""
+        """Return the connection to the leader, or None if there is none.
+
+        With ``stale`` set, a connection to any member will do.
+        """
         leader = self._leader_hint.leader
         if leader is not None:
             link = self._all_links[leader]
@@ -163,7 +168,7 @@ class MemberLinks:
                     link.drop()
 
     def _close_removed_links(self) -> None:
-        """Close the idle links to removed members. Their watches then fail over."""
+        """Close idle connections to removed members, moving their subscriptions."""
         for link in list(self._removed_links):
             if not link.attempts:
                 self._removed_links.remove(link)
@@ -199,7 +204,10 @@ class MemberLinks:
         return waiter.ready
 
     def wait_for_slot(self, deadline: float) -> Deferred[bool]:
-        """Fire with True when a full link may have room, or False at the deadline."""
+        """Fire with True when a busy connection may have room for another call.
+
+        Fire with False at the deadline.
+        """
         waiter = _LinkWaiter(deadline)
         self._slot_waiters.append(waiter)
         self.schedule_sweep()
@@ -279,7 +287,7 @@ class MemberLinks:
     # --- leader search -----------------------------------------------------------
 
     def _search_for_leader(self) -> None:
-        """Probe all voters in parallel, so that a hung one delays nothing."""
+        """Ask all voters in parallel who leads, so that a hung one causes no delay."""
         self._search_timer = None
         waiting = self._leader_waiters or (
             self._any_member_waiters and self.link(True) is None

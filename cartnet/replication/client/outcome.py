@@ -1,4 +1,7 @@
-"""Decides whether to retry a call, and which error describes its outcome (S10)."""
+"""Decides whether to retry a failed call, and which error to report.
+
+The error must show whether the call may have taken effect (guarantee S10).
+"""
 
 from __future__ import annotations
 
@@ -12,8 +15,8 @@ RETRYABLE_CODES = frozenset({"not_leader", "unavailable"})
 PRE_LOG_CODES = frozenset(
     {"unauthenticated", "forbidden", "overloaded", "rate_limited"}
 )
-"""Codes raised before the idempotency key is looked up. An earlier attempt with the
-same key may still have taken effect.
+"""Error codes that the server raises before it looks up the idempotency key. An earlier
+attempt with the same key may therefore still have taken effect.
 """
 
 PERMANENT_PRE_LOG_CODES = frozenset({"unauthenticated", "forbidden"})

@@ -46,10 +46,11 @@ class FeedRequest:
 
 
 class Watch:
-    """Follows one feed, moving from member to member until it is stopped.
+    """A subscription to a feed of events, which moves to another replica on failure.
 
-    Any member can serve a feed. They are tried in random order, to spread the load. A
-    user's feed stops when the session ends, because every member would reject it.
+    Any replica can serve a feed. Replicas are tried in random order, to spread the
+    load. A user's subscription ends with the login session, because every replica would
+    then reject it.
 
     :ivar stopped: no more callbacks will be made.
     """
@@ -133,7 +134,7 @@ class Watch:
             self._on_end(error)
 
     def fail_over(self) -> None:
-        """Resubscribe at another member, because this one is silent or unsuitable."""
+        """Resubscribe at another replica, as this replica is silent or unsuitable."""
         if self._link is not None:
             self._cancel()
             self._on_source_lost()
@@ -170,7 +171,7 @@ class Watch:
         self._timer = None
 
     def stop(self) -> None:
-        """Stop the watch. No callback is made afterwards."""
+        """End the subscription. No callback is made afterwards."""
         if self.stopped:
             return
         self.stopped = True

@@ -1,4 +1,6 @@
-"""``host:port`` addresses, and the order that picks the preferred leader (L2).
+"""``host:port`` addresses, and the order that picks the preferred leader.
+
+See guarantee L2.
 
 Addresses are compared as strings, not as numbers. These results are intended:
 
@@ -100,7 +102,7 @@ def normalise_address(host: str, port: int) -> tuple[str, int]:
 
 
 def client_network(host: str) -> str:
-    """Return the key for per-client limits: the IPv4 address or the IPv6 /64."""
+    """Return the address by which a client is rate-limited: IPv4, or an IPv6 /64."""
     try:
         address = ipaddress.ip_address(host)
     except ValueError:

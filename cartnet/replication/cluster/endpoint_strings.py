@@ -33,14 +33,14 @@ class ListenEndpoint:
 
     @property
     def exposed(self) -> bool:
-        """Whether other machines can reach it. True for an unknown kind."""
+        """Whether other machines can reach the endpoint; True for an unknown type."""
         if self.kind in _LOCAL_KINDS:
             return False
         return self.host is None or not is_loopback(self.host)
 
     @property
     def exposed_in_clear(self) -> bool:
-        """Whether other machines can reach it without TLS."""
+        """Whether other machines can reach the endpoint without TLS."""
         return self.exposed and not self.encrypted
 
     @property

@@ -1,7 +1,7 @@
-"""Tracks the current members of each group.
+"""Tracks the current members of each Raft group.
 
-The logs determine who is a member. Addresses in the configuration file take precedence
-over those in the logs.
+A group's Raft log determines who is a member. An address in the configuration file
+takes precedence over the address in the log.
 """
 
 from __future__ import annotations
@@ -34,11 +34,14 @@ class MembershipReport(msgspec.Struct, frozen=True):
 
 
 class MembershipView:
-    """One process's in-memory view of all groups' members. It only moves forward.
+    """One process's in-memory view of the members of all groups.
+
+    An older membership report never replaces a newer one.
 
     :ivar configured: the groups as listed in the configuration file.
     :ivar topology: the groups as currently known; replaced on each change.
-    :ivar combined: ``topology`` plus the replicas that only the file lists.
+    :ivar combined: ``topology`` plus the replicas that only the configuration file
+        lists.
     :ivar request_refresh: a hook that polls a group for its members at once. By default
         it does nothing.
     """
@@ -130,7 +133,7 @@ class MembershipView:
 def _with_members(
     group: Group, addresses: Mapping[str, str], report: MembershipReport
 ) -> Group:
-    """Return ``group`` with the members whose addresses are known."""
+    """Return a copy of ``group`` with those members whose addresses are known."""
     slot_count = max([report.places, *(slot_of(name) + 1 for name in addresses)])
     names = [group.name_at(slot) for slot in range(slot_count)]
     return replace(

@@ -16,7 +16,7 @@ Kind = Literal["balancer", "shard", "inventory"]
 BALANCERS: Final = "lb"
 INVENTORY: Final = "it"
 VACANT: Final = "-"
-"""Stands for a removed replica in a list of addresses."""
+"""The placeholder for a removed replica in a configured list of addresses."""
 
 
 @dataclass(frozen=True)
@@ -45,11 +45,11 @@ class Group:
 
     @property
     def slot_count(self) -> int:
-        """The number of replica names ever assigned."""
+        """How many replicas the group has ever had, including removed ones."""
         return len(self.members) + len(self.vacant)
 
     def name_at(self, slot: int) -> str:
-        """Return the replica name for a zero-based slot."""
+        """Return the name of the replica at a zero-based position in the group."""
         return replica_names(self.name, self.kind, slot + 1)[slot]
 
     def is_replica_name(self, name: str) -> bool:
@@ -91,7 +91,7 @@ class Group:
 
     @cached_property
     def preference(self) -> tuple[str, ...]:
-        """The members' names in the lexical order of their addresses (L2)."""
+        """The members' names, sorted by address. The first is the preferred leader."""
         ordered = sorted(self.members, key=lambda member: member.address)
         return tuple(member.name for member in ordered)
 
@@ -110,12 +110,12 @@ def replica_names(group_name: str, kind: Kind, count: int) -> tuple[str, ...]:
 
 
 def slot_of(replica_name: str) -> int:
-    """Return the slot number in a replica name: 2 for ``s1r2``."""
+    """Return a replica's position in its group, from its name: 2 for ``s1r2``."""
     return int(replica_name.removeprefix(replica_name.rstrip(digits)))
 
 
 def count_slots(replica_names: Iterable[str]) -> int:
-    """Return the number of slots that these replica names imply."""
+    """Return how many replicas a group has ever had, judging by these names."""
     return max(map(slot_of, replica_names), default=-1) + 1
 
 
@@ -133,7 +133,7 @@ def group_of_addresses(name: str, kind: Kind, addresses: tuple[str, ...]) -> Gro
 
 @dataclass(frozen=True)
 class Topology:
-    """All groups of a cluster: the balancers, the shards, the inventory."""
+    """All Raft groups of a cluster: the balancer, shard and inventory groups."""
 
     cluster: str
     groups: tuple[Group, ...]

@@ -30,13 +30,13 @@ class Command(
 
 
 class InitGroup(Command, frozen=True, tag="found"):
-    """Give a new group its random id and initial state. This is its first command."""
+    """A group's first command, which sets its random id and initial state."""
 
     group_id: str
 
 
 class RecordClockSkew(Command, frozen=True, tag="note_ahead"):
-    """Record that log time has moved another ``by`` seconds ahead of the clocks."""
+    """Record that the replicated clock is another ``by`` seconds ahead of real time."""
 
     by: int
 

@@ -1,7 +1,7 @@
-"""State common to all state machines: group id, log time and format version.
+"""State common to all state machines: group id, clock and format version.
 
-Log time is derived from the timestamps that leaders put on commands. It is the same on
-every replica and never decreases.
+The replicated clock ("log time") is derived from the timestamps that leaders put on
+commands. It is the same on every replica and never goes back.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ if TYPE_CHECKING:
 
 @stored("machine", "id", always=True, kept=True)
 class GroupRow(msgspec.Struct, frozen=True, gc=False):
-    """The single row that describes the group itself.
+    """The single row that describes the Raft group itself.
 
     :ivar group_id: The group's random id; null before its first command.
-    :ivar log_time: The log time of the last command, in Unix seconds.
+    :ivar log_time: The replicated clock at the last command, in Unix seconds.
     :ivar version: The group's format version; see :mod:`cartnet.base.versions`.
-    :ivar ahead: The number of seconds by which log time is ahead of the members'
-        clocks.
+    :ivar ahead: The number of seconds by which ``log_time`` is ahead of the members'
+        wall clocks.
     :ivar first_version: The format version at the group's first command; 0 if that was
         below 7.
     """
@@ -43,7 +43,9 @@ class GroupRow(msgspec.Struct, frozen=True, gc=False):
 NOT_BOOTSTRAPPED: Final = CommandRejected(
     "unavailable", "The group is still being formed; try again in a moment."
 )
-"""The rejection before the group's first command. It is not stored for retries."""
+"""The rejection for a command that arrives before the group is initialised. It is not
+stored under the idempotency key, so a retry can succeed.
+"""
 
 
 def _group(tables: Tables) -> GroupRow:
@@ -68,7 +70,7 @@ def initialise(tables: Tables, new_id: str) -> bool:
 
 
 def first_version(tables: Tables) -> int:
-    """Return the format version at the group's first command, or 0 if below 7."""
+    """Return the format version that the group was created with, or 0 if below 7."""
     group = _group(tables)
     if group.group_id is None:
         NOT_BOOTSTRAPPED.raise_()
@@ -84,8 +86,8 @@ def original_id(tables: Tables) -> str | None:
 def rename(tables: Tables, suffix: str) -> None:
     """Give the group a new id that begins with its original id.
 
-    Replicas recognise their group by the original id, so replicas from before the
-    change can still be fenced.
+    Replicas recognise their group by the original id. A replica from before the change
+    is therefore still recognised, and can be told that its data is outdated.
     """
     tables.put(replace(_group(tables), group_id=f"{original_id(tables)}_{suffix}"))
 
@@ -104,17 +106,17 @@ def set_version(tables: Tables, new_version: int) -> None:
 
 
 def time_at(tables: Tables, now: int) -> int:
-    """Return the log time that a command with the timestamp ``now`` would get."""
+    """Return the replicated clock's value for a command timestamped ``now``."""
     group = _group(tables)
     return max(now + group.ahead, group.log_time)
 
 
 def advance(tables: Tables, timestamp: int) -> tuple[int, bool]:
-    """Advance log time to a command's timestamp, but never move it back.
+    """Advance the replicated clock to a command's timestamp, but never move it back.
 
     Leaders' clocks differ, so a timestamp may be earlier than the previous one.
 
-    :return: the command's log time, and whether log time advanced.
+    :return: the replicated clock's new value, and whether it advanced.
     """
     group = _group(tables)
     time = timestamp + group.ahead
@@ -125,22 +127,23 @@ def advance(tables: Tables, timestamp: int) -> tuple[int, bool]:
 
 
 def clock_skew(tables: Tables, now: int) -> tuple[int, int]:
-    """Return the recorded and the unrecorded seconds that log time is ahead.
+    """Return how far the replicated clock is ahead of the wall clock ``now``.
 
-    Log time gets ahead of the clock ``now`` if most of a group's clocks were once
-    wrong. It cannot go back, so it stands still until the skew is recorded or the
-    clocks catch up.
+    It gets ahead if most of a group's wall clocks were once wrong. It cannot go back,
+    so it stands still until the skew is recorded or real time catches up.
+
+    :return: the seconds of skew that are already recorded, and those that are not.
     """
     group = _group(tables)
     return group.ahead, group.log_time - group.ahead - now
 
 
 def record_clock_skew(tables: Tables, seconds: int) -> None:
-    """Add ``seconds`` to the recorded skew, so that log time advances again."""
+    """Add ``seconds`` to the recorded skew, so the replicated clock runs again."""
     group = _group(tables)
     tables.put(replace(group, ahead=group.ahead + seconds))
 
 
 def to_wall_time(tables: Tables, time: int) -> int:
-    """Convert a log time to wall-clock time, for display."""
+    """Convert a time on the replicated clock to wall-clock time, for display."""
     return time - _group(tables).ahead

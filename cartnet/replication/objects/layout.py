@@ -100,7 +100,10 @@ class Table:
         self.create_indexes(cursor, 0, versions.FIRST)
 
     def create_indexes(self, cursor: Cursor, above: int, version: int) -> None:
-        """Create the indexes added after version ``above``, up to ``version``."""
+        """Create the SQL indexes that were added between two format versions.
+
+        The range excludes ``above`` and includes ``version``.
+        """
         for index in self.indexes:
             words = set(re.findall(r"\w+", index))
             since = max(each.since for each in self.columns if each.name in words)
@@ -129,7 +132,7 @@ class Table:
 
     @cached_property
     def hash(self) -> Callable[[Row], int]:
-        """The function that hashes a row for the digest.
+        """The function that hashes a row for the digest (checksum) of all tables.
 
         Trailing added columns that hold their defaults are ignored, so a migration does
         not change any row's hash.
@@ -202,9 +205,10 @@ class Table:
 
 @lru_cache(CATALOGUE_ITEMS_MAX)
 def interned(name: str | int) -> Any:
-    """Intern a line's key, so that carts share item ids and hit the CPU cache.
+    """Intern a string such as an item id, so that all carts share one copy of it.
 
-    ``sys.intern`` is unsuitable, because Python 3.12 never frees its strings.
+    That makes better use of the CPU cache. ``sys.intern`` is unsuitable, because Python
+    3.12 never frees its strings.
     """
     return name
 
@@ -253,7 +257,7 @@ class Layout:
 
     @cached_property
     def find_lines(self) -> str:
-        """The statement that selects an object's lines by its key."""
+        """The statement that selects an object's child rows, such as a cart's lines."""
         assert self.lines is not None
         names = ", ".join(
             each.name for each in self.lines.columns[len(self.table.key) :]
@@ -269,7 +273,7 @@ class Layout:
 
     @cached_property
     def line_name(self) -> Callable[[Any], Any]:
-        """The function that returns a line's key within its parent."""
+        """The function that returns a child row's key, such as a cart line's item."""
         assert self.lines is not None
         return attrgetter(self.lines.key[-1])
 
@@ -369,7 +373,10 @@ def create(cursor: Cursor, kinds: Iterable[Any]) -> None:
 def add_columns(
     cursor: Cursor, present: Collection[str], above: int, version: int
 ) -> None:
-    """Migrate the ``present`` tables from version ``above`` to ``version``."""
+    """Add the columns of format versions ``above + 1`` to ``version``.
+
+    :param present: the tables that exist in this database.
+    """
     for table in [TABLES[name] for name in present if name in TABLES]:
         for column in table.columns:
             if above < column.since <= version:

@@ -31,7 +31,7 @@ class TableDiff:
         self.updated: list[Row] = []
 
     def digest(self) -> int:
-        """Return the amount by which these changes alter the digest."""
+        """Return the amount that these changes add to the sum of all row hashes."""
         digest = self.table.digest
         return digest(self.added + self.updated) - digest(self.removed + self.replaced)
 

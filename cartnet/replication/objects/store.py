@@ -48,19 +48,20 @@ class Store(Protocol):
 
     @property
     def atomic_checkout(self) -> bool:
-        """Whether a checkout completes in the single command that begins it."""
+        """Whether a whole checkout runs as one atomic command, instead of as a saga."""
 
     def now(self) -> int:
-        """Return the timestamp that a command would get, in Unix seconds.
+        """Return the timestamp that a command proposed now would get, in Unix seconds.
 
-        Wall clocks can jump, so any check that must agree with a command uses this.
+        Use this instead of the wall clock, which can jump, in any time check that must
+        agree with the state machine.
         """
 
     def report_clock_skew(self, seconds: int) -> None:
-        """Publish how far log time is ahead of the clocks, for monitoring."""
+        """Publish how far the replicated clock is ahead of real time, as a metric."""
 
     def propose(self, command: Command) -> Deferred[CommandResult]:
-        """Apply a command with the timestamp :meth:`now`.
+        """Timestamp a command with :meth:`now`, then commit and apply it.
 
         Fires with the state machine's result once the command is committed. Fails with
         :class:`~cartnet.base.errors.ApiError`. After ``timeout`` the outcome is

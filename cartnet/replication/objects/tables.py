@@ -110,7 +110,10 @@ class Tables:
         self._cache[kind][key] = None
 
     def note(self, key: Any, value: Any, among: dict[Any, Any] | None = None) -> None:
-        """Set a value in :attr:`notes`, or in the dict ``among``, with undo support."""
+        """Cache a derived value in :attr:`notes`, or in the dict passed as ``among``.
+
+        The change is undone if :meth:`run_in_memory` has a cache miss.
+        """
         target = self.notes if among is None else among
         if self._undo is not None:
             self._undo.append((target, key, target.get(key, _MISSING)))
@@ -193,7 +196,10 @@ class Tables:
         return changes
 
     def write(self, cursor: Cursor, changes: ObjectChanges) -> None:
-        """Write detached changes. Another thread may use the cache meanwhile."""
+        """Write changes from :meth:`take_changes` to the tables.
+
+        Another thread may use the cache meanwhile.
+        """
         for rows in table_diffs(changes):
             table = rows.table
             self.digest_delta += rows.digest()
@@ -206,10 +212,10 @@ class Tables:
                 cursor.execute(table.upsert(width, size), values)
 
     def merge_cache(self, reader: Tables) -> None:
-        """Copy a reader's cached objects into this cache, while there is room.
+        """Copy the objects that ``reader`` has cached into this cache, if they fit.
 
-        The reader must have seen everything that was flushed when the current
-        :attr:`generation` began. Later changes are already cached and are not
+        ``reader`` must have seen everything that was flushed before this cache was last
+        cleared. Objects that changed since then are already cached, and are not
         overwritten.
         """
         room = OBJECTS_CACHED_MAX // 2 - _count(self._cache)
@@ -304,8 +310,8 @@ def _lines(objects: Iterable[Any]) -> int:
 def _batches(rows: list[Row]) -> Iterator[tuple[int, list[Any]]]:
     """Yield the size and the flattened values of each batch of rows.
 
-    Each statement releases and reacquires the GIL, as would each row of an
-    ``executemany``. Using only a few batch sizes keeps the statements prepared.
+    Each statement releases and reacquires the GIL, and ``executemany`` would do so for
+    every row. Only a few batch sizes are used, so that their statements stay prepared.
     """
     at = 0
     for size in STATEMENT_ROWS:

@@ -1,4 +1,6 @@
-"""The pre-candidate (9.6) and candidate (3.4) roles."""
+"""The pre-candidate (Raft dissertation, 9.6) and candidate (Raft dissertation, 3.4)
+roles.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +48,9 @@ class _Campaign:
         return len(names.intersection(voters)) >= majority(len(voters))
 
     def defer_pre_vote(self, sender: str, request: PreVote) -> None:
-        raise AssertionError("a candidate is never in a lease")
+        raise AssertionError(
+            "a candidate follows no leader, so it never defers a pre-vote"
+        )
 
     def on_vote_granted(self) -> None:
         """Abandon the campaign after voting for another replica."""
@@ -106,7 +110,7 @@ class PreCandidate(_Campaign):
             raft.send(voter, request)
 
     def tick(self) -> None:
-        """Repeat the pre-vote at an interval that depends on rank, to avoid ties."""
+        """Repeat the pre-vote periodically, at a per-replica interval to avoid ties."""
         self.elapsed_ticks += 1
         if self.elapsed_ticks >= self.raft.preference.pre_vote_ticks():
             self.elapsed_ticks = 0
@@ -128,7 +132,7 @@ class PreCandidate(_Campaign):
 
 
 class Candidate(_Campaign):
-    """Requests votes in its term. Its own vote counts once it is synced to disk."""
+    """The Raft candidate role. Its vote for itself counts once it is synced to disk."""
 
     def __init__(self, raft: Raft, *, handed_over: bool) -> None:
         super().__init__(raft)
@@ -142,7 +146,7 @@ class Candidate(_Campaign):
             raft.send_when_synced(voter, request)
 
     def tick(self) -> None:
-        """Start a new pre-vote when the election times out (3.4)."""
+        """Start a new pre-vote when the election times out (Raft dissertation, 3.4)."""
         self.elapsed_ticks += 1
         if self.elapsed_ticks >= self.timeout_ticks:
             self.raft.become_pre_candidate(undecided=self)
@@ -173,7 +177,7 @@ class Candidate(_Campaign):
     def _try_again_soon(self) -> None:
         """Shorten the election timeout after a split vote.
 
-        The delay depends on rank, so the candidates do not collide again.
+        Each replica gets a different delay, so the candidates do not collide again.
         """
         soon = self.elapsed_ticks + self.raft.preference.pre_vote_ticks()
         self.timeout_ticks = min(self.timeout_ticks, soon)

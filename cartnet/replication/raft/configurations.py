@@ -1,4 +1,4 @@
-"""Tracks the cluster configurations in one replica's log (4.1)."""
+"""Tracks the cluster configurations in one replica's log (Raft dissertation, 4.1)."""
 
 from __future__ import annotations
 
@@ -34,8 +34,9 @@ class ConfigurationHistory:
         self.latest = configurations[-1]
 
     def at(self, index: int) -> ClusterConfiguration:
-        """Return the configuration at ``index``, which must be the applied one or
-        later.
+        """Return the cluster configuration in effect at log index ``index``.
+
+        ``index`` must not be lower than the last applied index.
         """
         return next(each for each in reversed(self._all) if each.index <= index)
 
@@ -47,5 +48,5 @@ class ConfigurationHistory:
         self._set(*[each for each in self._all if each.index <= index])
 
     def replace(self, base: ClusterConfiguration | None) -> None:
-        """Reset to a snapshot's configuration, or to the bootstrap one for None."""
+        """Reset to a snapshot's configuration, or to the initial one if given None."""
         self._set(base or self.at(0))

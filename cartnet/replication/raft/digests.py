@@ -1,6 +1,6 @@
-"""Detects diverged replicas by comparing the digests of their tables (S4).
+"""Detects diverged replicas by comparing digests (hashes) of their state.
 
-Replicas that have applied the same log entries must have the same tables.
+Replicas that have applied the same log entries must have the same state (guarantee S4).
 """
 
 from __future__ import annotations
@@ -17,11 +17,11 @@ DIGESTS_COMPARED_MAX: Final = 64
 
 
 class DigestTracker:
-    """The table digests known to this replica, by log index and voter.
+    """The digests (hashes) of each voter's state, by log index, as far as known.
 
     :ivar last_index: the latest index for which this replica has a digest, or 0.
-    :ivar dispute: a disagreement without a majority, as found or announced by the
-        leader.
+    :ivar dispute: a digest mismatch in which no digest has a majority, as found or
+        announced by the leader.
     """
 
     def __init__(self, name: str, voters: tuple[str, ...]) -> None:
@@ -42,17 +42,17 @@ class DigestTracker:
         self._voters = voters
 
     def record_own(self, index: int, digest: str) -> None:
-        """Record this replica's digest at ``index``."""
+        """Record the digest of this replica's state at log index ``index``."""
         self.last_index = max(self.last_index, index)
         self._store(index, self._name, digest)
         self._decide(index)
 
     def own(self, index: int) -> str | None:
-        """Return this replica's digest at ``index``, if it has one."""
+        """Return this replica's state digest at log index ``index``, if known."""
         return self._known.get(index, {}).get(self._name)
 
     def record_peer(self, index: int, voter: str, digest: str) -> str | None:
-        """Record a voter's digest at ``index``, and return the majority's, if any."""
+        """Record a voter's state digest, and return the majority's digest, if any."""
         self._store(index, voter, digest)
         return self._decide(index)
 
@@ -69,14 +69,14 @@ class DigestTracker:
 
     @property
     def in_doubt(self) -> bool:
-        """Whether digests differ and no majority has settled which is right."""
+        """Whether the replicas' state digests differ, with no majority for any one."""
         return self._unresolved_index > 0 or self.dispute is not None
 
     def tick(self, awaited: Iterable[str], timeout_ticks: int) -> None:
-        """On the leader, turn a disagreement without a majority into a dispute.
+        """On the leader, set :attr:`dispute` if a digest mismatch stays unresolved.
 
         :param awaited: the voters that may still report a digest.
-        :param timeout_ticks: how long to wait for them.
+        :param timeout_ticks: how long to wait for those voters.
         """
         if not self._unresolved_index:
             return
@@ -107,7 +107,7 @@ class DigestTracker:
         return sorted(voter for voter in known if known[voter] != digest)
 
     def forget(self, voter: str) -> None:
-        """Forget a voter's digests, once handled or when its storage is replaced."""
+        """Forget a voter's digests, after a handled mismatch or a lost database."""
         for known in self._known.values():
             known.pop(voter, None)
 

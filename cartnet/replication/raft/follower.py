@@ -32,7 +32,8 @@ class Follower:
 
     :ivar leader: the current leader, or None if none is known.
     :ivar in_lease: whether a leader was heard from within the election timeout. If so,
-        this replica grants no votes or pre-votes (leader stickiness, 4.2.3).
+        this replica grants no votes or pre-votes (leader stickiness; Raft dissertation,
+        4.2.3).
     """
 
     def __init__(self, raft: Raft, leader: str | None, timeout_ticks: int) -> None:
@@ -59,7 +60,10 @@ class Follower:
             self.raft.become_pre_candidate()
 
     def defer_pre_vote(self, sender: str, request: PreVote) -> None:
-        """Save a pre-vote that only the lease prevents, in case the leader crashed."""
+        """Hold a pre-vote that is refused only because the leader seems alive.
+
+        The request is reconsidered if that leader turns out to have crashed.
+        """
         self._deferred_pre_votes[sender] = request
 
     def on_vote_granted(self) -> None:
@@ -67,16 +71,17 @@ class Follower:
         self._reset_election_timer()
 
     def on_loop_stall(self) -> None:
-        """Extend the election timeout, because heartbeats may be waiting unread.
+        """Extend the election timeout after a stall, as heartbeats may be unread.
 
-        The extension depends on rank, so that followers do not all campaign at once.
+        Each replica gets a different extension, so that followers do not all campaign
+        at once.
         """
         ticks = self.raft.ticks
         grace = 2 * ticks.heartbeat + self.raft.preference.rank() * ticks.rank
         self.elapsed_ticks = min(self.elapsed_ticks, self.timeout_ticks - grace)
 
     def on_leader_crash(self, leader: str) -> None:
-        """End the crashed leader's lease, and campaign after a short delay by rank."""
+        """Stop following a crashed leader, and campaign after a staggered delay."""
         if self.leader == leader:
             self.leader = None
             self.elapsed_ticks = 0
@@ -206,7 +211,10 @@ class Follower:
             raft.output.snapshot_parts.append((leader, message))
 
     def _reject(self, leader: str, message: AppendEntries) -> None:
-        """Reject an append, with a hint that skips the whole conflicting term (3.5)."""
+        """Reject an append, with a hint that skips the whole conflicting term.
+
+        See the Raft dissertation, 3.5.
+        """
         raft, log = self.raft, self.raft.log
         conflict_term = log.term(message.previous_index)
         if conflict_term is None:

@@ -52,7 +52,9 @@ class Leader:
     """
 
     in_lease = True
-    """Always true, because a leader steps down without a quorum (check-quorum, 6.2)."""
+    """Always true, because a leader steps down without a quorum (check-quorum; Raft
+    dissertation, 6.2).
+    """
 
     def __init__(self, raft: Raft) -> None:
         self.raft = raft
@@ -93,14 +95,17 @@ class Leader:
 
     @property
     def may_read(self) -> bool:
-        """Whether an entry of this term is committed (6.4, step 1).
+        """Whether reads are safe, because an entry of this term is committed.
 
-        Until then the commit index may be out of date.
+        Until then the commit index may be out of date (Raft dissertation, 6.4, step 1).
         """
         return self.raft.commit_index >= self.first_index
 
     def transfer_leadership(self, voter: str) -> None:
-        """Bring ``voter`` up to date, then send it :class:`TimeoutNow` (3.10)."""
+        """Bring ``voter`` up to date, then send it :class:`TimeoutNow`.
+
+        See the Raft dissertation, 3.10.
+        """
         assert voter in self.raft.others
         assert voter in self.raft.voters
         self.raft.transfer_backoff.on_transfer()
@@ -175,7 +180,7 @@ class Leader:
         raise AssertionError("a leader has already voted for itself")
 
     def on_loop_stall(self) -> None:
-        """Extend the followers' timeouts, since replies may be waiting unread."""
+        """Give followers more time after a stall, as their replies may be unread."""
         for voter in self.raft.others:
             progress = self.progress[voter]
             grace = self.raft.ticks.election - 2 * self.raft.ticks.heartbeat
@@ -235,14 +240,20 @@ class Leader:
                 assert_never(message)
 
     def _maybe_commit(self) -> None:
-        """Commit the quorum's match index if its entry is of this term (3.6.2)."""
+        """Advance the commit index to the last entry that a quorum has stored.
+
+        That entry must be of the current term (Raft dissertation, 3.6.2).
+        """
         raft = self.raft
         index = self._reached_by_majority(_MATCH_INDEX)
         if index > raft.commit_index and raft.log.term(index) == raft.term:
             raft.commit_through(index)
 
     def _reached_by_majority(self, value: Callable[[Progress], int]) -> int:
-        """Return the highest value a quorum has reached. Uncounted voters have 0."""
+        """Return the highest value that a majority of the voters has reached.
+
+        A voter whose new database is not yet registered with the group counts as 0.
+        """
         raft, progress = self.raft, self.progress
         return reached_by_majority(
             [0 if v in raft.uncounted else value(progress[v]) for v in raft.voters]
@@ -251,7 +262,10 @@ class Leader:
     def _handle_rejection(
         self, voter: str, progress: Progress, reply: AppendEntriesReply
     ) -> None:
-        """Move the follower's next index back to where the logs may match (3.5)."""
+        """Move the follower's next index back to where the logs may match.
+
+        See the Raft dissertation, 3.5.
+        """
         assert reply.rejected_index is not None
         if progress.has_lost_entry(reply.rejected_index):
             term = self.raft.log.term(reply.rejected_index)
@@ -273,10 +287,11 @@ class Leader:
         self.raft.output.confirmed_reads += self.reads.confirm(round_)
 
     def _compare_digests(self, sender: str, reply: HeartbeatReply) -> None:
-        """Tell replicas whose digest differs from the majority's to rebuild.
+        """Tell replicas whose state digest differs from the majority's to rebuild.
 
-        This replica may be one of them. Nothing is compared until an entry of this term
-        is committed, which makes all earlier entries final (6.4).
+        The leader itself may be such a replica. Nothing is compared until an entry of
+        this term is committed, which makes all earlier entries final (Raft
+        dissertation, 6.4).
         """
         raft, index = self.raft, reply.digest_index
         counts = sender in raft.voters and sender not in raft.uncounted
@@ -330,10 +345,10 @@ class Leader:
             self._send_append(voter, progress, ())
 
     def _needs_empty_append(self, progress: Progress) -> bool:
-        """Return whether to send an append without entries.
+        """Return whether to send an AppendEntries message without entries.
 
-        One is needed as a probe, or to announce a commit index that no entry has
-        carried for a tick.
+        Such a message probes where the logs match, or announces a commit index that has
+        gone unannounced for a whole tick.
         """
         if progress.mode == "probing":
             return True
@@ -372,12 +387,13 @@ class Leader:
         progress.commit_sent = max(progress.commit_sent, commit_index)
 
     def _commit_index_to_announce(self) -> int:
-        """Return the commit index to put in an append.
+        """Return the commit index to put in an AppendEntries message.
 
-        It advances in steps, because a follower applies committed entries before it
-        acknowledges, and a batch costs little more than one entry. An admission or
-        configuration change is announced at once: acknowledging a later append must
-        imply that the follower knows the change is committed.
+        The announced index advances in batches, because a follower applies committed
+        entries before it acknowledges, and a batch costs little more than one entry.
+        The commit of a membership change or of a new database's registration is
+        announced at once, so that a follower that acknowledges a later message is known
+        to have learned of it.
         """
         announced, commit_index = self._announced_index, self.raft.commit_index
         if (

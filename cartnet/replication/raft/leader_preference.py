@@ -1,11 +1,11 @@
 """Makes the replica with the lexically smallest address the preferred leader.
 
-A higher rank lengthens a replica's election timeout, and a leader transfers leadership
-to a voter of lower rank. This is only a policy: it does not change the voting rules, so
-it cannot affect safety.
+A replica's rank is its position in that order. A higher rank lengthens its election
+timeout, and a leader transfers leadership to a voter of lower rank. This is only a
+policy: it does not change the voting rules, so it cannot affect safety.
 
-A replica whose tables have not been verified since its start ranks after all verified
-ones.
+A replica whose database has not been checked for damage since its start ranks after all
+replicas that have been checked.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from cartnet.replication.raft.timing import Ticks
 
 
 class Preference:
-    """One replica's rank, and the delays that depend on it.
+    """A replica's rank in the order of preferred leaders, and its election delays.
 
     :ivar order: the voters, most preferred first. A non-voter ranks last.
-    :ivar is_verified: whether a scrub has verified this replica's tables since its
-        start.
+    :ivar is_verified: whether this replica's database has been checked for damage since
+        its start.
     """
 
     def __init__(
@@ -35,7 +35,9 @@ class Preference:
         lexical: bool = True,
         is_verified: bool = True,
     ) -> None:
-        """:param lexical: if false, any verified leader keeps its leadership."""
+        """:param lexical: whether the replica with the smallest address should lead. If
+        false, any leader whose database has been checked for damage stays leader.
+        """
         self._name = name
         self.order = order
         self._ticks = ticks
@@ -44,9 +46,11 @@ class Preference:
         self.is_verified = is_verified
 
     def rank(self, without: str | None = None) -> int:
-        """Return the number of voters, except ``without``, that rank before this one.
+        """Return how many voters are preferred to this replica as the leader.
 
-        Ranks stagger elections even when no leader is preferred.
+        This rank staggers elections even when no leader is preferred.
+
+        :param without: a voter to leave out of the count.
         """
         order = [voter for voter in self.order if voter != without]
         before = [*order, self._name].index(self._name)
@@ -60,7 +64,10 @@ class Preference:
         return self.order[: self.rank()] if self._lexical else ()
 
     def election_ticks(self) -> int:
-        """Return an election timeout. Its jitter is smaller than the step per rank."""
+        """Return an election timeout, which is longer for less preferred replicas.
+
+        The random jitter is too small to change their order.
+        """
         ticks = self._ticks
         return ticks.election + self.rank() * ticks.rank + self._jitter()
 
@@ -70,7 +77,10 @@ class Preference:
         return ticks.heartbeat + self.rank() * ticks.rank + self._jitter()
 
     def crash_ticks(self, without: str) -> int:
-        """Return the delay before campaigning after the leader ``without`` crashed."""
+        """Return the delay before campaigning after the leader has crashed.
+
+        :param without: the name of the crashed leader.
+        """
         return self.rank(without) * self._ticks.crash_rank
 
     def pre_vote_ticks(self) -> int:
@@ -84,10 +94,11 @@ class Preference:
 class TransferPolicy:
     """Decides when a leader should transfer leadership to a preferred voter.
 
-    The voter must have kept up for ``ticks.caught_up``: at each heartbeat, it had the
-    commit index of two heartbeats earlier. It must also be connected to every voter
-    that the leader hears from, so that no voter is cut off. An unverified voter reports
-    no connections, and so is never chosen.
+    The voter must have kept up with the log for ``ticks.caught_up``: at each heartbeat,
+    it had the commit index of two heartbeats earlier. It must also be connected to
+    every voter that the leader hears from, so that no voter is cut off. A voter whose
+    database has not been checked for damage reports no connections, and so is never
+    chosen.
     """
 
     def __init__(self, preference: Preference, ticks: Ticks) -> None:
@@ -97,7 +108,7 @@ class TransferPolicy:
         self._commits: deque[int] = deque(maxlen=3)
 
     def on_heartbeat(self, commit_index: int, progress: dict[str, Progress]) -> None:
-        """Update how long each preferred voter has kept up."""
+        """Update how long each more preferred voter has kept up with the log."""
         self._commits.append(commit_index)
         for voter in self._preference.preferred:
             if (
@@ -125,7 +136,7 @@ class TransferPolicy:
 
 
 class TransferBackoff:
-    """The pause between leadership transfers, doubled if they recur quickly (L2)."""
+    """The pause between leadership transfers, which doubles if they recur quickly."""
 
     def __init__(self, ticks: Ticks) -> None:
         self._min = ticks.transfer_backoff_min

@@ -24,7 +24,7 @@ class Log:
     :attr:`cached_from` exist only on disk.
 
     :ivar base_index: the last compacted index. The tables contain the effects of all
-        entries up to it (5.1).
+        entries up to it (Raft dissertation, 5.1).
     :ivar base_term: the term of the entry at ``base_index``.
     :ivar cache_bytes: the size of the cached entries.
     """
@@ -67,7 +67,7 @@ class Log:
         return self._run_terms[-1] if self._run_terms else self.base_term
 
     def term(self, index: int) -> int | None:
-        """Return the term at ``index``, or None before the base or past the end."""
+        """Return the term of entry ``index``, or None outside the retained log."""
         assert index >= 0
         if index == self.base_index:
             return self.base_term
@@ -88,17 +88,20 @@ class Log:
         return self._run_end(after - 1)
 
     def _run_end(self, run: int) -> int:
-        """Return the last index of the run at position ``run``."""
+        """Return the last log index in the ``run``-th sequence of same-term entries."""
         if run + 1 == len(self._run_starts):
             return self.last_index
         return self._run_starts[run + 1] - 1
 
     def is_up_to_date(self, last_index: int, last_term: int) -> bool:
-        """Return whether the given log is at least as up to date as ours (3.6.1)."""
+        """Return whether the given log is at least as up to date as ours.
+
+        See the Raft dissertation, 3.6.1.
+        """
         return (last_term, last_index) >= (self.last_term, self.last_index)
 
     def holds(self, index: int, term: int) -> bool:
-        """Return whether the log has, or may have compacted, this entry.
+        """Return whether this entry is in the log, or may be in its compacted part.
 
         For a compacted index, only the rule that terms never decrease can be checked.
         """
@@ -123,7 +126,10 @@ class Log:
         self.cache_bytes += entries_size(entries)
 
     def truncate_after(self, index: int) -> None:
-        """Drop the entries after ``index``, which conflict with the leader's (3.5)."""
+        """Drop the entries after ``index``, which conflict with the leader's.
+
+        See the Raft dissertation, 3.5.
+        """
         assert self.base_index <= index <= self.last_index
         keep = max(0, index - self.cached_from + 1)
         self.cache_bytes -= entries_size(self._cache[keep:])
@@ -136,9 +142,10 @@ class Log:
     def slice(
         self, first: int, entries_max: int, bytes_max: int
     ) -> tuple[Entry, ...] | None:
-        """Return entries from ``first`` on, within the limits but at least one if any.
+        """Return the entries from index ``first`` on, up to the given limits.
 
-        Return None if ``first`` is no longer cached.
+        The first entry is returned even if it exceeds them. Return None if it is no
+        longer cached.
         """
         assert first > self.base_index
         start = first - self.cached_from
@@ -157,7 +164,7 @@ class Log:
         return tuple(taken)
 
     def compact(self, through: int) -> None:
-        """Discard the entries up to ``through``, whose effects are in the tables."""
+        """Discard the entries up to index ``through``, which are already applied."""
         assert self.base_index <= through <= self.last_index
         term = self.term(through)
         assert term is not None
@@ -182,9 +189,10 @@ class Log:
         self.base_term = base_term
 
     def evict(self, through: int) -> None:
-        """Evict old entries, up to ``through``, if the cache is over its limits.
+        """Evict old entries, up to index ``through``, if the cache is too large.
 
-        Up to half the cache goes at once, because each eviction shifts the rest.
+        Up to half the cache is evicted at once, because each eviction has to move the
+        remaining entries.
         """
         entries = len(self._cache)
         if entries <= CACHE_ENTRIES_MAX and self.cache_bytes <= CACHE_BYTES_MAX:

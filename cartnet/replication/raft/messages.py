@@ -11,9 +11,9 @@ from cartnet.base import versions
 
 
 class Incarnation(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """One run of a replica on one database, from start to stop.
+    """Identifies one period in which a replica ran, from its start to its stop.
 
-    :ivar file: the database's random storage id.
+    :ivar file: the random id of the replica's database file.
     :ivar starts: the number of starts on this database, including this one.
     :ivar incarnation: a random id chosen at this start.
     """
@@ -23,10 +23,10 @@ class Incarnation(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     incarnation: str
 
     def precedes(self, other: Incarnation) -> bool:
-        """Return whether this run uses an older copy of ``other``'s database.
+        """Return whether this incarnation has an older copy of ``other``'s database.
 
-        A start is synced to disk before peers learn of it. A lower or repeated start
-        count therefore means that the file was rolled back.
+        A replica's start count is synced to disk before peers learn of it. A lower or
+        repeated count therefore means that the database file was rolled back.
         """
         return self.file == other.file and (
             self.starts < other.starts
@@ -46,7 +46,8 @@ class Entry(
     :ivar index: its position, starting at 1.
     :ivar term: the term in which a leader created it.
     :ivar command: the JSON command. ``null`` is a no-op, such as a leader's first entry
-        in its term, and is not passed to the state machine (3.6.2, 6.4).
+        in its term, and is not passed to the state machine (Raft dissertation, 3.6.2,
+        6.4).
     """
 
     index: int
@@ -55,13 +56,14 @@ class Entry(
 
 
 class Admission(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A log command that admits a replica's new database to the group.
+    """A log command that registers a replica's new database with the group.
 
     A replica that loses its database also loses its votes and acknowledgements. It
-    counts again only after a majority of the other replicas commits this entry.
+    counts towards a quorum again only after a majority of the other replicas commits
+    this entry.
 
     :ivar admit: the replica's name.
-    :ivar file: the new database's storage id.
+    :ivar file: the random id of the new database file.
     """
 
     admit: str
@@ -79,7 +81,9 @@ class Upgrade(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The group's members. It takes effect as soon as it is in a log (4.1).
+    """The group's members. It takes effect as soon as it is in a log.
+
+    See the Raft dissertation, 4.1.
 
     :ivar members: the address of each voter and learner, by name; empty if unknown.
     :ivar learners: the members that receive the log but do not vote.
@@ -94,7 +98,7 @@ class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=Tr
 
     @property
     def voters(self) -> tuple[str, ...]:
-        """The voters in order of preference: by address, unknown ones last (L2)."""
+        """The voters, sorted by address (unknown ones last) as preferred leaders."""
         addresses = self.members
         voters = (name for name in addresses if name not in self.learners)
         return tuple(
@@ -103,7 +107,9 @@ class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=Tr
 
 
 GroupCommand = Admission | Upgrade | ClusterConfiguration
-"""A command for the group itself, as a JSON object. Other commands are JSON arrays."""
+"""A log command that changes the Raft group itself, not the application's state. It is
+encoded as a JSON object, whereas other commands are JSON arrays.
+"""
 
 _decode_admission = msgspec.json.Decoder(Admission).decode
 _decode_configuration = msgspec.json.Decoder(ClusterConfiguration).decode
@@ -122,7 +128,10 @@ def decode_group_command(command: bytes) -> GroupCommand | None:
 
 
 class HardState(msgspec.Struct, frozen=True):
-    """The term and vote, which are synced before messages rely on them (3.8)."""
+    """The term and vote, which are synced before messages rely on them.
+
+    See the Raft dissertation, 3.8.
+    """
 
     term: int = 0
     vote: str | None = None
@@ -141,7 +150,10 @@ class Message(
 
 
 class PreVote(Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote"):
-    """Asks whether the receiver would grant its vote in ``term`` (9.6)."""
+    """Asks whether the receiver would grant its vote in ``term``.
+
+    See the Raft dissertation, 9.6.
+    """
 
     last_index: int
     last_term: int
@@ -150,16 +162,20 @@ class PreVote(Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote"):
 class PreVoteReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="pre_vote_reply"
 ):
-    """Its ``term`` is the requested one if granted, and otherwise the voter's own."""
+    """The reply to a :class:`PreVote`.
+
+    ``term`` is the requested term if the pre-vote is granted, and otherwise the voter's
+    own term.
+    """
 
     granted: bool
 
 
 class RequestVote(Message, frozen=True, forbid_unknown_fields=True, tag="request_vote"):
-    """Requests a vote (3.4).
+    """Requests a vote (Raft dissertation, 3.4).
 
     :ivar handed_over: whether this is a leadership transfer, which overrides the
-        voter's lease (4.2.3).
+        voter's lease (Raft dissertation, 4.2.3).
     """
 
     last_index: int
@@ -176,7 +192,7 @@ class RequestVoteReply(
 class AppendEntries(
     Message, frozen=True, forbid_unknown_fields=True, tag="append_entries"
 ):
-    """Replicates entries to a follower (3.5).
+    """Replicates entries to a follower (Raft dissertation, 3.5).
 
     :ivar has_rosters: whether the leader's log has a cluster configuration after
         ``previous_index``. The follower scans the entries for one only if this is set.
@@ -192,7 +208,7 @@ class AppendEntries(
 class AppendEntriesReply(
     Message, frozen=True, forbid_unknown_fields=True, tag="append_entries_reply"
 ):
-    """Acknowledges or rejects an :class:`AppendEntries` (3.5).
+    """Acknowledges or rejects an :class:`AppendEntries` (Raft dissertation, 3.5).
 
     :ivar match_index: the index up to which the follower's synced log matches the
         leader's.
@@ -208,7 +224,9 @@ class AppendEntriesReply(
 
 
 class Dispute(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """The digests at ``index`` differ, and none is known to have a majority (S4).
+    """A mismatch between the replicas' state digests at log index ``index``.
+
+    No digest is known to have a majority (guarantee S4).
 
     :ivar digests: the known digests, by voter.
     """
@@ -218,7 +236,7 @@ class Dispute(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Heartbeat(Message, frozen=True, forbid_unknown_fields=True, tag="heartbeat"):
-    """Maintains leadership and confirms reads (6.4).
+    """Maintains leadership and confirms reads (Raft dissertation, 6.4).
 
     :ivar round: a sequence number, which replies echo so that reads can count them.
     :ivar dispute: the dispute that stops the group from serving, or None.
@@ -252,7 +270,10 @@ class HeartbeatReply(
 
 
 class TimeoutNow(Message, frozen=True, forbid_unknown_fields=True, tag="timeout_now"):
-    """Tells the target of a leadership transfer to start an election at once (3.10)."""
+    """Tells the target of a leadership transfer to start an election at once.
+
+    See the Raft dissertation, 3.10.
+    """
 
 
 class LostEntryNotice(
@@ -260,8 +281,8 @@ class LostEntryNotice(
 ):
     """Tells a follower that it lacks an entry that it once acknowledged.
 
-    Its database must be an old copy, and may have lost votes too. The follower rebuilds
-    it, as if it had been lost.
+    The follower's database must be an old copy, and may have lost votes too. The
+    follower therefore discards the database and rebuilds it from its peers.
     """
 
     index: int
@@ -271,7 +292,7 @@ class LostEntryNotice(
 class DivergenceNotice(
     Message, frozen=True, forbid_unknown_fields=True, tag="diverged"
 ):
-    """Reports the majority's digest. A receiver with another digest rebuilds (S4)."""
+    """Tells a replica the majority's state digest, so it can rebuild if diverged."""
 
     index: int
     digest: str
@@ -280,13 +301,13 @@ class DivergenceNotice(
 class InstallSnapshot(
     Message, frozen=True, forbid_unknown_fields=True, tag="install_snapshot"
 ):
-    """One part of a snapshot of the tables at ``last_index`` (5.2).
+    """One part of a snapshot of the tables at ``last_index`` (Raft dissertation, 5.2).
 
     :ivar part: the part's number, from 0. Each is sent after the previous one is
         stored.
     :ivar rows: ``[[table, [row, ...]], ...]``.
     :ivar done: whether this is the last part.
-    :ivar founders: the admitted storage ids, by replica name.
+    :ivar founders: the registered database ids, by replica name.
     :ivar digest: the digest of the complete tables.
     :ivar version: the tables' format version.
     :ivar roster: the cluster configuration at ``last_index``, or None if none was

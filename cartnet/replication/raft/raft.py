@@ -60,8 +60,8 @@ APPLY_AHEAD_ENTRIES_MAX: Final = 8_192
 """The most committed entries that a replica applies before its own disk has them."""
 
 APPLY_AHEAD_CACHE_BYTES_MAX: Final = 2 * CACHE_BYTES_MAX
-"""A replica stops applying entries ahead of its own disk when its in-memory log exceeds
-this size.
+"""A replica may apply committed entries before they are on its own disk, but only while
+its in-memory log is within this size.
 """
 
 
@@ -71,7 +71,9 @@ NOBODY = "-"
 """A placeholder vote, which keeps the replica from voting in the current term."""
 
 NO_OP = msgspec.Raw(b"null")
-"""A leader's first entry. Committing it commits the entries of earlier terms (3.6.2).
+"""A leader's first entry. Committing it commits the entries of earlier terms.
+
+See the Raft dissertation, 3.6.2.
 """
 
 
@@ -238,8 +240,9 @@ class Raft:
     def admit(self, term: int = 0) -> None:
         """Allow this replica to vote, campaign and count towards a quorum.
 
-        :param term: the term of the admission entry. The lost database may have voted
-            in that term, so this replica must not.
+        :param term: the term of the log entry that registered this replica's new
+            database. The replica may have voted in that term before it lost its old
+            database, so it must not vote in that term again.
         """
         self.admitted = True
         if self.term <= term and self.vote is None:
@@ -261,7 +264,7 @@ class Raft:
             self.role.reset_progress(name)
 
     def set_counted(self, voter: str, *, counts: bool) -> None:
-        """Set whether ``voter`` is admitted and so counts towards a quorum."""
+        """Set whether ``voter`` is registered, and so counts towards a quorum."""
         if counts:
             self.uncounted.discard(voter)
         else:
@@ -282,9 +285,10 @@ class Raft:
         )
 
     def successor(self, among: Collection[str]) -> str | None:
-        """Choose the next leader from ``among``. Only a leader may call this.
+        """Choose the next leader from the given voters. Only a leader may call this.
 
-        The successor must have all committed entries. Verified voters are preferred.
+        The successor must have all committed entries. Voters whose database has been
+        checked for damage are preferred.
         """
         assert isinstance(self.role, Leader)
         progress = self.role.progress
@@ -319,8 +323,9 @@ class Raft:
     def on_leader_crash(self, leader: str) -> None:
         """Handle a hint that ``leader`` has crashed.
 
-        The hint comes when its connection has closed and no leader answers at its
-        address. It ends only this replica's lease.
+        The hint comes when the connection to the leader has closed and no leader
+        answers at its address. Only this replica stops following that leader. Other
+        replicas decide for themselves.
         """
         if self.admitted:
             self.role.on_leader_crash(leader)
@@ -341,7 +346,10 @@ class Raft:
         return first
 
     def propose_change(self, command: Admission | ClusterConfiguration) -> None:
-        """Append an admission or configuration change. Requires :attr:`may_change`."""
+        """Append a membership change, or the registration of a new database.
+
+        :attr:`may_change` must be true.
+        """
         assert isinstance(self.role, Leader)
         assert self.may_change
         index = self.propose([msgspec.Raw(msgspec.json.encode(command))])
@@ -361,22 +369,27 @@ class Raft:
         self.role.reads.add(ticket)
 
     def transfer_leadership(self, voter: str) -> None:
-        """Transfer leadership to ``voter`` (3.10). Only a leader may call this."""
+        """Transfer leadership to ``voter`` (Raft dissertation, 3.10). Only a leader may
+        call this.
+        """
         assert isinstance(self.role, Leader)
         self.role.transfer_leadership(voter)
 
     def on_entries_fetched(self, voter: str, entries: Sequence[Entry]) -> None:
-        """Supply the entries that the output's ``fetches`` requested."""
+        """Pass in the log entries that Raft asked the driver to read from disk."""
         if isinstance(self.role, Leader):
             self.role.on_entries_fetched(voter, entries)
 
     def compact(self, through: int) -> None:
-        """Record that entries up to ``through`` were deleted from disk (5.1)."""
+        """Record that entries up to ``through`` were deleted from disk.
+
+        See the Raft dissertation, 5.1.
+        """
         assert through <= self.applied_index
         self.log.compact(through)
 
     def send_snapshot_part(self, voter: str, part: InstallSnapshot) -> None:
-        """Send a snapshot part, unless the term has changed or digests are in doubt."""
+        """Send a snapshot part, unless the term has changed or state digests differ."""
         if self.digests.in_doubt:
             return
         if isinstance(self.role, Leader) and part.term == self.term:
@@ -385,9 +398,9 @@ class Raft:
     def begin_install(self, last_index: int, last_term: int) -> bool:
         """Return whether to install a fully received snapshot, and begin if so.
 
-        It is skipped if the log now contains its last entry, because later entries may
-        have been acknowledged and must be kept. During an installation no entries are
-        accepted, since the log is being replaced.
+        The snapshot is skipped if the log now contains the snapshot's last entry,
+        because later entries may have been acknowledged and must be kept. During an
+        installation no entries are accepted, since the log is being replaced.
         """
         if self.log.term(last_index) == last_term:
             self.commit_through(last_index)
@@ -432,12 +445,12 @@ class Raft:
 
     @property
     def is_disk_stalled(self) -> bool:
-        """Whether the pending write is so slow that another should lead (L3)."""
+        """Whether a disk write is so slow that another replica should become leader."""
         return self._ticks_writing >= self.ticks.disk_stall
 
     @property
     def is_writing(self) -> bool:
-        """Whether a Ready is waiting for :meth:`advance`."""
+        """Whether a disk write from :meth:`ready` is still awaiting :meth:`advance`."""
         return self._pending_ready is not None
 
     @property
@@ -450,8 +463,9 @@ class Raft:
     def may_serve(self) -> bool:
         """Whether this replica may serve requests.
 
-        It must lead, have applied an entry of its own term (6.4), and have no dispute
-        about its tables (S4).
+        It must be the leader, and have applied an entry of its own term (Raft
+        dissertation, 6.4). The group must also have no unresolved mismatch of state
+        digests (guarantee S4).
         """
         return (
             isinstance(self.role, Leader)
@@ -461,10 +475,10 @@ class Raft:
 
     @property
     def may_change(self) -> bool:
-        """Whether this replica may propose an admission or configuration change.
+        """Whether this replica may propose a membership change or register a database.
 
-        The previous change must be applied. So must an entry of this term, which rules
-        out uncommitted changes of former leaders.
+        The previous such change must be applied. An entry of this term must be applied
+        too, which rules out uncommitted changes of former leaders.
         """
         return (
             isinstance(self.role, Leader)
@@ -476,10 +490,10 @@ class Raft:
 
     @property
     def may_campaign(self) -> bool:
-        """Whether this replica may campaign.
+        """Whether this replica may start an election.
 
-        A removed replica may until its removal is committed, because its log may be the
-        only one that can win (4.2.2).
+        A removed replica may still do so until its removal is committed, because its
+        log may be the only one that can win (Raft dissertation, 4.2.2).
         """
         committed = self.configurations.at(self.commit_index)
         return self.admitted and self.name in (*self.voters, *committed.voters)
@@ -490,17 +504,18 @@ class Raft:
 
     @property
     def is_busy(self) -> bool:
-        """Whether to batch proposals, as both the disk and the quorum are busy."""
+        """Whether to batch new proposals, as a disk write and a commit are pending."""
         return (
             self._pending_ready is not None and self.commit_index < self.log.last_index
         )
 
     @property
     def applicable_index(self) -> int:
-        """The last index that may be applied now.
+        """The last log index that may be applied now.
 
-        Committed entries need not wait for this replica's own disk (10.2.1), provided
-        that the current term has been handed to it.
+        A committed entry may be applied before it is on this replica's own disk (Raft
+        dissertation, 10.2.1), provided that the current term has already been passed to
+        storage.
         """
         has_term = self._written_hard_state.term == self.term
         last_index = self.synced_index
@@ -555,7 +570,7 @@ class Raft:
         self.applied_index = index
 
     def advance(self, applied_index: int) -> None:
-        """Record that the pending Ready is written, and how far it is applied."""
+        """Record that the last :class:`Ready` is written, and the applied index."""
         ready = self._pending_ready
         assert ready is not None
         self._pending_ready = None
@@ -579,9 +594,9 @@ class Raft:
         self.output.messages.append((voter, message))
 
     def send_when_synced(self, voter: str, message: PeerMessage) -> None:
-        """Send a message after the next Ready has been synced.
+        """Send a message once the next disk write has been synced.
 
-        An acknowledgement replaces the previous one of the same term and receiver.
+        A new acknowledgement replaces a queued one for the same term and receiver.
         """
         if isinstance(message, AppendEntriesReply) and self._messages_after_sync:
             receiver, last = self._messages_after_sync[-1]
@@ -664,14 +679,17 @@ class Raft:
             self.role.step(sender, message)
 
     def _raise_term(self, sender: str, message: PeerMessage) -> None:
-        """Adopt a higher term and become a follower (3.3)."""
+        """Adopt a higher term and become a follower (Raft dissertation, 3.3)."""
         self.term = message.term
         self.vote = None
         leads = isinstance(message, AppendEntries | Heartbeat | InstallSnapshot)
         self.become_follower(leader=sender if leads else None)
 
     def _reply_to_stale_term(self, sender: str, message: PeerMessage) -> None:
-        """Send the current term to a leader or candidate of an older one (3.3)."""
+        """Send the current term to a leader or candidate of an older one.
+
+        See the Raft dissertation, 3.3.
+        """
         match message:
             case AppendEntries() | Heartbeat() | InstallSnapshot():
                 self.send(sender, HeartbeatReply(self.term, round=0))

@@ -1,4 +1,7 @@
-"""Linearizable reads that need a round of heartbeats but no log entry (6.4)."""
+"""Linearizable reads that need a round of heartbeats but no log entry.
+
+See the Raft dissertation, 6.4.
+"""
 
 from __future__ import annotations
 

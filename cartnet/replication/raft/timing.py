@@ -6,20 +6,27 @@ from dataclasses import dataclass
 from typing import Final
 
 CAUGHT_UP_SECONDS: Final = 2.0
-"""The time that a preferred replica must keep up before it is made leader."""
+"""How long a preferred replica must keep up with the log before it is made leader."""
 
 DISK_STALL_SECONDS: Final = 2.0
-"""A leader transfers its leadership if one transaction takes longer than this (L3)."""
+"""A leader transfers its leadership if one transaction takes longer than this.
+
+See guarantee L3.
+"""
 
 TRANSFER_BACKOFF_SECONDS_MIN: Final = 3.0
 TRANSFER_BACKOFF_SECONDS_MAX: Final = 60.0
 """The bounds of the exponential backoff between a replica's leadership transfers."""
 
 RANK_SECONDS: Final = 0.1
-"""The time that each rank adds to the election timeout. The jitter is smaller."""
+"""The time added to a replica's election timeout for each replica that is preferred to
+it as the leader. The random jitter is smaller than this.
+"""
 
 CRASH_RANK_SECONDS: Final = 0.03
-"""The time that each rank adds to the first pre-vote after a leader crash."""
+"""After a leader crash, a replica delays its first pre-vote by this long for each
+replica that is preferred to it as the leader.
+"""
 
 PRE_VOTE_SECONDS: Final = 0.05
 """The interval between unsuccessful rounds of pre-votes."""
@@ -31,7 +38,8 @@ class Ticks:
 
     :ivar heartbeat: the interval between a leader's heartbeats.
     :ivar election: the minimum election timeout. It is also the length of a follower's
-        lease, and the time after which a leader without a quorum steps down (6.2).
+        lease, and the time after which a leader without a quorum steps down (Raft
+        dissertation, 6.2).
     :ivar rank: the time that each rank adds to the election timeout.
     """
 

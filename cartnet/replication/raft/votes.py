@@ -1,4 +1,7 @@
-"""The rules for granting votes, in every role (3.4, 3.6.1, 4.2.3, 9.6)."""
+"""The rules for granting votes, in every role.
+
+See the Raft dissertation, 3.4, 3.6.1, 4.2.3, 9.6.
+"""
 
 from __future__ import annotations
 
@@ -16,10 +19,11 @@ if TYPE_CHECKING:
 
 
 def handle_pre_vote(raft: Raft, sender: str, request: PreVote) -> None:
-    """Reply whether ``sender`` would get this replica's vote, without voting (9.6).
+    """Reply whether ``sender`` would get this replica's vote, without voting.
 
-    A vote that is still being synced may decide the current election. Granting a
-    pre-vote now would end that election first, and on slow disks every later one too.
+    A pre-vote (Raft dissertation, 9.6) is not granted while this replica's real vote is
+    still being synced, because that vote may decide the current election. On slow
+    disks, pre-votes would otherwise cut every election short.
     """
     grantable = (
         raft.admitted
@@ -35,16 +39,19 @@ def handle_pre_vote(raft: Raft, sender: str, request: PreVote) -> None:
 
 
 def should_ignore_vote(raft: Raft, request: RequestVote) -> bool:
-    """Return whether to ignore a vote request because of the leader's lease (4.2.3).
+    """Return whether to ignore a vote request because the leader seems alive.
 
-    Its term is not adopted, so a replica that was partitioned cannot depose a leader
-    that a majority still follows.
+    The request's term is not adopted, so a replica that was partitioned cannot depose a
+    leader that a majority still follows (Raft dissertation, 4.2.3).
     """
     return raft.role.in_lease and not request.handed_over and request.term > raft.term
 
 
 def handle_vote(raft: Raft, sender: str, request: RequestVote) -> None:
-    """Grant at most one vote per term, and only to an up-to-date log (3.6.1)."""
+    """Grant at most one vote per term, and only to an up-to-date log.
+
+    See the Raft dissertation, 3.6.1.
+    """
     assert request.term <= raft.term, "a higher term must be adopted first"
     granted = (
         raft.admitted

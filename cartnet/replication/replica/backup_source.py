@@ -100,7 +100,8 @@ class BackupSource:
         snapshot = self._snapshot
         if copy != self._copy_id or snapshot is None or part >= snapshot.parts:
             raise ApiError(
-                "not_found", "this replica has no such copy; start a new one"
+                "not_found",
+                "this replica has no backup snapshot with that id; start a new backup",
             )
         # Keep the copy briefly after the last part, in case that read is retried.
         is_last = part == snapshot.parts - 1

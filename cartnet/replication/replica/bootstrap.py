@@ -50,7 +50,7 @@ if TYPE_CHECKING:
 class Bootstrap:
     """One replica's knowledge of which database files in its group are admitted.
 
-    :ivar founders: the admitted file ids by replica name; empty before bootstrap.
+    :ivar founders: the registered database ids by replica name; empty before bootstrap.
     :ivar incarnations: the latest known incarnation of each admitted peer.
     :ivar voters: the voters of the latest cluster configuration.
     :ivar epoch: the restore or recovery that ``founders`` belongs to; 0 for none.
@@ -136,11 +136,11 @@ class Bootstrap:
 
     @property
     def admitted(self) -> bool:
-        """Whether this replica's own file is admitted."""
+        """Whether this replica's database is registered with the group."""
         return self.founders.get(self._name) == self.file_id
 
     def is_admitted(self, member: str) -> bool:
-        """Return whether a member's file is admitted, as far as this replica knows."""
+        """Return whether a member's database is registered, as far as we know."""
         identity = self._identities.get(member)
         if not self.founders:
             return True
@@ -161,12 +161,12 @@ class Bootstrap:
         )
 
     def has_seen_newer_file(self, identity: Identity) -> bool:
-        """Return whether a member has seen a later incarnation of this replica."""
+        """Return whether a peer knows a newer copy of this replica's database."""
         known = identity.lives.get(self._name)
         return known is not None and self.incarnation.precedes(known)
 
     def update_incarnations(self) -> bool:
-        """Record the incarnations of admitted peers. Return whether any has changed."""
+        """Record each registered peer's latest start. Return whether any changed."""
         if not self.founders:
             return False
         current = {
@@ -204,7 +204,7 @@ class Bootstrap:
         )
 
     def unadmitted_file(self, member: str) -> str | None:
-        """Return the id of a member's file if it is new and needs to be admitted."""
+        """Return a member's database id if the group has yet to register it."""
         identity = self._identities.get(member)
         if identity is None or self.is_admitted(member) or self._has_old_copy(identity):
             return None
@@ -214,12 +214,12 @@ class Bootstrap:
 
     @property
     def announced_founders(self) -> dict[str, str]:
-        """The admitted file ids to announce to peers; empty until they are on disk."""
+        """The registered database ids to send to peers; empty until they are saved."""
         return dict(self.founders) if self._founders_persisted else {}
 
     @property
     def seen_files(self) -> dict[str, str]:
-        """The peers' file ids to announce during bootstrap; empty afterwards."""
+        """The peers' database ids to announce while the group forms; later empty."""
         if self._founders_persisted or self._join_epoch is not None:
             return {}
         return {
@@ -240,7 +240,7 @@ class Bootstrap:
         """A description of what bootstrap is still waiting for."""
         if self._join_epoch is not None:
             return (
-                "its membership has changed (according to a `-` in "
+                "the group's membership has changed (according to a `-` in "
                 f"`replicas`, the file {self._name}.joined or another member), "
                 "so this replica waits for a member that has the group's data"
             )
@@ -255,9 +255,9 @@ class Bootstrap:
         )
 
     def decide_founders(self) -> dict[str, str] | None:
-        """Decide on the admitted file ids if possible, and return them the first time.
+        """Decide which database ids form the new group, and return them only once.
 
-        The caller must write them to disk before anything else, and then call
+        The caller must write the ids to disk before anything else, and then call
         :meth:`mark_persisted`.
         """
         if self.founders:
@@ -278,11 +278,11 @@ class Bootstrap:
         )
 
     def _disagrees(self, reply: Identity) -> bool:
-        """Return whether a member has seen other file ids than this replica has."""
+        """Return whether a peer has seen different database ids than this replica."""
         files = {self._name: self.file_id, **self.seen_files}
         return {reply.replica: reply.file, **reply.met} != files
 
     def mark_persisted(self, founders: dict[str, str]) -> None:
-        """Set the admitted file ids, which the caller has written to disk."""
+        """Set the registered database ids, which the caller has written to disk."""
         self.founders = founders
         self._founders_persisted = True

@@ -79,8 +79,8 @@ class ReplicaConfig:
     def initial_membership(self, founders: Collection[str]) -> ClusterConfiguration:
         """Return the cluster configuration that applies until the log changes it.
 
-        After bootstrap its voters are the founders, so that editing the configuration
-        file cannot change what a majority is.
+        Once the group has formed, the voters are the replicas that formed it, so
+        editing the configuration file cannot change what a majority is.
         """
         addresses = {member.name: member.address for member in self.group.members}
         members = {name: addresses.get(name, "") for name in founders or addresses}

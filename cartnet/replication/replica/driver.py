@@ -80,15 +80,13 @@ class DriverCallbacks(Protocol):
         """Handle the state machine having applied all entries up to ``index``."""
 
     def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
-        """Handle an installed snapshot, which carried the admitted file ids
-        ``founders``.
-        """
+        """Handle an installed snapshot, and the registered database ids in it."""
 
     def on_version(self, version: int) -> None:
         """Handle a report of the group's format version, which may be unchanged."""
 
     def on_file_admitted(self, admitted: AppliedAdmission) -> None:
-        """Handle the admission of a replica's new file."""
+        """Handle the group having registered a replica's new database file."""
 
     def on_membership_changed(self) -> None:
         """Handle a possible change of the latest or applied membership."""
@@ -103,7 +101,7 @@ class DriverCallbacks(Protocol):
         """
 
     def on_dispute_changed(self, dispute: Dispute | None) -> None:
-        """Handle the start or end of a digest mismatch with no majority (S4)."""
+        """Handle the start or end of a state digest mismatch with no majority."""
 
     def not_leader_error(self) -> ApiError:
         """Return the ``not_leader`` error that redirects a client to the leader."""
@@ -271,9 +269,10 @@ class Driver:
         return deferred
 
     def check_undisputed(self) -> None:
-        """Reject a request while the replicas' digests differ without a majority (S4).
+        """Reject a request while the replicas' states differ and no majority agrees.
 
-        The tables may be wrong, so not even stale reads are served.
+        This replica's state may be wrong, so not even stale reads are served (guarantee
+        S4).
 
         :raises ApiError: ``unavailable``.
         """
@@ -324,7 +323,7 @@ class Driver:
             self._fail(Failure())
 
     def _check_file(self) -> None:
-        """Raise :class:`OutdatedDatabase` if peers show that the file is wrong."""
+        """Raise :class:`OutdatedDatabase` if peers show our database to be wrong."""
         if self.raft.has_lost_entries:
             raise OutdatedDatabase(
                 "the database lacks entries that this replica has "
@@ -340,7 +339,9 @@ class Driver:
                 "files` in docs/backups.md"
             )
         if self.raft.has_diverged:
-            raise OutdatedDatabase("the tables differ from those of the other replicas")
+            raise OutdatedDatabase(
+                "this replica's tables differ from those of the other replicas"
+            )
 
     def _advance(self) -> bool:
         """Run one round. Return whether another can follow without waiting for the
@@ -401,7 +402,10 @@ class Driver:
         return False
 
     def _compact_through(self) -> int:
-        """Return the index to compact the log to, or 0 for none (thesis 5.1)."""
+        """Return the index to compact the log to, or 0 for none.
+
+        See the Raft dissertation, 5.1.
+        """
         base_index, applied_index = self.raft.log.base_index, self.raft.applied_index
         kept_after = applied_index - self._log_kept
         needed_after = self._snapshots.log_needed_after
@@ -416,7 +420,7 @@ class Driver:
     def _on_snapshot_installed(
         self, last_index: int, founders: dict[str, str], version: int
     ) -> None:
-        """Handle an installed snapshot. Its proposals' results are unknown."""
+        """Handle an installed snapshot. The proposals in it have no known result."""
         self._proposals.fail_as_unknown(last_index)
         self._callbacks.on_version(version)
         self._callbacks.on_snapshot_installed(last_index, founders)
@@ -471,7 +475,7 @@ class Driver:
         self.raft.advance(applied_index)
 
     def _check_dispute(self) -> None:
-        """Report changes in the digest dispute, and fail requests during one."""
+        """Report when a state digest mismatch starts or ends; fail requests in one."""
         dispute = self.raft.digests.dispute
         if dispute is not None:
             self._proposals.fail_queued(_dispute_error)

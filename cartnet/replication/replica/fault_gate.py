@@ -34,11 +34,11 @@ Fault = Literal["pause", "resume", "isolate", "heal"]
 FAULTS: Final[tuple[Fault, ...]] = ("pause", "resume", "isolate", "heal")
 
 CHAOS_COMMANDS: Final = frozenset({"pause", "isolate", "heal"})
-"""The commands that need ``chaos = yes`` in the configuration."""
+"""The fault injection commands, which need ``chaos = yes`` in the configuration."""
 
 
 def require_chaos(allowed: bool, fault: str) -> None:
-    """Raise ``forbidden`` if ``fault`` needs the chaos setting and that is off."""
+    """Raise ``forbidden`` if ``fault`` needs fault injection, and that is disabled."""
     if fault in CHAOS_COMMANDS and not allowed:
         raise ApiError(
             "forbidden",

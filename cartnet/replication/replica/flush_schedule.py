@@ -54,7 +54,7 @@ class FlushSchedule:
 
     @property
     def _ticks_behind_max(self) -> int:
-        """The flush interval: 10% shorter per rank, so that the members drift apart."""
+        """The ticks between flushes: 10% fewer for each member, to stagger them."""
         return UNFLUSHED_TICKS_MAX - self._turn * UNFLUSHED_TICKS_MAX // 10
 
     def tick(self) -> None:
@@ -82,7 +82,7 @@ class FlushSchedule:
         self._ticks_behind = self._ticks_quiet = 0
 
     def record_digest(self) -> Deferred[WriteResult]:
-        """Record the digest at the applied index when this member's turn comes."""
+        """Record the state digest once it is this replica's turn to flush."""
         turn, index = self._turn, self._raft.applied_index
         ticks = (index - self._storage.flushed_index) // FLUSH_TURN_ENTRIES_PER_TICK
         self._turn_ticks = turn * min(ticks, self._turn_ticks_max)

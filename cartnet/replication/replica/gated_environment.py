@@ -1,8 +1,8 @@
-"""Wraps a replica's clock, disk and network so that they obey its fault gate.
+"""Wraps a replica's clock, disk and network so that injected faults affect them.
 
-The code that uses the wrapped environment is unaware of the gate. Inbound connections
-are not wrapped here. The listener applies the gate to them itself, because a
-supervisor's connection must bypass it.
+The code that uses the wrapped environment is unaware of the fault gate, which pauses or
+isolates the replica. Inbound connections are not wrapped here. The listener applies the
+gate to them itself, because a supervisor's connection must bypass it.
 """
 
 # ruff: noqa: N802, N803, A002 - the names are those of Twisted's interfaces.
@@ -246,7 +246,7 @@ class _GatedFactory(WrappingFactory):
 
 
 class _GatedConnection(ProtocolWrapper):
-    """An outbound connection, with the gate between its transport and protocol."""
+    """An outbound connection that fault injection can pause or cut off."""
 
     def __init__(self, factory: Any, protocol: Any) -> None:
         super().__init__(factory, protocol)

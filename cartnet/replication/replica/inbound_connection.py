@@ -68,11 +68,11 @@ than for a client, because the connection carries many users' responses.
 """
 
 WATCHES_PER_CONNECTION_MAX: Final = 32
-"""The most watches on one client connection. Further ones get ``overloaded``."""
+"""The most subscriptions on one client connection. Further ones get ``overloaded``."""
 
 WATCHES_PER_TRUSTED_CONNECTION_MAX: Final = 4_096
-"""The most watches on a connection from another cartnet process, which carries many
-users' watches.
+"""The most subscriptions on a connection from another cartnet process, which carries
+those of many users.
 """
 
 
@@ -194,7 +194,7 @@ class InboundConnection(protocol.Protocol):
             )
             if self._bytes_while_paused > bytes_max:
                 self._listener.log_rejection(
-                    self.address, "it does not read its replies"
+                    self.address, "the client does not read its replies"
                 )
                 self.abort()
         if self._queued_lines:
@@ -237,9 +237,9 @@ class InboundConnection(protocol.Protocol):
             self._dispatcher.expire(now)
         hello, line = self._hello_since, self._partial_line_since
         if hello is not None and now - hello > HELLO_SECONDS_MAX:
-            self.reject("its handshake was not finished in time")
+            self.reject("the handshake was not finished in time")
         elif line is not None and now - line > UNFINISHED_LINE_SECONDS_MAX:
-            self.reject("its line was not finished in time")
+            self.reject("the rest of an incomplete line did not arrive in time")
         elif now - self._last_received_at > IDLE_SECONDS_MAX and self._may_idle_out:
             self.close()
 
@@ -259,7 +259,7 @@ class InboundConnection(protocol.Protocol):
         )
 
     def on_healed(self) -> None:
-        """Resume after an isolation, or abort if data that matters was dropped."""
+        """Resume after an injected partition, or abort if needed data was dropped."""
         if self.is_supervisor:
             return
         # A process retries its requests, and a leader restarts a snapshot, only when
@@ -449,7 +449,7 @@ class InboundConnection(protocol.Protocol):
             self._line_handler(line)
 
     def _bypasses_gate(self, line: bytes) -> bool:
-        """Return whether a line is a supervisor's, and so bypasses the gate."""
+        """Return whether a line is from a supervisor, and so exempt from faults."""
         if self._line_handler is None and is_supervisor_hello(line):
             self.is_supervisor = True
         return self.is_supervisor

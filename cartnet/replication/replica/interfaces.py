@@ -30,7 +30,7 @@ class Sink(Protocol):
         """Send one event: a JSON object, encoded once for all subscribers."""
 
     def end(self, error: ApiError) -> None:
-        """End the watch with an error, and cancel its subscription."""
+        """End the subscription, and send ``error`` to the subscriber."""
 
 
 class Subscription(Protocol):
@@ -42,7 +42,7 @@ class Subscription(Protocol):
 
 
 class WatchResult:
-    """A result that starts a watch. The dispatcher replies ``{}``, then subscribes."""
+    """A result that starts a subscription, after an empty reply has been sent."""
 
     def __init__(self, subscribe: Callable[[Sink], Subscription]) -> None:
         self.subscribe = subscribe

@@ -1,4 +1,7 @@
-"""Redirects clients to the leader, and transfers leadership (thesis 3.10)."""
+"""Redirects clients to the leader, and transfers leadership.
+
+See the Raft dissertation, 3.10.
+"""
 
 from __future__ import annotations
 

@@ -215,7 +215,9 @@ class Listener:
                 ),
                 key=lambda connection: connection.partial_line_bytes,
             )
-            longest.reject("its address has sent too much data in incomplete lines")
+            longest.reject(
+                "this client address has sent too much data in incomplete lines"
+            )
 
     def on_peer_authenticated(
         self, connection: InboundConnection, identity: Identity

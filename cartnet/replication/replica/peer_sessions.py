@@ -1,4 +1,4 @@
-"""Accepts or rejects a replica's peers, and tracks whose files are admitted."""
+"""Accepts or rejects a replica's peers, and tracks their registered databases."""
 
 from __future__ import annotations
 
@@ -31,7 +31,9 @@ if TYPE_CHECKING:
     from cartnet.replication.storage.transaction import AppliedAdmission
 
 HELLO_RETRY_SECONDS: Final = 2.0
-"""How often a replica repeats its handshakes until it knows the admitted files."""
+"""How often a replica repeats its handshakes until it learns which databases are
+registered with its group.
+"""
 
 
 class PeerSessions:
@@ -188,11 +190,12 @@ class PeerSessions:
         return difference or self._upgrader.too_old_reason(identity)
 
     def _foreign_epoch_reason(self, identity: Identity, name: str | None) -> str | None:
-        """Return why a peer's greater epoch must not fence this replica, or None.
+        """Return why to reject a peer that claims a later restore, or None.
 
-        Epochs come from clocks, so the hosts that a restore replaced may have the
-        greater one. A restored group shares no file with them, and normally does not
-        have their addresses.
+        Such a peer would normally make this replica discard its data. However, restores
+        are numbered by the clock (their epoch), so the hosts that a restore replaced
+        may have the greater number. A restored group shares no database with those
+        hosts, and normally does not have their addresses.
 
         :param name: the member that was dialled, or None for an inbound connection.
         """
@@ -239,9 +242,9 @@ class PeerSessions:
     def on_peer_message(self, sender: str, message: PeerMessage) -> None:
         """Pass a Raft message from a member to the driver.
 
-        If this replica does not know the admitted files yet, it drops the message and
-        reconnects to the sender, whose handshake will list them. Raft retransmits the
-        message.
+        If this replica does not know the registered database ids yet, it drops the
+        message and reconnects to the sender, whose handshake will list them. Raft
+        retransmits the message.
         """
         if not self._bootstrap.founders:
             self.peer_set.on_contact(sender)
@@ -253,10 +256,10 @@ class PeerSessions:
             self._driver.receive(sender, message)
 
     def _passes_fence(self, identity: Identity) -> bool:
-        """Return whether a peer is on the same side of any restore or recovery.
+        """Return whether a peer's data is compatible with our last restore.
 
-        If the peer has the greater epoch and this replica has data, this replica is
-        fenced: it stops, so that it can start again with an empty file.
+        If the peer's is from a later one and this replica has data, this replica stops,
+        so that it can start again with an empty database.
         """
         bootstrap = self._bootstrap
         if self._driver.stopped:
@@ -322,14 +325,14 @@ class PeerSessions:
             )
 
     def _announce_seen_files(self) -> None:
-        """Repeat the handshakes once all peers have replied, to announce their ids."""
+        """Repeat the handshakes once all peers replied, to share their database ids."""
         bootstrap = self._bootstrap
         if bootstrap.has_all_replies and bootstrap.seen_files != self._announced_files:
             self._announced_files = bootstrap.seen_files
             self.peers.reconnect()
 
     def _try_bootstrap(self) -> None:
-        """Store the admitted file ids, if the bootstrap can decide on them now."""
+        """Store the database ids that form the group, if they can be decided now."""
         founders = self._bootstrap.decide_founders()
         if founders is None:
             return
@@ -343,7 +346,7 @@ class PeerSessions:
         written.addCallback(self._on_bootstrapped).addErrback(self._on_failure)
 
     def _on_bootstrapped(self, _: object) -> None:
-        """Complete the bootstrap, now that the admitted file ids are on disk."""
+        """Finish forming the group, now that its database ids are on disk."""
         if self._driver.stopped:
             return
         self._bootstrap.mark_persisted(self._bootstrap.founders)
@@ -374,7 +377,7 @@ class PeerSessions:
             written.addErrback(self._on_failure)
 
     def on_file_admitted(self, admitted: AppliedAdmission) -> None:
-        """Handle the admission of a member's new file."""
+        """Handle the group having registered a member's new database file."""
         bootstrap = self._bootstrap
         bootstrap.mark_persisted(
             {**bootstrap.founders, admitted.name: admitted.file_id}
@@ -385,7 +388,7 @@ class PeerSessions:
             self._driver.with_raft(lambda raft: raft.admit(admitted.term))
 
     def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
-        """Adopt the admitted file ids that came with an installed snapshot."""
+        """Adopt the registered database ids that came with an installed snapshot."""
         bootstrap = self._bootstrap
         self._logger.info("installed a snapshot at {index}", index=last_index)
         if founders:

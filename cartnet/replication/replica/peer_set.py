@@ -57,7 +57,10 @@ class PeerSet:
         )
 
     def has_name_conflict(self, identity: Identity) -> bool:
-        """Return whether another file answers at this name's configured address."""
+        """Return whether a peer of this name, with another database, is connected.
+
+        Only names in the configuration file are checked.
+        """
         file = self.peers.file_of(identity.replica)
         is_other = file not in (None, identity.file)
         return is_other and identity.replica in self._configured

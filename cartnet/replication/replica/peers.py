@@ -113,7 +113,7 @@ class Peers:
             self._events.on_peer_lost(name)
 
     def file_of(self, name: str) -> str | None:
-        """Return a connected peer's file id, or None if it is not connected."""
+        """Return the id of a peer's database file, or None if it is not connected."""
         peer = self._peers.get(name)
         return peer.connection.peer.file if peer and peer.connection else None
 

@@ -27,7 +27,7 @@ READS_WAITING_MAX: Final = 8_192
 
 
 class PendingProposals:
-    """Tracks each command from its submission to its result (S10).
+    """Tracks each command from its submission to its result (guarantee S10).
 
     :ivar completed_count: how many commands got a result from the state machine.
     :ivar latencies: how long those commands took.
@@ -180,7 +180,9 @@ class ReadBatch:
 
 
 class PendingReads:
-    """Tracks each linearizable read until its result (ReadIndex, thesis 6.4).
+    """Tracks each linearizable read until its result.
+
+    This is the ReadIndex protocol (Raft dissertation, 6.4).
 
     Only one batch runs at a time. Reads that become ready meanwhile share the next.
     """
@@ -286,7 +288,12 @@ class PendingReads:
             _, deferred = self._deadlines.popleft()
             if not deferred.called:
                 deferred.errback(
-                    Failure(ApiError("unavailable", "no majority confirmed the leader"))
+                    Failure(
+                        ApiError(
+                            "unavailable",
+                            "the read timed out before a majority confirmed the leader",
+                        )
+                    )
                 )
         for ticket in [t for t, r in self._unconfirmed.items() if r.deferred.called]:
             del self._unconfirmed[ticket]

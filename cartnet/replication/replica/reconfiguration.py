@@ -1,4 +1,6 @@
-"""Membership changes, which the leader makes one entry at a time (thesis ch. 4).
+"""Membership changes, which the leader makes one entry at a time.
+
+See the Raft dissertation, ch. 4.
 
 Adding a replica takes three log entries: one makes it a learner, one admits its file,
 and one promotes it to a voter. An operator requests the first, and the current leader
@@ -198,7 +200,7 @@ class Reconfiguration:
             view.update(self._config.group.name, self.members())
 
     def tick(self) -> None:
-        """On the leader, admit or promote any member that has caught up."""
+        """On the leader, register or promote any member that has caught up."""
         raft = self._raft
         membership = raft.configurations.latest
         if not membership.learners:
@@ -243,11 +245,11 @@ class Reconfiguration:
         )
 
     def _has_durable_admission(self, name: str) -> bool:
-        """Return whether a learner has its own admission committed on its disk.
+        """Return whether a learner has durably committed its own registration entry.
 
-        Otherwise it would not vote after a power cut, although its vote may be needed
-        to elect the leader that could tell it. To get there, propose a no-op entry:
-        storing that also stores the commit index.
+        Otherwise, after a power cut, the learner would not know that it may vote, and
+        its vote may be needed to elect a leader. If it has not, propose a no-op entry,
+        because storing that entry also stores the commit index.
         """
         raft = self._raft
         if name in raft.uncounted:

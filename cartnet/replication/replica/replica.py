@@ -413,7 +413,7 @@ class Replica:
         return self._open_components.leadership.not_leader_error()
 
     def on_failure(self, reason: Failure) -> None:
-        """Stop this incarnation, because of a violated invariant or a disk error."""
+        """Stop this replica, because of a violated invariant or a disk error."""
         if self._ended:
             return
         if self._storage.is_unverified and is_unexplained(reason):
@@ -548,7 +548,9 @@ class Replica:
     # --- the HostedReplica interface, used by the supervisor -------------------------
 
     def transfer(self, target: str) -> None:
-        """Start a graceful transfer of leadership to ``target`` (thesis 3.10).
+        """Start a graceful transfer of leadership to ``target``.
+
+        See the Raft dissertation, 3.10.
 
         :raises ApiError: ``not_leader``, or ``unavailable`` if the target is
             disconnected or does not vote.

@@ -162,9 +162,11 @@ class StatusReporter:
         """Log a change of the term, the role or the known leader."""
         match self._raft.role:
             case PreCandidate():
-                self._logger.info("has no contact with a leader; starting a pre-vote")
+                self._logger.info(
+                    "has no contact with a leader; starting a pre-vote for an election"
+                )
             case Candidate():
-                self._logger.info("stands for election")
+                self._logger.info("is a candidate in a leader election")
             case Follower(leader=str(leader)):
                 self._logger.info("follows {leader}", leader=leader)
             case _:
@@ -181,7 +183,10 @@ class StatusReporter:
             self._logger.info("leads no longer; {successor}", successor=successor)
 
     def log_dispute(self, dispute: Dispute | None) -> None:
-        """Log the start or end of a digest mismatch that no majority resolves (S4)."""
+        """Log the start or end of a digest mismatch that no majority resolves.
+
+        See guarantee S4.
+        """
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
             self._logger.info(

@@ -1,4 +1,4 @@
-"""Dispatches one connection's requests, and tracks them and its watches."""
+"""Dispatches and tracks the requests and subscriptions of one connection."""
 
 from __future__ import annotations
 
@@ -119,7 +119,7 @@ class _InFlight(msgspec.Struct):
 
 
 class _ActiveWatch:
-    """An active watch, and the sink that writes its events to the connection."""
+    """An active subscription, which writes its events to the connection."""
 
     def __init__(
         self,
@@ -204,7 +204,7 @@ class RequestDispatcher:
 
     @property
     def is_busy(self) -> bool:
-        """Whether the client is waiting for a reply or has an active watch."""
+        """Whether the client is waiting for a reply or has an active subscription."""
         return bool(self.in_flight or self.watches)
 
     def handle_line(self, line: bytes) -> None:
@@ -241,13 +241,13 @@ class RequestDispatcher:
             self._complete(pending, encode_error(pending.request.id, timeout))
 
     def wake(self) -> None:
-        """Wake the watches, because the connection is writable again."""
+        """Resume sending subscription events, as the connection is writable again."""
         for watch in list(self.watches.values()):
             if watch.subscription is not None and not watch.done:
                 watch.subscription.wake()
 
     def end(self) -> None:
-        """Cancel the watches and discard future replies, as the client is gone."""
+        """Cancel all subscriptions and discard future replies: the client is gone."""
         for pending in self.in_flight.values():
             pending.done = True
         self.in_flight.clear()
@@ -258,7 +258,7 @@ class RequestDispatcher:
             watch.cancel()
 
     def end_watches(self, matches: Callable[[Request], bool], error: ApiError) -> None:
-        """End, with ``error``, each watch whose request satisfies ``matches``."""
+        """End, with ``error``, each subscription whose request ``matches`` accepts."""
         for watch in list(self.watches.values()):
             if matches(watch.request):
                 watch.end(error)

@@ -92,7 +92,7 @@ def is_unexplained(reason: Failure) -> bool:
 def diagnose(
     reason: Failure, examined: Deferred[ScrubResult], report: Callable[[Failure], None]
 ) -> None:
-    """Call ``report`` with any damage that was found, or else with ``reason``."""
+    """After a failure, report any database damage found, or else ``reason``."""
 
     def on_compared(comparison: ScrubResult) -> None:
         difference = comparison.difference
@@ -121,7 +121,7 @@ class ScrubSchedule:
 
     @property
     def first_seconds(self) -> float:
-        """The delay before an unchecked file's scrub, in order of rank."""
+        """The delay before the first check of a database, staggered by member."""
         return FIRST_SCRUB_DELAY_SECONDS + self.rank * FIRST_SCRUB_STAGGER_SECONDS
 
     def next_seconds(self, duration: float) -> float:

@@ -1,4 +1,4 @@
-"""Raises a group's format version during a rolling upgrade (S4).
+"""Raises a group's format version during a rolling upgrade (guarantee S4).
 
 A log entry migrates the tables of every replica at the same index. The leader proposes
 it once all members have reported that they support the new version. Older processes can

@@ -158,7 +158,9 @@ class OutboundConnection(Protocol):
             self._authenticated.callback(self)
 
     def _on_handshake_timeout(self) -> None:
-        self._abort_with(error.TimeoutError(string="no answer to the hello"))
+        self._abort_with(
+            error.TimeoutError(string="the peer did not answer the handshake in time")
+        )
 
     def _abort_with(self, cause: Exception) -> None:
         self.abort()

@@ -72,7 +72,7 @@ class Identity(
     :ivar file: the random id of its database; null until that is open.
     :ivar starts: the number of starts on that database, including this one.
     :ivar lives: the latest incarnation that it has stored for each other member.
-    :ivar founders: the admitted file ids by replica name; empty before bootstrap.
+    :ivar founders: the registered database ids by replica name; empty before bootstrap.
     :ivar met: during bootstrap, the file ids of the members that it has connected to
         since it started, by name. Empty once it announces ``founders``.
     :ivar group_id: the group's random id; null until the replica has applied it.
@@ -110,7 +110,10 @@ class Identity(
         )
 
     def supersedes(self, other: Identity) -> bool:
-        """Return whether ``other`` has this group's data from an earlier epoch."""
+        """Return whether ``other`` has data from before this replica's last restore.
+
+        A recovery of the group counts as a restore.
+        """
         ids = {self.group_id, other.group_id} - {None}
         same_group = self.group == other.group and len(ids) <= 1
         return same_group and bool(other.founders) and self.epoch > other.epoch

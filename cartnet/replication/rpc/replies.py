@@ -1,4 +1,4 @@
-"""Encodes and decodes the replies to requests, and the events of watches."""
+"""Encodes and decodes the replies to requests, and subscription events."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def encode_error(request_id: int | str | None, api_error: ApiError) -> bytes:
 
 
 def encode_event(request_id: int | str, event: Any) -> bytes:
-    """Encode one event of the watch that ``request_id`` started."""
+    """Encode one event of the subscription that ``request_id`` started."""
     return encode_line({"id": request_id, "event": event})
 
 

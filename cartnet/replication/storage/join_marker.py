@@ -27,7 +27,10 @@ def marker_path(database: Path) -> Path:
 
 
 def read(database: Path) -> int | None:
-    """Return the marker's epoch: None if there is no marker, 0 if it is damaged."""
+    """Return the restore or recovery number (epoch) in a database's marker file.
+
+    Return None if there is no marker, and 0 if it is damaged.
+    """
     try:
         return int(marker_path(database).read_bytes())
     except FileNotFoundError:

@@ -151,7 +151,7 @@ def last(cursor: Cursor) -> tuple[int, int]:
 
 
 def base(cursor: Cursor) -> tuple[int, int]:
-    """Return the index and term of the last compacted entry (5.1).
+    """Return the index and term of the last compacted entry (Raft dissertation, 5.1).
 
     :raises Damaged: if the row fails its checksum.
     """
@@ -172,7 +172,7 @@ def compact(cursor: Cursor, through: int) -> None:
 
 
 def replace(cursor: Cursor, last_index: int, last_term: int) -> None:
-    """Empty the log so that it continues after a snapshot (5.2).
+    """Empty the log so that it continues after a snapshot (Raft dissertation, 5.2).
 
     The term and vote are kept.
     """
@@ -197,7 +197,9 @@ def append(
     commit_index: int,
     end: tuple[int, int] | None = None,
 ) -> None:
-    """Append ``entries``, replacing any conflicting entries at or after them (3.5).
+    """Append ``entries``, replacing any conflicting entries at or after them.
+
+    See the Raft dissertation, 3.5.
 
     :param commit_index: the stored commit index. Entries up to it must not be replaced.
     :param end: the result of :func:`last`, if the caller already knows it.

@@ -1,7 +1,7 @@
 """The ``meta`` table: a database's owner, format version and membership.
 
-Each database has a random storage id (``file_id``). ``founders`` maps each replica to
-the storage id that its group has admitted. One row is a checksum of all the others.
+Each database has a random database id (``file_id``). ``founders`` maps each replica to
+the database id that its group has admitted. One row is a checksum of all the others.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ FILE_ID_BYTES: Final = 16
 
 
 class StorageReplacedError(Exception):
-    """The group has admitted another database for this replica. This is an old copy."""
+    """This database is an old copy: the group has registered another in its place."""
 
 
 class StartError(Exception):
@@ -69,7 +69,7 @@ def is_fresh(cursor: Cursor) -> bool:
 
 
 def create(cursor: Cursor, owner: Owner, token_bytes: Callable[[int], bytes]) -> None:
-    """Create the ``meta`` table with the owner and a random storage id."""
+    """Create the ``meta`` table with the owner and a random database id."""
     cursor.execute(f"PRAGMA application_id = {APPLICATION_ID}")
     # WITHOUT ROWID avoids a separate index, which could be damaged on its own.
     cursor.execute(
@@ -143,16 +143,16 @@ def _checksum(meta: dict[str, str]) -> str:
 
 
 def founders(meta: dict[str, str]) -> dict[str, str]:
-    """Return the admitted storage ids by replica; empty before the bootstrap."""
+    """Return each replica's registered database id; empty until the group forms."""
     found: dict[str, str] = json.loads(meta["founders"])
     return found
 
 
 def save_founders(cursor: Cursor, admitted: dict[str, str]) -> None:
-    """Store the admitted storage ids.
+    """Store the database ids that are registered with the group.
 
-    :raises StorageReplacedError: if this database was admitted and no longer is. It
-        must not be admitted again under the same id, because peers may remember later
+    :raises StorageReplacedError: if this database was registered and no longer is. It
+        must not be registered again under the same id, because peers may remember later
         starts on it.
     """
     meta = read(cursor)
@@ -178,7 +178,7 @@ def save_configuration(cursor: Cursor, applied: ClusterConfiguration) -> None:
 
 
 def epoch(meta: dict[str, str]) -> int:
-    """Return the epoch of the last restore or recovery, or 0 if there was none."""
+    """Return the number that identifies the last restore or recovery, or 0."""
     return int(meta.get("epoch", "0"))
 
 
@@ -207,7 +207,7 @@ _decode_incarnations = msgspec.json.Decoder(dict[str, Incarnation]).decode
 
 
 def admit(cursor: Cursor, name: str, file_id: str) -> None:
-    """Replace a replica's admitted storage id."""
+    """Replace the database id that is registered for replica ``name``."""
     save_founders(cursor, {**founders(read(cursor)), name: file_id})
 
 

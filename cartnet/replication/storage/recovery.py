@@ -84,11 +84,14 @@ def force_single_voter(
     meta, state = owner.read(cursor), journal.state(cursor)
     name, latest = meta["replica"], latest_configuration(cursor)
     if not journal.last(cursor)[0]:
-        raise StartError(f"the file of {name} is new and still empty")
+        raise StartError(
+            f"cannot recover from {name}: its database is new and still empty"
+        )
     if group.version(Tables(cursor)) < versions.V6_MEMBERSHIP:
         raise StartError(
-            f"the tables of {name} are older than version {versions.V6_MEMBERSHIP}: see"
-            " `Repairing a stopped group` in docs/repair.md"
+            f"cannot recover from {name}: its tables have a format version "
+            f"below {versions.V6_MEMBERSHIP}; see `Repairing a stopped group` "
+            "in docs/repair.md"
         )
     tables, founders = Tables(cursor), owner.founders(meta)
     for entry in list(journal.unapplied(cursor)):

@@ -1,7 +1,8 @@
 """Takes a snapshot of the state machine's tables at the applied index.
 
-A snapshot contains no identity: the receiver keeps its own term, vote and storage id
-(5.2). Rows are JSON, which suits both the wire protocol and any SQL engine.
+A snapshot contains no identity: the receiver keeps its own term, vote and database id
+(Raft dissertation, 5.2). Rows are JSON, which suits both the wire protocol and any SQL
+engine.
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ Rows = list[tuple[str, list[Row]]]
 class Snapshot:
     """The tables at one index, split into parts. Close it after use.
 
-    :ivar founders: the admitted storage ids, by replica name.
+    :ivar founders: the registered database ids, by replica name.
     :ivar digest: the digest of the tables.
     :ivar version: the tables' format version.
     :ivar configuration: the last applied cluster configuration, if any.

@@ -94,10 +94,10 @@ class RecoveredState:
     :ivar term_runs: ``(first index, term)`` for each term in the log.
     :ivar tail: the most recent entries that fit in the cache, oldest first.
     :ivar commit_index: an index known to be committed; at least ``applied_index``.
-    :ivar file_id: the random storage id, chosen when the database was created.
+    :ivar file_id: the random database id, chosen when the database was created.
     :ivar starts: the number of starts on this database, including this one.
     :ivar incarnations: the last known incarnation of each other member.
-    :ivar founders: the admitted storage ids by replica; empty before the bootstrap.
+    :ivar founders: the registered database ids by replica; empty before the bootstrap.
     :ivar group_id: the group's original id; None until its first command is applied.
     :ivar version: the format version of the state tables.
     :ivar configurations: the applied cluster configuration, if any, and later ones.
@@ -160,7 +160,7 @@ class Storage:
     ) -> None:
         """Prepare the storage without touching the disk.
 
-        :param token_bytes: the source of a new database's storage id.
+        :param token_bytes: the source of a new database's database id.
         :param startup_scrub_bytes: a larger database is opened without a scrub.
         """
         self._startup_scrub_bytes = startup_scrub_bytes
@@ -462,7 +462,7 @@ class Storage:
         )
 
     def scrub_after_failure(self) -> Deferred[ScrubResult]:
-        """Scrub the tables even if a write has failed and closed the fence."""
+        """Check the database for damage, even after a failed write has stopped it."""
 
         def check() -> None:
             if self._is_closing:
@@ -471,7 +471,7 @@ class Storage:
         return self._run_scan(partial(digest.scrub, check=check), Fence())
 
     def _raise_if_stopped(self) -> None:
-        """Cancel a long job by raising if the storage is fenced or closing."""
+        """Cancel a long job by raising, if the storage has failed or is closing."""
         self._fence.check()
         if self._is_closing:
             raise StorageClosedError

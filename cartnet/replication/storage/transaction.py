@@ -52,7 +52,7 @@ class Write(msgspec.Struct, frozen=True):
         caller must handle their results.
     :ivar sync: whether the write must survive a power failure. Only flushes and
         compactions may skip this, because the log can be replayed.
-    :ivar founders: the admitted storage ids to store, or None.
+    :ivar founders: the registered database ids to store, or None.
     :ivar epoch: the epoch to store with ``founders``.
     :ivar lives: the other members' incarnations to store, or None.
     :ivar compact_through: the index up to which to delete entries, or 0. It must be
@@ -93,7 +93,7 @@ class AppliedEntry(msgspec.Struct, frozen=True):
 
 
 class AppliedAdmission(msgspec.Struct, frozen=True):
-    """An applied admission of a replica's new database, with the entry's term."""
+    """An applied log entry that registered a replica's new database, with its term."""
 
     term: int
     name: str
