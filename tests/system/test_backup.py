@@ -25,6 +25,7 @@ class BackupTests(SynchronousTestCase):
         extra = "[backup]\nfolder = daily\n"
         with temporary_cluster(Path(self.mktemp()), GROUPS, extra=extra) as cluster:
             cluster.start_each()
+            cluster.wait_until_upgraded()  # E-mail usernames need a newer format.
             file = cluster.folder / "shop.backup"
             with RetryingClient("ada@example.com", cluster.balancers) as ada:
                 ada.sign_up()
