@@ -39,7 +39,7 @@ collection.
 
 
 class Options(usage.Options):
-    """The options of ``twistd cartnet``. Parsing them sets ``plan``."""
+    """The options of ``twistd cartnet``. After parsing, ``plan`` says what to run."""
 
     synopsis = "[options]"
     longdesc = (
@@ -58,9 +58,15 @@ class Options(usage.Options):
             "host",
             None,
             None,
-            "This machine's host name or address in the configuration",
+            "Run the replicas that the configuration places on this host name "
+            "or address",
         ],
-        ["shard", None, None, "With --role shard: only this shard, such as s1"],
+        [
+            "shard",
+            None,
+            None,
+            "With --role shard: run only this shard's replicas, such as s1",
+        ],
         [
             "port",
             None,
@@ -71,13 +77,26 @@ class Options(usage.Options):
             "peers",
             None,
             None,
-            "With --port: the other members of its group, as HOST:PORT,HOST:PORT,...",
+            "With --port: the other replicas of the same group, as "
+            "HOST:PORT,HOST:PORT,...",
         ],
         ["db", None, None, "The database file, if this process runs a single replica"],
-        ["admin", None, None, "The admin port's server endpoint string, or none"],
-        ["console", None, None, "The console's server endpoint string, or none"],
-        ["data", None, None, "Folder of the database files"],
-        ["logs", None, None, "Folder of the log files"],
+        [
+            "admin",
+            None,
+            None,
+            "Where to listen for admin commands, such as "
+            "tcp:8023:interface=127.0.0.1, or none to disable",
+        ],
+        [
+            "console",
+            None,
+            None,
+            "Where to serve the web pages and HTTP API, such as "
+            "tcp:8080:interface=127.0.0.1, or none to disable",
+        ],
+        ["data", None, None, "The folder for the replicas' database files"],
+        ["logs", None, None, "The folder for the log files"],
     ]
     optFlags = [  # noqa: N815, RUF012 # Twisted's own attribute
         ["processes", None, "Run each replica in its own process"],
@@ -170,8 +189,8 @@ class Options(usage.Options):
 
 def _wait_for_names(hosts: Sequence[str]) -> None:
     print_error(
-        f"cartnet: waiting until {', '.join(hosts)} can be resolved, because "
-        "this machine may be among them"
+        f"cartnet: waiting until {', '.join(hosts)} can be resolved, to find "
+        "out which replicas run on this machine"
     )
 
 

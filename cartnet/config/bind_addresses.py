@@ -36,7 +36,9 @@ class Binding:
 
 
 def parse_binding(section: Section, key: str) -> Binding:
-    """Parse an IP address, followed by any ``OUTER:INNER`` port mappings.
+    """Parse ``[cluster] listen``: an IP address, then optional port mappings.
+
+    Each mapping is ``OUTER:INNER``: an advertised port and the local port to bind.
 
     :raises cartnet.config.sections.ConfigurationError: if the value is invalid.
     """

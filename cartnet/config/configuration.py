@@ -254,7 +254,10 @@ class Configuration:
 
     @property
     def subscriber_names(self) -> tuple[str, ...]:
-        """The names of the order event subscribers, as stored in the log."""
+        """The names of the webhooks and mail subscribers that receive order events.
+
+        The replicated log identifies each subscriber by this name.
+        """
         return list_subscribers(self.webhooks, self.mail)
 
     @property
@@ -269,7 +272,10 @@ class Configuration:
 
     @property
     def operator_password_file(self) -> Path:
-        """The file for the operator's generated password, if none is configured."""
+        """The file that stores the generated password of the ``operator`` account.
+
+        A password is generated only if none is configured.
+        """
         return self.data / "operator-password"
 
 
@@ -406,7 +412,7 @@ def _groups(sections: dict[str, Section]) -> tuple[Group, ...]:
 
 
 def _postgres_groups(sections: dict[str, Section]) -> tuple[Group, ...]:
-    """Return the groups for PostgreSQL, where only the balancers have members."""
+    """Return the groups of a shop on PostgreSQL. Only the balancers have members."""
     shards = [name for name in sections if name.startswith("shard:")] or ["shard:s1"]
     shards.sort(key=lambda name: int(name.removeprefix("shard:s")))
     addresses = sections["balancer"].addresses("replicas")

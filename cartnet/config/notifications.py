@@ -41,7 +41,7 @@ _TOKEN_AS_USER: Final = re.compile(r"(?<=://)[^/?#:]+(?=@)")
 
 
 def _mask_credentials(url: str) -> str | None:
-    """Mask a URL's password, or its user name if that is a token on its own."""
+    """Mask a URL's password. A user name without a password is masked as a token."""
     return mask_url_password(_TOKEN_AS_USER.sub(SECRET_PLACEHOLDER, url, count=1))
 
 
@@ -61,7 +61,11 @@ def _signing_key(section: Section, key: str) -> bytes:
 
 
 def _host(section: Section, key: str) -> str:
-    return section.matching(key, _HOST, "expected a host; set its port with port =")
+    return section.matching(
+        key,
+        _HOST,
+        "expected a host name or address without a port; use the port setting for that",
+    )
 
 
 def _email_address(section: Section, key: str) -> str:

@@ -88,7 +88,10 @@ def _group(
     """Build the group of ``address`` and its peers, named in lexical order."""
     addresses = (address, *peers)
     if len({normalise_address(*split(each)) for each in addresses}) != len(addresses):
-        reason = f"expected the other members, each once; this one is {address}"
+        reason = (
+            "expected each other member of the group once, without this replica's "
+            f"own address, {address}"
+        )
         reject_option("--peers", ",".join(peers), reason)
     if kind == "shard":
         assert shard is not None, "the caller has checked this"

@@ -27,8 +27,9 @@ from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.topology import Kind, Member
 
 LocalHostResolver: TypeAlias = Callable[[Collection[str]], Mapping[str, str]]
-"""Maps those of the given hosts (without brackets) that are this machine to a local
-address to bind.
+"""A function that finds which of the given hosts are this machine.
+
+It maps each such host to a local address to bind. IPv6 hosts have no brackets.
 """
 
 
@@ -67,17 +68,19 @@ class ProcessPlan:
 
     @property
     def bind_addresses(self) -> dict[str, tuple[str, int]]:
-        """The ``[cluster] listen`` address of each local replica, by advertised
-        address.
+        """The address to bind for each local replica, by its advertised address.
+
+        The mapping comes from ``[cluster] listen``.
         """
         listen, topology = self.configuration.listen, self.configuration.topology
         addresses = [topology.member(name).address for name in self.replicas]
         return {each: listen.bind_address(each) for each in addresses} if listen else {}
 
     def options(self, replica_name: str) -> tuple[str, ...]:
-        """Return the options, except ``--replica``, for a process with one replica.
+        """Return the command-line options that run one replica in its own process.
 
-        If the replica is on another host, the options name that host, not this one.
+        The caller adds ``--replica``. If the replica belongs on another host, the
+        options name that host.
         """
         configuration = self.configuration
         return (
@@ -185,7 +188,7 @@ def _apply_overrides(
 
 
 def _endpoint(option: str, given: str | None, configured: str | None) -> str | None:
-    """Return the option's endpoint if it was given, else the configured one."""
+    """Return the endpoint from the command line if given, else the configured one."""
     if given is None:
         return configured
     if given == "none":

@@ -23,7 +23,10 @@ _HEADER: Final = re.compile(r"\[(.+)\]")
 _URL: Final = re.compile(r"https?://[!-~]+")
 
 SECRET_PLACEHOLDER: Final = "(set)"
-"""The placeholder that is printed for a secret. It is rejected as a secret."""
+"""The placeholder that is printed in place of a secret.
+
+A configuration that uses the placeholder as its secret is rejected.
+"""
 
 SECRET_KEYS: Final = frozenset(
     {"secret", "other_secret", "password", "metrics_token", "engine"}
@@ -31,7 +34,7 @@ SECRET_KEYS: Final = frozenset(
 """The keys whose values never appear in an error, even if the key is misspelt."""
 
 UNSET: Final = "-"
-"""A value that some keys accept in place of leaving them out."""
+"""The value that means "not set". Some keys accept it instead of being omitted."""
 
 _NUMBER: Final = re.compile(r"[0-9]{1,9}(\.[0-9]{1,9})?")
 _INTEGER: Final = re.compile(r"[0-9]{1,18}")
@@ -155,7 +158,7 @@ class Section:
         return value
 
     def path(self, key: str) -> Path:
-        """Return a path. If the locale cannot encode it, UTF-8 is used."""
+        """Return a file path, encoded as UTF-8 if the locale cannot encode it."""
         value = self.text(key)
         encoding = sys.getfilesystemencoding()
         try:
@@ -165,7 +168,7 @@ class Section:
         return Path(value)
 
     def matching(self, key: str, pattern: str, expected: str) -> str:
-        """Return a value that matches ``pattern``, or reject it with ``expected``."""
+        """Return the value if it matches ``pattern``; ``expected`` is the error."""
         if not re.fullmatch(pattern, self.raw(key)):
             self.reject(key, expected)
         return self.raw(key)

@@ -46,12 +46,12 @@ class Setting:
     print_before: str = ""
 
     def at(self, section: str, key: str = "") -> Setting:
-        """Return this setting for another section and, optionally, key."""
+        """Return a copy of this setting with the given section and, optionally, key."""
         return replace(self, section=section, key=key)
 
 
 INLINE: Final = object()
-"""Marks a field that groups some of its parent's settings in a dataclass."""
+"""Marks a field whose type is a nested dataclass with further settings."""
 
 
 # --- Common kinds of setting ---------------------------------------------------------

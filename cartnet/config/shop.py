@@ -29,14 +29,14 @@ PAYMENT_MINUTES_MAX: Final = 366 * 24 * 60
 """The longest configurable time for paying an order."""
 
 TAX_MAX: Final = 99
-"""The largest whole part of a tax rate, in per cent."""
+"""The highest tax rate that can be configured, in per cent, ignoring decimals."""
 
 CALLS_PER_MINUTE_MAX: Final = 6_000
 """The highest rate limit that can be configured for a client address or an account."""
 
 
 CHECKOUT_FIELDS: Final = ("name", "email", "address", "phone", "note")
-"""The customer details that ``ask`` can request at checkout."""
+"""The customer details that the ``ask`` setting can add to the checkout form."""
 
 ALL_CALLS: Final = "all"
 PerMinute = tuple[tuple[str, int], ...]
@@ -115,8 +115,8 @@ def _rate_limits(section: Section, key: str) -> PerMinute:
         if rate is None or rate[1] in rates or int(rate[2]) > CALLS_PER_MINUTE_MAX:
             section.reject(
                 key,
-                f"expected calls a minute, from 1 to {CALLS_PER_MINUTE_MAX}, such as"
-                " all=600 checkout=10",
+                "expected limits in calls per minute, from 1 to "
+                f"{CALLS_PER_MINUTE_MAX}, such as all=600 checkout=10",
             )
         rates[rate[1]] = int(rate[2])
     return tuple(rates.items())

@@ -1,7 +1,7 @@
 """Background jobs: webhooks, mail and scheduled backups.
 
-Apart from password reset mails, these run in one process at a time: the inventory's
-leader.
+Except for password reset mails, the jobs run only in the process that leads the
+inventory group.
 """
 
 from __future__ import annotations

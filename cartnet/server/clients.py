@@ -23,7 +23,7 @@ def group_clients(
     purpose: Purpose = "client",
     membership: MembershipView | None = None,
 ) -> dict[str, GroupClient]:
-    """Return a client for every group, by group name, that calls as ``name``."""
+    """Return a client for each group, by group name. ``name`` is the caller's name."""
     return {
         group.name: GroupClient(
             group,

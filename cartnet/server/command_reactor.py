@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.membership_view import MembershipView
 
 STOP_SIGNALS: Final = (SIGINT, SIGTERM, SIGHUP)
-"""The signals that stop a command. Twisted itself handles only the first two."""
+"""The signals that stop a command. Twisted itself handles only SIGINT and SIGTERM."""
 
 T = TypeVar("T")
 
@@ -67,9 +67,9 @@ def run_reactor(command: Callable[[Any], Coroutine[Any, Any, T]]) -> T:
 def client_environment(
     configuration: Configuration, reactor: Any, membership: MembershipView
 ) -> Environment:
-    """Return the environment for a command that connects to replicas.
+    """Return the clock, network and other services for a command that calls replicas.
 
-    The command uses the console's TLS certificate.
+    The command authenticates with the TLS certificate of the console (web server).
 
     :raises ToolError: if that certificate cannot be loaded.
     """

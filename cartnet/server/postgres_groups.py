@@ -41,10 +41,12 @@ DATABASE_POLL_SECONDS: Final = 0.25
 """The interval between polls of PostgreSQL for changes that subscribers wait for."""
 
 DATABASE_POLLS_SKIPPED: Final = 20
-"""While notifications work, only one in this many polls runs, as a safety net."""
+"""While PostgreSQL's NOTIFY works, only one in this many polls runs, as a fallback."""
 
 DATABASE_CLEANUP_SECONDS: Final = 5.0
-"""The interval between clean-ups of expired sessions, keys and unpaid orders."""
+"""The interval between clean-ups of expired sessions, idempotency keys and unpaid
+orders.
+"""
 
 
 class DatabaseGroups:
@@ -153,15 +155,18 @@ class DatabaseGroups:
         self._notifier.notify(group.name)
 
     def _on_remote_change(self, name: str) -> None:
-        """Wake a group's subscribers, unless this process lacks that group."""
+        """Wake the subscribers of a group that another process has changed.
+
+        A group that this process does not have is ignored.
+        """
         if name in self._calls:
             self._calls[name].on_applied(0)
 
     def _poll(self) -> None:
         """Wake all subscribers, in case another process has changed something.
 
-        After an outage all watches are resubscribed, because a new server may lack the
-        old one's last commits.
+        After a PostgreSQL outage, all subscriptions are restarted, because a new server
+        may lack the old server's last commits.
         """
         reachable = self._pool.reachable
         if reachable and not self._was_reachable:

@@ -62,7 +62,7 @@ class _AdminFactoryProxy(ServerFactory):
 
 
 class Process(Service):
-    """The replicas of one process, its admin port and its console."""
+    """The service of one process: its replicas, admin port and console (web server)."""
 
     def __init__(
         self,
@@ -204,9 +204,10 @@ class Process(Service):
 
     @property
     def _creates_operator(self) -> bool:
-        """Whether this process is likely to write the operator's first password.
+        """Whether this process will probably generate the ``operator`` account's
+        password.
 
-        That is done by the replica that wins the inventory's first election.
+        The replica that wins the inventory group's first election generates it.
         """
         configuration = self._plan.configuration
         if configuration.engine is not None:
@@ -217,9 +218,9 @@ class Process(Service):
         )
 
     async def _report_when_serving(self) -> None:
-        """Print "serving" once every group with a replica here has a leader.
+        """Print "serving" once every group with a replica in this process has a leader.
 
-        A process that runs only the console waits for all groups.
+        A process that runs only the web server waits for all groups.
         """
         topology = self._plan.configuration.topology
         groups = dict.fromkeys(
@@ -242,7 +243,7 @@ class Process(Service):
         print_line(f"serving after {seconds:.1f} s: {' '.join(leaders)} {verb}")
 
     async def _wait_for_inventory(self) -> None:
-        """Wait until the inventory is initialised and the operator exists."""
+        """Wait until the inventory group is initialised with an operator account."""
         while True:
             try:
                 await self._cluster.inventory.call("get_inventory", {}, resend=True)
@@ -254,7 +255,7 @@ class Process(Service):
     # --- the admin port --------------------------------------------------------------
 
     def _listen_admin(self) -> str:
-        """Listen on the admin port, if any, and return the banner's hint for it.
+        """Listen on the admin port, if any; return connection advice for the banner.
 
         :raises StartError: if the port is unavailable.
         """
@@ -298,7 +299,7 @@ class Process(Service):
     ) -> None:
         """Call ``handler`` in the reactor on a signal, after any existing handler.
 
-        The existing one matters because twistd rotates its own log file on SIGUSR1.
+        The existing handler is kept because twistd rotates its own log file on SIGUSR1.
         """
         previous = signal.getsignal(number)
 
@@ -330,8 +331,8 @@ class Process(Service):
             )
             return
         self._logger.info(
-            "{source} was reloaded: the admin password, chaos and the metrics "
-            "token now apply; all other settings need a restart",
+            "{source} was reloaded: the admin password, the chaos setting and "
+            "the metrics token now apply; all other settings need a restart",
             source=source,
         )
         self._plan = replace(self._plan, configuration=configuration)
@@ -348,7 +349,10 @@ class Process(Service):
     # --- shutdown --------------------------------------------------------------------
 
     def on_last_replica_died(self, reason: str | None) -> None:
-        """Exit when the last replica has died, unless an admin port could restart it.
+        """Exit the process when its last replica has died.
+
+        A process with an admin port keeps running, so that the replica can be
+        restarted.
 
         :param reason: why the replica failed, or None if it was killed.
         """
@@ -405,7 +409,7 @@ class Process(Service):
 
 
 def _handle_first_stop_signal_only() -> None:
-    """Make the first stop signal disable further ones, before the reactor sees it."""
+    """Wrap the SIGTERM and SIGINT handlers so that only the first signal is handled."""
     for number in (signal.SIGTERM, signal.SIGINT):
         handler = signal.getsignal(number)
         if callable(handler):

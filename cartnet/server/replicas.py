@@ -121,7 +121,7 @@ class ReplicaFactory:
             raise log_file_error(error) from None
 
     def make(self, name: str) -> Replica:
-        """Create a replica. Until it is claimed, it opens nothing but its log file.
+        """Create a replica. Only its log file is opened until ``claim()`` is called.
 
         :raises StartError: if its log file cannot be opened.
         """

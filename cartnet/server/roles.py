@@ -173,7 +173,7 @@ def _make_process_health(
     membership: MembershipView,
     logger: Logger,
 ) -> ProcessHealth:
-    """Assemble the health checks of this process. The caller starts the backups."""
+    """Assemble this process's health checks, without starting the backup schedule."""
     configuration, topology = plan.configuration, plan.configuration.topology
     shard_check = schedule = None
     if configuration.engine is None:
@@ -202,7 +202,7 @@ def _run_schedule(
     groups: DatabaseGroups | None,
     reactor: Any,
 ) -> None:
-    """Start the backup schedule as soon as the inventory can be called."""
+    """Start the backup schedule as soon as the inventory group can be called."""
 
     def start() -> None:
         opened = succeed(None) if groups is None else groups.open()
@@ -249,7 +249,7 @@ def _make_cluster_view(
     clients: Mapping[str, GroupClient | LocalClient],
     membership: MembershipView,
 ) -> Cluster:
-    """Create the admin line's view of all replicas, local and remote."""
+    """Create the ``Cluster`` through which admin commands reach every replica."""
 
     def run_command(name: str) -> str:
         options = plan.options(name) if name in membership.configured.names else ()
@@ -279,7 +279,7 @@ def _make_console(
     health: ProcessHealth,
     logger: Logger,
 ) -> Console | None:
-    """Create the console, or return None if this process does not serve one."""
+    """Create the console (web server), or return None if this process has none."""
     if plan.console is None:
         return None
     # Imported here because it is slow to import, and Klein installs the reactor.

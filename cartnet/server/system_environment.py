@@ -113,9 +113,10 @@ class SocketNetwork:
 
 @implementer(IStreamClientEndpoint)
 class _ClientEndpoint:
-    """Dials all addresses of a host at once, since a replica listens on only one.
+    """Connects to all IP addresses of a host at once; a replica listens on only one.
 
-    Its connections time out when the other host vanishes, if the system supports that.
+    Where the operating system supports it, a connection times out if the other host
+    vanishes.
     """
 
     def __init__(self, reactor: Any, names: HostResolver, host: str, port: int) -> None:
@@ -213,7 +214,7 @@ class DescriptorMonitor:
         self._warned = False
 
     def is_near_limit(self) -> bool:
-        """Return whether only the reserved descriptors are left, warning once."""
+        """Return whether only the reserved file descriptors are free; warn once."""
         limit, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
         if limit == resource.RLIM_INFINITY:
             return False
@@ -265,8 +266,8 @@ _MACOS_DESCRIPTORS_MAX: Final = 10_240
 def use_monotonic_clock(reactor: Any) -> None:
     """Switch a reactor to the monotonic clock. Call this before setting any timer.
 
-    Twisted uses the wall clock, so setting that back by a minute would delay all timers
-    by a minute.
+    By default Twisted uses the wall clock, so setting the system time back by a minute
+    would delay all timers by a minute.
     """
     assert not reactor.getDelayedCalls(), (
         "the clock must be switched before any timer is set"

@@ -1,4 +1,4 @@
-"""Finds the expiry dates of a process's certificates, and warns daily before them."""
+"""Finds when a process's certificates expire, and warns daily as expiry nears."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def certificate_expiries(plan: ProcessPlan) -> list[Expiry]:
 
 
 def _names(plan: ProcessPlan) -> tuple[str, ...]:
-    """The names whose certificates a process shows to the cluster."""
+    """Return the names on the certificates that this process presents to replicas."""
     return plan.replicas or ("console",)
 
 
@@ -131,7 +131,10 @@ def _warning(expiry: Expiry, now: float) -> str:
 
 
 def _warn_of_unusable_files(plan: ProcessPlan, logger: Logger) -> None:
-    """Report renewed files that a replica ignores, and could not start with."""
+    """Warn about certificate files that cannot be loaded, such as a bad renewal.
+
+    A running replica ignores such files, but its next start would fail.
+    """
     if (tls := plan.configuration.tls) is None:
         return
     # Imported here because it is slow to import, and most clusters have no TLS.

@@ -194,7 +194,7 @@ class ChildProcessSupervisor:
             kill_timer.cancel()
 
     def signal(self, number: int) -> None:
-        """Signal each child that has started, and so has its signal handlers."""
+        """Signal every started child. Others may still lack their signal handlers."""
         for slot in self._slots.values():
             if slot.child is not None and not slot.starting:
                 slot.child.signal(number)

@@ -1,8 +1,8 @@
 """Inspects and controls any replica of the cluster, whichever process runs it.
 
-Replicas in this process are controlled directly. The others are controlled with the
-``supervise`` call, which any replica's port accepts on behalf of all replicas in the
-same process.
+Replicas in this process are controlled directly. Replicas in other processes are
+controlled with the ``supervise`` call, which any replica's port accepts on behalf of
+all replicas in the same process.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class PortProbe(Protocol):
 
 
 class Cluster:
-    """The operator's view of the cluster, and the actions that an operator can take."""
+    """Reports the status of every replica, and runs admin actions such as ``kill``."""
 
     def __init__(
         self,
@@ -110,14 +110,15 @@ class Cluster:
 
     @property
     def combined_topology(self) -> Topology:
-        """The topology, plus replicas that only the configuration file lists.
+        """The topology, extended by replicas that appear only in the configuration
+        file.
 
-        Those replicas are not members, but they may be running.
+        Those replicas are not members of their group, but they may be running.
         """
         return self._membership.combined
 
     def latest_report(self, group: str) -> MembershipReport | None:
-        """Return a group's members according to its log, or None if not yet known."""
+        """Return a group's members according to its Raft log, or None if unknown."""
         return self._membership.latest_report(group)
 
     @property
@@ -210,7 +211,7 @@ class Cluster:
         return False
 
     async def _status_via(self, via: str, name: str) -> Status:
-        """Request the status of replica ``name`` through the port of ``via``."""
+        """Request the status of replica ``name`` from another replica, ``via``."""
         response = await self._supervise(via, "status", name, STATUS_SECONDS_MAX)
         try:
             return msgspec.json.decode(response, type=Status)
@@ -327,7 +328,7 @@ class Cluster:
             await self._send_to_replica(fault, name)
 
     async def heal_all(self) -> list[str]:
-        """Heal all isolated replicas and return their names.
+        """Reconnect all replicas that fault injection isolated, and return their names.
 
         :raises ApiError: ``forbidden`` if fault injection is disabled.
         """
@@ -488,7 +489,7 @@ def _leader_of(statuses: Iterable[Status]) -> str | None:
 
 
 def demote_stale_leaders(statuses: list[Status]) -> list[Status]:
-    """Clear the role of any leader whose group has a leader with a higher term."""
+    """Clear the role of each leader that a leader with a higher term has replaced."""
     terms: dict[str, int] = {}
     for status in statuses:
         if status.role == "leader":

@@ -1,4 +1,4 @@
-"""Process-wide health, which the replicas and the console report to operators."""
+"""Health checks for a whole process, shown in replica statuses and on the web."""
 
 from __future__ import annotations
 
@@ -19,15 +19,18 @@ if TYPE_CHECKING:
     from cartnet.supervisor.certificate_expiry import Expiry
 
 CERTIFICATES_CACHED_SECONDS: Final = 10.0
-"""The cache lifetime of expiry dates. Statuses are requested four times a second."""
+"""How long certificate expiry dates are cached.
+
+Without the cache, the files would be read for each status, four times a second.
+"""
 
 
 @dataclass
 class ProcessHealth:
-    """Missing shards, scheduled backups and certificates, as this process sees them.
+    """This process's checks for missing shards, backups and certificate expiry.
 
-    :ivar shard_check: detects missing shards. None on PostgreSQL, where the engine
-        checks its own shards.
+    :ivar shard_check: detects shards that the configuration lacks. None on PostgreSQL,
+        which has its own check.
     :ivar schedule: the backup schedule, or None if this process never makes backups.
     :ivar read_expiries: reads the expiry dates of this process's certificate files.
     """

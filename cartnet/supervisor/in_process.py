@@ -67,7 +67,7 @@ class _ReplicaSlot:
 
     @property
     def is_start_delayed(self) -> bool:
-        """Whether the replica is claimed and waiting for a delayed start."""
+        """Whether the replica holds its lock, file and port but waits to start."""
         return self.start_timer is not None and self.start_timer.active()
 
     def cancel_delayed_start(self) -> None:
@@ -381,8 +381,8 @@ class InProcessSupervisor:
     ) -> None:
         """Start the replica, and wait until it has started or is killed.
 
-        The slot has its own Deferred, because a killed replica's ``start()`` never
-        fires.
+        This waits on ``slot.started`` instead of the Deferred from ``replica.start()``,
+        which never fires if the replica is killed.
 
         :raises ApiError: ``unavailable`` if the replica is killed while starting.
         """
@@ -414,9 +414,10 @@ class InProcessSupervisor:
     def _crash(
         self, slot: _ReplicaSlot, reason: str = "it was killed before it had started"
     ) -> None:
-        """Crash the current incarnation. ``slot.ended`` fires once it is released.
+        """Crash the running replica. ``slot.ended`` fires once its resources are freed.
 
-        :param reason: the error message for a caller that is waiting for it to start.
+        :param reason: the error message for a caller that is waiting for the replica to
+            start.
         """
         slot.cancel_delayed_start()
         replica, slot.replica = slot.replica, None

@@ -18,30 +18,35 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 ReadLog: TypeAlias = Callable[[str, int], Deferred[list[str]]]
-"""Reads the last lines of a replica's log in a thread, given its name and a count."""
+"""A function that reads the last lines of a replica's log file in a thread.
+
+Its arguments are the replica's name and the number of lines.
+"""
 
 
 class HostedReplica(Protocol):
-    """One incarnation of a replica: claimed, started, then crashed or stopped."""
+    """One run of a replica: it claims its resources, starts, then crashes or stops."""
 
     @property
     def failed(self) -> Deferred[Any]:
-        """Fires with the reason if the replica has to stop itself.
+        """Fires with the reason if the replica has to stop itself, and never otherwise.
 
-        The supervisor then calls :meth:`crash`. It never fires in any other case.
+        The supervisor then calls :meth:`crash`.
         """
 
     @property
     def gate(self) -> FaultGate:
-        """The gate through which the replica is paused and isolated."""
+        """The fault injection switch that pauses or isolates the replica."""
 
     @property
     def restart_at_once(self) -> bool:
-        """Whether to start a new incarnation immediately after this one has failed."""
+        """Whether to restart this replica immediately if it fails."""
 
     @property
     def restart_later(self) -> bool:
-        """Whether to start a new incarnation with backoff after this one fails."""
+        """Whether the supervisor should restart this replica with backoff after a
+        failure.
+        """
 
     waits: str | None
     """The reason why the replica's start is being delayed, or None."""
@@ -54,7 +59,7 @@ class HostedReplica(Protocol):
         """
 
     def start(self) -> Deferred[None]:
-        """Open the claimed resources and join the group."""
+        """Open the resources that :meth:`claim` acquired, and join the Raft group."""
 
     def crash(self) -> Deferred[None]:
         """Stop as ``kill -9`` would: abort all connections and do nothing more.
@@ -105,15 +110,17 @@ class Supervisor(Protocol):
         """Kill a replica if it is running, then start it."""
 
     def inject(self, fault: Fault, name: str) -> bool:
-        """Begin or end a fault on a running replica.
+        """Inject or end a fault, such as a pause, on a running replica.
 
-        Return False, and do nothing, if the request must go to the replica's own port.
+        Return False, and do nothing, if the caller must send the request to the
+        replica's own port instead.
         """
 
     def transfer(self, name: str, target: str) -> bool:
         """Make the leader ``name`` begin a leadership transfer to ``target``.
 
-        Return False, and do nothing, if the request must go to the replica's own port.
+        Return False, and do nothing, if the caller must send the request to the
+        leader's own port instead.
         """
 
     def log_lines(self, name: str, lines: int) -> Deferred[list[str]]:

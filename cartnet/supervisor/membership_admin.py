@@ -99,8 +99,9 @@ class MembershipAdmin:
         if self._plan.configuration.engine is not None:
             raise ApiError(
                 "conflict",
-                "with a database, balancers do not form a group: edit "
-                "[balancer] replicas, then start or stop them",
+                "on PostgreSQL, the balancers do not form a group: edit "
+                "[balancer] replicas in the configuration, then start or stop "
+                "those balancers",
             )
         if self._plan.overridden_group is not None:
             raise ApiError(
@@ -169,11 +170,11 @@ class MembershipAdmin:
 def warn_on_member_mismatch(
     membership: MembershipView, source: str, warn: Callable[[str], None]
 ) -> None:
-    """Warn if the configuration file ``source`` lists other members than the log.
+    """Warn if the configuration file and the Raft log disagree on a group's members.
 
-    Each group is compared once, when its members first become known. A mismatch does
-    not prevent a start, because the log may come from a replica that was down while the
-    members changed.
+    ``source`` is the file's name. Each group is compared once, when its members first
+    become known. A mismatch does not prevent a start, because the log may come from a
+    replica that was down while the members changed.
     """
     unchecked = list(membership.configured.groups)
 

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 def audited(
     logs: Path, warn: Callable[[str], object], command: str, **args: object
 ) -> Iterator[None]:
-    """Record the block's outcome in this host's audit log.
+    """Record the outcome of the ``with`` block in this host's audit log.
 
     If the log cannot be written, the command still runs and ``warn`` is called.
     """

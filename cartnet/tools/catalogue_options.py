@@ -1,6 +1,7 @@
 """The options of ``import-catalog`` and ``export-catalog``.
 
-They are in a separate module because the spreadsheet readers are slow to import.
+They have their own module so that parsing the command line does not import the
+spreadsheet readers, which is slow.
 """
 
 from __future__ import annotations
@@ -20,19 +21,23 @@ another shop's export. The import is atomic: it applies all rows or none.
 def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("file", type=Path, metavar="FILE")
     parser.add_argument(
-        "--dry-run", action="store_true", help="show the changes without making them"
+        "--dry-run",
+        action="store_true",
+        help="show what the import would change, without changing the shop",
     )
     parser.add_argument(
         "--columns",
         metavar="NAMES",
-        help="map fields to the file's column names, such as name=Titel,price=VK; "
-        "an empty name, as in stock=, ignores that field",
+        help="which column of the file holds each item field, such as "
+        "name=Titel,price=VK; leave the column empty, as in stock=, to skip "
+        "that field",
     )
     parser.add_argument(
         "--stock",
         type=integer_between(0, STOCK_MAX),
         metavar="N",
-        help="the stock of new items if the file gives none [default: 0]",
+        help="the stock to give each new item that has no stock in the file "
+        "[default: 0]",
     )
     parser.add_argument(
         "--prices",
@@ -43,7 +48,7 @@ def add_import_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--replace",
         action="store_true",
-        help="remove the items that are not in the file",
+        help="also remove the shop's items that are not in the imported file",
     )
 
 
@@ -59,7 +64,7 @@ def add_export_options(parser: argparse.ArgumentParser) -> None:
         "--separator",
         choices=(",", ";"),
         default=",",
-        help="the cell separator [default: ,]",
+        help="the character between the columns of the CSV file [default: ,]",
     )
     parser.add_argument(
         "--decimal",

@@ -1,8 +1,8 @@
-"""Uploads a catalogue to the inventory.
+"""Uploads a catalogue to the inventory group.
 
-The items are staged in parts and then imported atomically. An inventory with an older
-format version cannot do that, so it receives the items one by one. Each of those calls
-has its own idempotency key, so a retry is never applied twice (S6).
+The items are staged in parts and then imported atomically. A group that is still on an
+older format version cannot do that, so it receives the items one by one. Each of those
+calls has its own idempotency key, so a retry is never applied twice (guarantee S6).
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ of idempotency keys remembered per user."""
 UPGRADING_MESSAGE: Final = "the inventory is still being upgraded"
 
 _UNKNOWN_CALL_CODES: Final = ("bad_request", "not_found")
-"""The errors of an older balancer or console for a call that it does not know."""
+"""The error codes with which an older server rejects a call that it does not know."""
 
 _LEGACY_FIELDS: Final = ("name", "price", "stock")
 """The only item fields that an inventory with an older format version stores."""
@@ -143,7 +143,9 @@ class CatalogueUpload:
     def _send(
         self, calls: Sequence[ShopCall], window: int
     ) -> Iterator[tuple[ShopCall, CallResult]]:
-        """Send calls, ``window`` at a time, and yield each with its result."""
+        """Send calls in batches of size ``window``, and yield each call with its
+        result.
+        """
         for start in range(0, len(calls), window):
             yield from self._client.call_all(calls[start : start + window])
 

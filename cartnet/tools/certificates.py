@@ -124,9 +124,9 @@ def _certificate(
     issuer_key: ec.EllipticCurvePublicKey,
     days: int,
 ) -> x509.CertificateBuilder:
-    """Start a certificate with the extensions that strict clients require.
+    """Return a certificate builder with the extensions that strict TLS clients need.
 
-    Python 3.13 and later is such a client.
+    Python's own client is strict from version 3.13.
     """
     now = datetime.now(UTC)
     return (

@@ -1,7 +1,6 @@
-"""``cartnet ctl --url``: runs admin commands through a console's HTTP API.
+"""``cartnet ctl --url``: runs admin commands through the web server's HTTP API.
 
-The commands and their output are those of the admin line. Only the way of reaching the
-cluster differs.
+The commands and their output are the same as on the admin port.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ class _ClusterReport(msgspec.Struct):
 
 
 class HttpInventory:
-    """Maps the admin line's inventory calls to HTTP requests."""
+    """Sends the admin commands' calls to the inventory group as HTTP requests."""
 
     def __init__(self, console: ConsoleSession) -> None:
         self._console = console
@@ -190,7 +189,7 @@ def _topology(report: _ClusterReport) -> Topology:
 
 
 def _checked_name(name: str) -> str:
-    """Return ``name``, or raise ``not_found`` if no replica or group can have it."""
+    """Return ``name``; raise ``not_found`` if it is no valid replica or group name."""
     if not name.replace("-", "").replace("_", "").replace(".", "").isalnum():
         raise ApiError("not_found", f"no replica or group is called {name}")
     return name

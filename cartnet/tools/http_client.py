@@ -1,4 +1,4 @@
-"""A client of the console's HTTP API, for commands that are given ``--url``."""
+"""A client of the web server's HTTP API, for commands that are given ``--url``."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ class _ErrorBody(msgspec.Struct):
 
 
 class ConsoleSession:
-    """One login session at a console.
+    """One login session with a console (cartnet's web server).
 
     :ivar url: the console's base URL, such as ``http://127.0.0.1:8080``.
     """

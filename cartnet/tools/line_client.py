@@ -27,7 +27,7 @@ def connect(address: str, configuration: Configuration | None) -> socket.socket:
     """Connect to a replica's port, using TLS if the cluster is configured for it.
 
     If the handshake fails, fall back to plain text in two cases: the replica is on this
-    machine, or it does not support TLS and TLS is only ``offered``.
+    machine, or the replica does not support TLS and the setting is ``tls = offered``.
 
     :raises OSError: if the connection fails or the replica cannot be authenticated.
     """

@@ -102,7 +102,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="cartnet",
-        description="Tools for a cartnet cluster. To run one, use twistd cartnet.",
+        description="Manage a cartnet shop and its servers. To start the shop, run: "
+        "twistd cartnet",
     )
     parser.add_argument("--version", action="version", version=f"cartnet {__version__}")
     common, data, console = _shared_options()
@@ -116,26 +117,29 @@ def _parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--admin",
         metavar="ENDPOINT",
-        help="the admin port's endpoint [default: as configured]",
+        help="the admin port to connect to, such as tcp:8023:interface=127.0.0.1 "
+        "[default: [admin] listen in the configuration]",
     )
     tool.add_argument("command", nargs=argparse.REMAINDER, metavar="COMMAND")
     tool.set_defaults(run=_ctl)
 
     tool = tools.add_parser(
-        "talk", parents=[common], help="send line protocol requests interactively"
+        "talk",
+        parents=[common],
+        help="type JSON requests to a running shop and see its replies",
     )
     tool.add_argument(
         "address",
         nargs="?",
         metavar="HOST:PORT",
-        help="a replica's address [default: the first balancer that answers]",
+        help="the replica to connect to [default: the first balancer that answers]",
     )
     tool.set_defaults(run=_talk)
 
     tool = tools.add_parser(
         "databases",
         parents=[common, data],
-        help="show the tables in each replica's file",
+        help="show the tables in each replica's database file",
     )
     tool.add_argument(
         "--rows",
@@ -149,8 +153,8 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "check",
         parents=[common, data],
-        help="check the guarantees in a stopped cluster's files, or on a running "
-        "cluster",
+        help="check that the shop's data is consistent, in a stopped cluster's "
+        "database files or on a running cluster",
         description=CHECK_DESCRIPTION + live_options.DESCRIPTION,
         epilog=CHECK_EPILOG,
         formatter_class=argparse.RawDescriptionHelpFormatter,
@@ -167,13 +171,16 @@ def _parser() -> argparse.ArgumentParser:
     )
     direction = tool.add_mutually_exclusive_group(required=True)
     direction.add_argument(
-        "--to", metavar="URL", help="copy the replica files into this empty database"
+        "--to",
+        metavar="URL",
+        help="copy the shop from the replicas' files into the empty PostgreSQL "
+        "database at URL",
     )
     direction.add_argument(
         "--from",
         dest="source",
         metavar="URL",
-        help="copy this database into replica files, which must not exist yet",
+        help="copy the shop from the PostgreSQL database at URL into new replica files",
     )
     tool.set_defaults(run=_copy)
 
@@ -188,25 +195,27 @@ def _parser() -> argparse.ArgumentParser:
     tool.add_argument(
         "--with-credentials",
         action="store_true",
-        help="include password hashes and API tokens; the file must then be kept "
+        help="include password hashes and API tokens; the backup must then be kept "
         "secret",
     )
     tool.add_argument(
         "--running",
         action="store_true",
-        help="the shop is running in the --data folder: copy it from its replicas",
+        help="with --data: back up from the running replicas instead of reading "
+        "their database files",
     )
     tool.add_argument(
         "--verify",
         action="store_true",
-        help="test whether FILE can be restored, instead of writing it",
+        help="check that the existing backup FILE can be restored, instead of "
+        "creating a backup",
     )
     tool.set_defaults(run=_backup)
 
     tool = tools.add_parser(
         "restore",
         parents=[common, data],
-        help="restore a backup into new replica files or an empty database",
+        help="restore a backup into new replica files or an empty PostgreSQL database",
         description=RESTORE_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
@@ -216,12 +225,16 @@ def _parser() -> argparse.ArgumentParser:
     tool = tools.add_parser(
         "recover",
         parents=[common, data],
-        help="restart a group that has lost its majority from one surviving file",
+        help="rebuild a group that has lost most of its replicas, using one "
+        "surviving database file",
         description=RECOVER_DESCRIPTION,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     tool.add_argument(
-        "group", metavar="GROUP", help="the group to recover: lb, s1, ..., it"
+        "group",
+        metavar="GROUP",
+        help="the group to recover: lb (the balancers), a shard such as s1, or it "
+        "(the inventory)",
     )
     tool.add_argument(
         "--from",
@@ -234,7 +247,9 @@ def _parser() -> argparse.ArgumentParser:
     tool.set_defaults(run=_recover)
 
     tool = tools.add_parser(
-        "config", parents=[common], help="print the effective configuration"
+        "config",
+        parents=[common],
+        help="print the configuration, with all default values filled in",
     )
     tool.set_defaults(run=_config)
 
@@ -297,25 +312,29 @@ def _shared_options() -> tuple[
         "--config",
         type=Path,
         metavar="FILE",
-        help="the configuration file [default: ./cartnet.ini, or the demo's]",
+        help="the configuration file [default: ./cartnet.ini, or the built-in demo "
+        "configuration]",
     )
     data = argparse.ArgumentParser(add_help=False)
     data.add_argument(
         "--data",
         type=Path,
         metavar="DIR",
-        help="the folder of the database files [default: as configured]",
+        help="the folder of the replicas' database files [default: as configured]",
     )
     console = argparse.ArgumentParser(add_help=False)
     console.add_argument(
-        "--url", metavar="URL", help="connect over HTTP to the console at this address"
+        "--url",
+        metavar="URL",
+        help="connect through the shop's web server at URL, such as "
+        "http://127.0.0.1:8080",
     )
     console.add_argument(
         "--password-file",
         type=Path,
         metavar="FILE",
-        help="a file with the operator's password [default: the configured "
-        "password, or the file in the data folder]",
+        help="read the operator account's password from FILE [default: the "
+        "configured password, or the generated one in the data folder]",
     )
     return common, data, console
 

@@ -1,4 +1,4 @@
-"""The client through which commands call the shop as its operator.
+"""The client through which commands call the shop, logged in as ``operator``.
 
 It logs in, retries transient errors and fails over to the next address. It runs over
 the line protocol (:mod:`cartnet.tools.line_client`) or, with ``--url``, over HTTP
@@ -30,7 +30,8 @@ STALL_SECONDS_MAX: Final = 30.0
 RETRY_PAUSE_SECONDS: Final = 1.0
 
 RETRY_AFTER_SECONDS_MAX: Final = 120
-"""A longer ``retry_after`` from the server is ignored."""
+"""The longest ``retry_after`` delay from the server to honour; longer ones are ignored.
+"""
 
 TRANSIENT_CODES: Final = frozenset(
     {
@@ -58,7 +59,7 @@ CallResult: TypeAlias = msgspec.Raw | ApiError
 
 
 class ShopConnection(Protocol):
-    """A blocking connection to a balancer or a console."""
+    """A blocking connection to a balancer or to the web server."""
 
     def send_all(self, calls: Sequence[ShopCall], /) -> list[CallResult]:
         """Send calls concurrently, and return their results in the same order.
@@ -170,7 +171,9 @@ class OperatorClient:
         return self._connection
 
     def _fail_over(self, error: OSError | ApiError) -> None:
-        """Disconnect, pause and select the next address, or raise at the deadline."""
+        """Disconnect, pause and select the next address; raise if the deadline has
+        passed.
+        """
         self.close()
         reason = str(error)
         if isinstance(error, ApiError):
@@ -209,7 +212,10 @@ def run_as_operator(
     password_file: Path | None,
     job: Callable[[OperatorClient], T],
 ) -> T:
-    """Run ``job`` with a client of the balancers, or of the console at ``url``."""
+    """Run ``job`` with a client that is logged in as ``operator``.
+
+    The client connects to the web server at ``url``, or else to the balancers.
+    """
     # Imported here to keep Twisted out of the other commands' startup.
     from cartnet.server.system_environment import Uptime
     from cartnet.tools.line_client import LineConnection
@@ -245,7 +251,10 @@ def run_as_operator(
 
 
 def operator_password(given: Path | None, configuration: Configuration) -> str:
-    """Return the password from ``given``, the configuration or the generated file."""
+    """Return the password of the ``operator`` account.
+
+    It comes from the file ``given``, else the configuration, else the generated file.
+    """
     if given is None and configuration.operator_password is not None:
         return configuration.operator_password
     path = given or configuration.operator_password_file
@@ -256,8 +265,9 @@ def operator_password(given: Path | None, configuration: Configuration) -> str:
         hint = ""
         if given is None and isinstance(error, FileNotFoundError):
             hint = (
-                " a new shop writes this file on one host at its first start, and no"
-                " backup has it: cartnet ctl reset-operator-password makes a new one;"
+                " this file is created on one host when a new shop first "
+                "starts, and no backup has it: cartnet ctl "
+                "reset-operator-password creates a new password;"
             )
         raise ToolError(
             f"cannot read the operator's password from {path}: {reason};{hint}"

@@ -73,7 +73,7 @@ def _seeds(parsed: argparse.Namespace) -> Sequence[int]:
 
 
 def simulate(seed: int, minutes: float, old_release: Path | None = None) -> RunResult:
-    """Run one seed."""
+    """Simulate one cluster with the given random seed."""
     return Simulation(seed, draw(seed, old_release)).run(minutes)
 
 

@@ -1,4 +1,4 @@
-"""The options of ``cartnet simulate``, apart from the slow-to-import simulator."""
+"""The options of ``cartnet simulate``, kept separate to avoid a slow import."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ out, 129 a guarantee was broken
 
 SEED_MAX: Final = 2**53 - 1
 MINUTES_MAX: Final = 1440
-"""One day."""
+"""The largest value of ``--minutes``: one day."""
 
 JOBS_MAX: Final = 256
 
@@ -35,34 +35,37 @@ def add_options(parser: argparse.ArgumentParser) -> None:
         type=integer_between(0, SEED_MAX),
         default=1,
         metavar="N",
-        help="the seed to run [default: 1]",
+        help="the random seed that determines the simulation [default: 1]",
     )
     seed_options.add_argument(
-        "--seeds", metavar="A..B", help="run each seed in this range"
+        "--seeds", metavar="A..B", help="run one simulation for each seed from A to B"
     )
     parser.add_argument(
         "--minutes",
         type=_minutes,
         default=1.0,
         metavar="M",
-        help="simulated minutes of faults, before all are healed [default: 1]",
+        help="how many simulated minutes to inject faults for [default: 1]",
     )
     parser.add_argument(
         "--jobs",
         type=integer_between(1, JOBS_MAX),
         default=1,
         metavar="J",
-        help="the number of processes for --seeds [default: 1]",
+        help="with --seeds: how many simulations to run in parallel [default: 1]",
     )
     parser.add_argument(
         "--upgrade-from",
         type=Path,
         metavar="FOLDER",
-        help="the source folder of release 0.1.0 or 0.5.0; a third of the clusters"
-        " start on it and are upgraded during the run",
+        help="test an upgrade: a third of the simulated clusters start on the "
+        "release in FOLDER (the source of 0.1.0 or 0.5.0) and are upgraded "
+        "while they run",
     )
     parser.add_argument(
-        "--trace", action="store_true", help="print a line for each event"
+        "--trace",
+        action="store_true",
+        help="print a line for each event of the simulation",
     )
 
 

@@ -19,13 +19,13 @@ if TYPE_CHECKING:
     from cartnet.shop.api.missing_shards import ShardCheck
 
 OPERATOR_CONFIRM_SECONDS_MAX: Final = 1.0
-"""A known operator session is accepted if the inventory does not confirm or reject it
-within this time.
+"""How long to wait for the inventory group to confirm an operator's session. After
+that, a recently confirmed session is accepted.
 """
 
 OPERATOR_TRUSTED_SECONDS: Final = 3600.0
-"""An operator session is accepted without the inventory for this long after its last
-confirmation.
+"""While the inventory group is unavailable, an operator's session is accepted for this
+long after it was last confirmed.
 """
 
 OPERATOR_SESSIONS_MAX: Final = 1_000
@@ -35,11 +35,11 @@ first.
 
 
 class ClusterAuthorizer:
-    """Checks the ``cluster`` permission, with a cache for inventory outages.
+    """Checks that a session has the ``cluster`` permission, to administer replicas.
 
-    The inventory group stores the permissions, but an operator must be able to repair
-    that group too. While it cannot respond, a recently confirmed session is accepted
-    from the cache.
+    The inventory group stores the permissions, but staff must be able to repair that
+    group too. While the group cannot respond, a recently confirmed session is accepted
+    from a cache.
     """
 
     def __init__(

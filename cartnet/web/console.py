@@ -1,4 +1,4 @@
-"""Assembles, starts and stops the console of one process."""
+"""Assembles, starts and stops the console (web server) of one process."""
 
 from __future__ import annotations
 
@@ -166,7 +166,7 @@ class Console:
         self._port = listen(self._reactor, self._endpoint, self._site, "console")
 
     def start(self) -> None:
-        """Start following the catalogue and polling the cluster."""
+        """Subscribe to catalogue changes, and start polling the replicas' statuses."""
         self._catalogue.start()
         self._load.start()
         self._observer.start()

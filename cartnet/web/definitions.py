@@ -1,4 +1,4 @@
-"""Definitions of the calls that the console has and the line protocol lacks."""
+"""Defines the API calls that only the web server offers, not the replicas' ports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Dispatches the console's calls, from both HTTP and WebSockets."""
+"""Dispatches the API calls that reach the web server by HTTP or WebSocket."""
 
 from __future__ import annotations
 
@@ -53,21 +53,21 @@ class ClusterStateSource(Protocol):
     def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Record an action of the user ``by`` on the timeline."""
+        """Add an admin action to the cluster's timeline. ``by`` is the username."""
 
 
 class CartWatcher(Protocol):
     """The interface of ``LiveCarts`` that the dispatcher uses."""
 
     def watch(self, context: RequestContext) -> Awaitable[WatchResult]:
-        """Watch the cart of the request's session.
+        """Subscribe to changes of the cart that belongs to the request's session.
 
         :raises ApiError: ``unauthenticated``, ``forbidden`` or ``unavailable``.
         """
 
 
 class ConsoleDispatcher:
-    """Passes shop calls to the router and handles cluster calls itself."""
+    """Routes shop calls to their groups, and handles cluster admin calls itself."""
 
     def __init__(
         self,

@@ -37,9 +37,9 @@ def is_write_command(words: list[str]) -> bool:
 
 
 class InventoryClient(Protocol):
-    """The one client method that admin commands use to reach the inventory.
+    """The client interface through which admin commands call the inventory group.
 
-    It is kept this small so that ``ctl --url`` can implement it over HTTP.
+    It has a single method so that ``ctl --url`` can implement it over HTTP.
     """
 
     def call(
@@ -84,7 +84,7 @@ class ClusterControl(Protocol):
 class AdminCommandRunner:
     """Runs admin commands against a cluster.
 
-    The session handles the commands that affect only the connection.
+    Commands that affect only the connection are handled by ``AdminSession`` instead.
     """
 
     def __init__(self, cluster: ClusterControl) -> None:
@@ -116,7 +116,7 @@ class AdminCommandRunner:
                     # The operator may be retrying after a timeout, so still give the
                     # next steps.
                     summary = f"{added.name} at {address} is a member already"
-                    next_step = f"if it does not run, {next_step}"
+                    next_step = f"if that replica is not running, {next_step}"
                 return _membership_reply(summary, added, next_step)
             case ["remove-replica", name]:
                 removed = await self._cluster.remove_replica(name)

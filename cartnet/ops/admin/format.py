@@ -26,7 +26,10 @@ def columns(rows: Sequence[Sequence[str]]) -> list[str]:
 
 
 def _is_gateway(status: Status) -> bool:
-    """Return whether this is a PostgreSQL gateway, which has no term and no file."""
+    """Return whether the status is from a stateless gateway to PostgreSQL.
+
+    A gateway has no Raft term and no database file.
+    """
     has_no_log = not status.term and not status.database_bytes
     return has_no_log and status.role in ("leader", "candidate")
 

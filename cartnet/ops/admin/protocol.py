@@ -39,7 +39,7 @@ connection.
 """
 
 ADMIN_LINES_WAITING_MAX: Final = 64
-"""An admin connection is not read from while this many commands are queued."""
+"""Reading from an admin connection pauses while this many commands are queued."""
 
 ADMIN_CONNECTIONS_MAX: Final = 64
 """The most admin connections. Further ones are closed at once."""
@@ -121,7 +121,10 @@ class AdminProtocol(Protocol):
         self._start_draining()
 
     def _reject(self, protocol_name: str) -> None:
-        """Close the connection unanswered, so that web pages cannot send commands."""
+        """Close a connection that speaks another protocol, without replying.
+
+        This prevents a web page from sending admin commands through a browser.
+        """
         if self._factory.log_limit.allow():
             self._logger.warn(
                 "closed an admin connection that sent {what}", what=protocol_name

@@ -27,7 +27,7 @@ if TYPE_CHECKING:
     from cartnet.base.logs.rate_limit import LogRateLimit
 
 ADMIN_FAILURES_BEFORE_DELAY: Final = 5
-"""The number of wrong admin passwords from one host before it is delayed."""
+"""The number of wrong admin passwords after which a host's logins are rate-limited."""
 
 ADMIN_FAILURE_SECONDS: Final = 10.0
 """The time that a host must wait between admin logins once it has sent too many wrong

@@ -1,4 +1,4 @@
-"""The folder of scheduled backups: which files are good, and which may be deleted."""
+"""Lists the scheduled backups in their folder, and deletes the old ones."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ CLOCK_SKEW_SECONDS_MAX: Final = 300
 """The clock skew that is tolerated between hosts that share the folder."""
 
 ABANDONED_SECONDS: Final = 24 * 3600
-"""The age at which a half-written file is taken to be left by a killed process."""
+"""A half-written backup of this age is assumed to come from a killed process."""
 
 _NAME: Final = "cartnet-%Y%m%d-%H%M%S.backup"
 
@@ -60,11 +60,12 @@ class BackupFolder:
         self._known: dict[tuple[Path, float, int], BackupFile] = {}
 
     def list(self, inventory_id: str, now: float) -> Listing:
-        """Classify the files for the shop whose inventory has the id ``inventory_id``.
+        """Classify the backup files by whether they belong to the current shop.
 
-        A group that starts without its data draws a new id, and a restore gives the
-        inventory one. Backups from before such an event count as another shop's, so
-        backups of an empty shop never displace them.
+        A shop is identified by ``inventory_id``, the random id of its inventory group.
+        That id changes after a restore, or if the group starts without its data.
+        Earlier backups then count as another shop's, so they are never pruned in favour
+        of backups of an empty shop.
         """
         files = self._read_all()
         future = [each for each in files if each.made_at > now + CLOCK_SKEW_SECONDS_MAX]

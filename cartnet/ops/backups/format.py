@@ -23,7 +23,7 @@ UNREADABLE: Final = (
     zipfile.BadZipFile,
     zlib.error,
 )
-"""The exceptions raised by reading a damaged archive, or one that is no backup."""
+"""The exceptions that reading a file raises if it is damaged or is not a backup."""
 
 Rows = list[tuple[str, list[list[Any]]]]
 """A list of (table name, rows) pairs: the contents of one file in the archive."""
@@ -67,7 +67,10 @@ class Contents(msgspec.Struct, frozen=True):
 
 
 def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
-    """Return one column's values from rows of ``table``; None in older rows."""
+    """Return one column's values from rows of ``table``.
+
+    The value is None for a row that was written before the column existed.
+    """
     position = [each.name for each in TABLES[table].columns].index(name)
     return [row[position] if position < len(row) else None for row in rows]
 
@@ -75,8 +78,8 @@ def column(table: str, name: str, rows: list[list[Any]]) -> list[Any]:
 def read_group_ids(archive: zipfile.ZipFile) -> dict[str, str | None]:
     """Return the random id of each group in a backup, by group name.
 
-    The ids identify the shop: a group that starts without its data draws a new one.
-    Raises one of :data:`UNREADABLE` if the file is damaged.
+    The ids identify the shop, because a group that starts without its data generates a
+    new id. Raises one of :data:`UNREADABLE` if the file is damaged.
     """
     contents = msgspec.json.decode(archive.read(CONTENTS), type=Contents)
     return {group.name: _read_group_id(archive, group) for group in contents.groups}

@@ -1,4 +1,4 @@
-"""Makes a backup whenever one is due, and keeps the outcome for the operator."""
+"""Makes a backup whenever one is due, and records the outcome for monitoring."""
 
 from __future__ import annotations
 
@@ -26,10 +26,10 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client
 
 CHECK_SECONDS: Final = 60.0
-"""Time between two checks whether a backup is due, and so between two attempts."""
+"""The interval between checks for a due backup, and so between backup attempts."""
 
 RETRY_SECONDS: Final = 1.0
-"""Time until the next check if the inventory did not answer."""
+"""The delay before the next check if the inventory group did not respond."""
 
 
 class BackupFailed(Exception):
@@ -39,9 +39,9 @@ class BackupFailed(Exception):
 class BackupSchedule:
     """The scheduled backups of one process.
 
-    Every process that may lead the inventory watches its own folder, so the newest
-    backup is still reported after leadership has moved to another host. Only the
-    leader's process makes backups.
+    Only the process that runs the inventory group's leader makes backups. Every process
+    that could become that leader monitors its own backup folder, so the newest backup
+    is still reported after leadership moves to another host.
     """
 
     def __init__(
@@ -95,7 +95,9 @@ class BackupSchedule:
         return BackupLeaderTask(self)
 
     def set_leader(self, task: BackupLeaderTask, *, is_leader: bool) -> None:
-        """Record whether an inventory replica of this process leads, and check now."""
+        """Record whether this process leads the inventory group; check for a due
+        backup.
+        """
         if is_leader == (task in self._leaders):
             return
         self._leaders ^= {task}
@@ -124,7 +126,7 @@ class BackupSchedule:
                 self._sleep = None
 
     async def _check(self, inventory_id: str, *, is_leader: bool) -> None:
-        """Read the folder, make a backup if one is due here, and record any failure."""
+        """Run ``cartnet backup`` in a child process, to keep the server responsive."""
         failure = None
         try:
             await self._list(inventory_id)
@@ -158,7 +160,9 @@ class BackupSchedule:
         return not good or self._environment.wall() - good[-1].made_at >= interval
 
     async def _make_backup(self) -> None:
-        """Run ``cartnet backup`` as a child process, to keep this one responsive."""
+        """Run ``cartnet backup`` in a child process, so that the server stays
+        responsive.
+        """
         file: Path = await self._environment.in_thread(
             self._folder.prepare, self._environment.wall()
         )
@@ -187,7 +191,10 @@ class BackupSchedule:
 
 
 def _on_killed(failure: Failure) -> Failure:
-    """Translate Twisted's report of a signal, which is a tuple and no exception."""
+    """Raise BackupFailed if a signal killed the backup command.
+
+    Twisted reports that case as a tuple instead of an exception.
+    """
     outcome: object = failure.value
     if isinstance(outcome, tuple):
         raise BackupFailed(f"the backup command was killed by signal {outcome[2]}")
@@ -195,7 +202,7 @@ def _on_killed(failure: Failure) -> Failure:
 
 
 class BackupLeaderTask:
-    """Tells the process's schedule when one inventory replica leads."""
+    """Tells the backup schedule when an inventory replica gains or loses leadership."""
 
     def __init__(self, schedule: BackupSchedule) -> None:
         self._schedule = schedule

@@ -38,7 +38,8 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group, Kind
 
 EXCLUDED_TABLES: Final = frozenset({"sessions", "resets"})
-"""Tables that are never backed up: they give access to accounts and are expendable."""
+"""Tables that are never backed up: their rows grant account access and are expendable.
+"""
 
 
 class BackupWriter:

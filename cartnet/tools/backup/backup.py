@@ -1,8 +1,8 @@
 """``cartnet backup``: saves the tables of all groups while the shop is running.
 
-Each group is copied at a different moment: first the shards, then the inventory, and
-the directory last. The inventory may therefore know of orders that the shards' copies
-lack. A restore reconciles such differences.
+Each group is copied at a different moment: first the shards, then the inventory group,
+and last the username-to-shard directory. The inventory's copy may therefore refer to
+orders that the shards' copies lack. A restore reconciles such differences.
 """
 
 from __future__ import annotations
@@ -50,10 +50,10 @@ if TYPE_CHECKING:
     from cartnet.verification.report import Progress
 
 POLL_SECONDS: Final = 0.1
-"""The interval at which a leader is polled until its copy is ready."""
+"""The interval between polls of a leader that is still preparing its backup data."""
 
 RETRY_SECONDS_MAX: Final = 60.0
-"""The time limit for retrying a group that makes no progress."""
+"""A backup fails if copying a group makes no progress for this long."""
 
 BATCH_ROWS: Final = 5_000
 
@@ -237,7 +237,7 @@ async def _wait_for_copy(
 
 
 def _copy_database(url: str, configuration: Configuration, writer: BackupWriter) -> int:
-    """Read all groups in one transaction, which gives a consistent snapshot."""
+    """Back up all groups from PostgreSQL in one transaction, for a consistent copy."""
     # Imported late: the driver is installed only where PostgreSQL is used.
     from cartnet.tools.backup.database import open_shop
 
@@ -252,9 +252,9 @@ def _copy_database(url: str, configuration: Configuration, writer: BackupWriter)
 def _copy_files(
     configuration: Configuration, writer: BackupWriter, progress: Progress
 ) -> int:
-    """Read each group from a majority of its files.
+    """Back up each group from the database files of a majority of its replicas.
 
-    Return the time of the last command in any of them, which dates the backup.
+    Return the time of the latest command in any group, for use as the backup's date.
     """
     files, times = find_replica_files(configuration), set()
     for group in groups_in_copy_order(configuration.topology):

@@ -1,4 +1,4 @@
-"""Checks that a backup has every shard that its other groups refer to."""
+"""Checks that a backup contains every shard that its data refers to."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from cartnet.ops.errors import ToolError
 
 
 class Coverage:
-    """Collects the references between groups while a backup is written or read.
+    """Records which shards a backup's rows refer to, while it is written or read.
 
     :ivar home_shards: the names of the shards that have accounts or orders.
     """
@@ -21,7 +21,7 @@ class Coverage:
         self._current_id: str | None = None
 
     def add_rows(self, table: str, rows: list[list[Any]]) -> None:
-        """Collect the references in a batch of the current group's rows."""
+        """Record the shards that a batch of the current group's rows refers to."""
         if table == "homes":
             self.home_shards.update(column(table, "shard", rows))
         elif table == "finished_orders":

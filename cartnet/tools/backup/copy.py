@@ -29,7 +29,7 @@ _STILL_RUNNING: Final = (
 
 
 def into_database(configuration: Configuration, url: str, progress: Progress) -> str:
-    """Copy the replica files into an empty database, and return a summary.
+    """Copy the replicas' files into an empty PostgreSQL database; return a summary.
 
     :raises ToolError: if the copy fails. The database is then unchanged.
     """
@@ -52,9 +52,9 @@ def into_files(
     progress: Progress,
     token_bytes: Callable[[int], bytes],
 ) -> str:
-    """Create the files of all replicas from a database, and return a summary.
+    """Create every replica's database file from PostgreSQL, and return a summary.
 
-    :param token_bytes: the source of random bytes for the files' ids.
+    :param token_bytes: the source of random bytes for the database ids.
     :raises ToolError: if the copy fails. No files are then left behind.
     """
     topology = _replica_topology(configuration)
@@ -72,8 +72,9 @@ def into_files(
 def _replica_topology(configuration: Configuration) -> Topology:
     if configuration.engine is not None:
         raise ToolError(
-            f"{configuration.source}: [cluster] engine selects a database instead of"
-            " replicas; use --config to name the replicas' configuration"
+            f"{configuration.source}: [cluster] engine selects PostgreSQL "
+            "instead of replicas; use --config to name the replicas' "
+            "configuration file"
         )
     return configuration.topology
 

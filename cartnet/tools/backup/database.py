@@ -114,9 +114,10 @@ def _require_no_shop(database: bulk.BulkDatabase, topology: Topology) -> None:
 
 
 def _record_clock_skew(copy: GroupCopy, now: int) -> None:
-    """Record the skew if log time is ahead of the database's clock.
+    """Record how far the shop's replicated clock is ahead of PostgreSQL's clock.
 
-    Log time then keeps advancing with that clock.
+    The replicated clock is the latest timestamp in the log. With the offset recorded,
+    it keeps advancing instead of waiting for PostgreSQL's clock to catch up.
     """
     _, skew_seconds = groups.clock_skew(copy.objects, now)
     if skew_seconds > CLOCK_SKEW_SECONDS_MIN:

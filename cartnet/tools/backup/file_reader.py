@@ -1,8 +1,8 @@
-"""Reads a group's tables from its replica files, with all acknowledged writes.
+"""Reads a group's tables from its replicas' database files.
 
-The replicas may still be running. The files of a majority are copied one after another,
-and the most up-to-date log among them holds every write that was acknowledged before
-the first copy began.
+The replicas may still be running. The files of a majority are copied one after another.
+The most up-to-date Raft log among the copies holds every write that was acknowledged
+before copying began.
 """
 
 from __future__ import annotations
@@ -82,7 +82,10 @@ def _copy_newest_file(
     folder: Path,
     progress: Progress,
 ) -> tuple[Path, int]:
-    """Copy a group's files, keep the most up-to-date, and return it and its index."""
+    """Copy a group's database files and rebuild the latest state from the copies.
+
+    Return the path of the file with that state, and its last log index.
+    """
     findings = ReportSection()
     copies = {name: folder / f"{name}.db" for name in group.names if name in paths}
     for name, copy in copies.items():

@@ -1,4 +1,7 @@
-"""Creates replica files from copied tables, as an already bootstrapped group."""
+"""Creates replicas' database files from copied tables.
+
+The files describe a group that has already been bootstrapped.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +42,7 @@ if TYPE_CHECKING:
     from cartnet.verification.report import Progress
 
 FIRST_TERM: Final = 1
-"""The term of the new log. It has no leader, so the first leader's term is higher."""
+"""The Raft term of a new file's log. The first election moves to a higher term."""
 
 
 @contextmanager
@@ -116,11 +119,11 @@ def _working_file(shop: ShopCopy, group: Group) -> Path:
 def _new_epoch(
     data: Path, source_epoch: int, now: int, token_bytes: Callable[[int], bytes]
 ) -> int:
-    """Return an epoch that fences all former replicas of a shop.
+    """Return a new epoch (generation number) that shuts out the shop's old replicas.
 
     The epoch is the time in milliseconds. In case a clock was wrong, it is raised above
-    ``source_epoch`` and the join markers in ``data``. Its last digits are random, so
-    two restores almost never get the same epoch.
+    ``source_epoch`` and above the epochs in the join marker files in ``data``. Its last
+    digits are random, so two restores almost never get the same epoch.
     """
     highest = max(source_epoch, join_marker.highest_epoch(data))
     return max(now * 1000, highest + 1) + int.from_bytes(token_bytes(2)) % 1000
@@ -151,7 +154,7 @@ def _reserve_replica_files(configuration: Configuration) -> Iterator[None]:
 def _create_group_file(
     path: Path, cluster: str, group: Group, version: int
 ) -> Iterator[GroupCopy]:
-    """Create the file of a group's first replica, and commit it after the block."""
+    """Create the file of a group's first replica; commit when ``with`` ends."""
     dbapi = importlib.import_module(choose_library()[0])
     with closing(dbapi.connect(path, isolation_level=None)) as connection:
         cursor = connection.cursor()
@@ -198,7 +201,7 @@ def _copy_for_replicas(
 
 
 def _install_files(shop: ShopCopy, data: Path) -> None:
-    """Move the replicas' files into the data folder, or none if one move fails."""
+    """Move all replicas' files into the data folder, undoing the moves if one fails."""
     files = [data / f"{name}.db" for name in shop.topology.names]
     with ExitStack() as undo:
         for file in files:

@@ -1,7 +1,7 @@
 """Keeps ``cartnet restore`` from replacing a running shop by accident.
 
-Restored files fence every replica that they meet, so one restored host would take down
-a healthy cluster.
+A replica that starts on a restored file makes every older replica that it contacts give
+up its data. One restored host would therefore take down a healthy cluster.
 """
 
 from __future__ import annotations

@@ -1,11 +1,12 @@
 """Finishes the checkouts and restocks that are in progress in a copy of a shop.
 
-PostgreSQL does both atomically, so it has no coordinator that could finish them later.
-Each is completed with the inventory's decision, as the shard's next leader would do.
+On PostgreSQL, checkouts and restocks are single transactions, so nothing there would
+finish a half-done one. Each is completed here with the inventory group's decision, as
+the shard's next leader would do.
 
-The inventory was copied after the shards, so it may know more than they do. Its
-allocations for orders that no shard has are undone, and orders that it has already
-restocked are cancelled.
+The inventory was copied after the shards, so its copy may be newer. Stock allocations
+for orders that no shard has are undone, and orders whose stock was already returned are
+cancelled.
 """
 
 from __future__ import annotations
@@ -74,14 +75,14 @@ def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:
 
 
 def _undo_later_allocations(inventory: GroupCopy, shard_id: str, index: int) -> None:
-    """Undo the allocations for a shard's orders after the log index ``index``."""
+    """Undo the stock allocations of a shard's orders made after log index ``index``."""
     later = "group_id = ? AND order_index > ?"
     for allocation in inventory.objects.select(AllocationRow, later, shard_id, index):
         undo_allocation(inventory, allocation)
 
 
 def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
-    """Restock an allocation, if that is not yet done, and delete its records."""
+    """Return an order's stock, unless already done, and delete its allocation."""
     order = allocation.group_id, allocation.order_index
     inventory.apply(Restock(*order))
     returned = inventory.objects.get(RestockRow, order)
@@ -104,7 +105,7 @@ def _finish_checkouts(
 def _finish_restocks(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
 ) -> list[str]:
-    """Restock cancelled orders, and cancel those that were already restocked.
+    """Return the stock of cancelled orders; cancel orders whose stock was returned.
 
     Return the ids of the newly cancelled orders.
     """
@@ -123,7 +124,7 @@ def _finish_restocks(
 
 
 def _truncate_feed(inventory: GroupCopy, events: Mapping[str, int]) -> None:
-    """Truncate the order feed before the first event that no shard's copy has.
+    """Cut the order event feed at the first event that the shards' copies lack.
 
     :param events: the number of each shard's last event, by the shard's group id.
     """

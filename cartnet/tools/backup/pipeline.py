@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class Destination(NamedTuple):
-    """An empty place for a shop: the data folder or a database.
+    """The target of a restore or copy: an empty data folder or PostgreSQL database.
 
     :ivar workspace: a temporary folder for the working copies.
     :ivar write: stores the whole shop, or nothing if it fails.
@@ -42,10 +42,10 @@ def transfer_shop(
     reconcile: Callable[[ShopCopy], list[str] | None],
     destination: Destination,
 ) -> str:
-    """Run the four steps, and return a summary followed by any notes.
+    """Read, reconcile, verify and write a shop; return a summary and any notes.
 
     :param read: adds a working copy of each group to an empty shop.
-    :param reconcile: makes the groups agree. It may return notes for the operator.
+    :param reconcile: makes the groups agree. It may return notes to show to the user.
     :raises ToolError: if a step fails. The destination is then still empty.
     """
     with ShopCopy(topology, destination.workspace) as shop:

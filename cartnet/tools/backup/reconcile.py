@@ -2,7 +2,7 @@
 
 A restored or recovered group may lack data that other groups refer to. The shards are
 then authoritative, because they hold the customers' data. The inventory and the
-directory are adjusted to match them.
+username-to-shard directory are adjusted to match the shards.
 """
 
 from __future__ import annotations
@@ -77,7 +77,9 @@ def after_restore(
 
 
 def after_recovery(inventory: GroupCopy, now: int) -> None:
-    """Keep a recovered inventory from reusing lost offsets, numbers and revisions.
+    """Advance a recovered inventory group's counters past any values that were lost.
+
+    This prevents the reuse of order feed offsets, order numbers and item revisions.
 
     :param now: the current time in Unix seconds.
     """
@@ -87,10 +89,10 @@ def after_recovery(inventory: GroupCopy, now: int) -> None:
 
 
 def _skip_feed_offsets(inventory: GroupCopy) -> None:
-    """Skip the feed offsets that lost log entries may have used.
+    """Skip the order feed offsets that lost log entries may have used.
 
-    A recovery does not rename the feed, so its readers' cursors stay valid. A reader
-    who has seen lost offsets must not miss the next new event.
+    Readers' cursors stay valid after a recovery. If offsets were reused, a reader whose
+    cursor is already past them would miss new events.
     """
     objects = inventory.objects
     counts = objects.get(InventoryCountersRow, 1) or InventoryCountersRow()
@@ -124,7 +126,7 @@ def _skip_order_numbers(
 
 
 def _bump_item_revisions(inventory: GroupCopy) -> None:
-    """Give every item a new revision, so that caches and watchers reload them all."""
+    """Give every item a new revision, so that caches and subscribers reload it."""
     objects = inventory.objects
     for item in objects.select(ItemRow, "TRUE"):
         objects.put(replace(item, revision=inventory.index))
@@ -132,7 +134,7 @@ def _bump_item_revisions(inventory: GroupCopy) -> None:
 
 
 def _reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
-    """Add a directory entry for every account that lacks one."""
+    """Add every missing account to the username-to-shard directory."""
     for shard in shards:
         for account in shard.objects.select(AccountRow, "TRUE"):
             if not is_guest(account.username):
@@ -174,7 +176,8 @@ def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list
 def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
     """Allocate an order's stock again, at the prices for which it was sold.
 
-    Any shortfall is recorded as stock added by the operator, to conserve stock (S7).
+    If too few units are in stock, the shortfall is recorded as stock added by staff, so
+    that the stock still adds up (guarantee S7).
     """
     objects = inventory.objects
     allocation = _allocation_for(shard_id, order)

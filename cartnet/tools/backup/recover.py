@@ -1,4 +1,7 @@
-"""``cartnet recover``: restarts a group that lost its majority from one file."""
+"""``cartnet recover``: rebuilds a Raft group from one surviving database file.
+
+It is for a group that has permanently lost a majority of its replicas.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +51,8 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
     """
     if configuration.engine is not None:
         raise ToolError(
-            "[cluster] engine selects a database, so there are no replica files"
+            "[cluster] engine stores the shop in PostgreSQL, so there are no "
+            "replica files"
         )
     groups = {group.name: group for group in configuration.topology.groups}
     if name not in groups:
@@ -151,9 +155,9 @@ def _format_files(files: Sequence[SurvivingFile]) -> Iterator[str]:
 
 
 def _files_of_earlier_bootstrap(files: Sequence[SurvivingFile]) -> list[SurvivingFile]:
-    """Return the quarantined files that date from an earlier bootstrap.
+    """Return the quarantined files from before the group was last bootstrapped.
 
-    Their terms cannot be compared with those of the current files.
+    Their Raft terms cannot be compared with the terms in the current files.
     """
     current_ids = {
         id_
@@ -239,9 +243,9 @@ def _remove(database: Path) -> None:
 def _members(
     group: Group, files: Sequence[SurvivingFile], chosen: SurvivingFile
 ) -> tuple[dict[str, str], int]:
-    """Return the recovered group's members, and the number of names ever assigned.
+    """Return the recovered group's members, and how many replica names it has used.
 
-    The members are those in the chosen file, plus any that were added after it.
+    The members are those listed in the ``chosen`` file, plus any that joined later.
     """
     chosen_configuration = chosen.configuration
     assert chosen_configuration is not None, "a usable file has a configuration"
@@ -304,7 +308,10 @@ def _recover_file(
     chosen: SurvivingFile,
     now_ms: int,
 ) -> int:
-    """Recover the database at ``path`` in one transaction; return its new epoch."""
+    """Rewrite the database file at ``path`` for recovery, in one transaction.
+
+    Return the group's new epoch (generation number).
+    """
     # This host's clock may be behind the one that an earlier recovery used.
     highest_epoch = max(
         max(file.epoch, join_marker.read(file.live_path) or 0) for file in files

@@ -1,4 +1,4 @@
-"""Inspects a group's surviving files to find those that it can be recovered from."""
+"""Finds which of a group's surviving database files are usable for a recovery."""
 
 from __future__ import annotations
 
@@ -33,12 +33,15 @@ if TYPE_CHECKING:
 
 @dataclass
 class SurvivingFile:
-    """A surviving replica file. Its numbers are valid only if ``configuration`` is set.
+    """A surviving database file of a replica.
+
+    The numeric fields are valid only if ``configuration`` is set.
 
     :ivar problem: why the group cannot be recovered from this file, or "" if it can.
     :ivar term: the term of the last log entry.
     :ivar last: the index of the last log entry.
-    :ivar admitted_ids: the ids of the files that this one has admitted to the group.
+    :ivar admitted_ids: the database ids that this file lists as registered with the
+        group.
     """
 
     replica: str
@@ -53,7 +56,7 @@ class SurvivingFile:
 
     @property
     def live_path(self) -> Path:
-        """The path that the replica opens. It differs from ``path`` if quarantined."""
+        """The path that the replica opens. A quarantined file's ``path`` differs."""
         return self.path.with_name(f"{self.replica}.db")
 
     @property

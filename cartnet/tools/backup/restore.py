@@ -1,9 +1,9 @@
-"""``cartnet restore``: creates replica files, or fills a database, from a backup.
+"""``cartnet restore``: creates replica files, or fills PostgreSQL, from a backup.
 
-Everything after the backup is lost, but clients may remember it, so its identifiers
-must not be reused. Log indexes (and therefore order ids) and order numbers resume after
-a gap, and the order feed gets a new name. The files get a new epoch, which fences the
-former cluster's replicas.
+Changes made after the backup are lost, but clients may remember their identifiers, so
+those must not be reused. Log indexes (and therefore order ids) and order numbers resume
+after a gap, and the order feed gets a new name. The files get a new epoch (generation
+number), which shuts out the former cluster's replicas.
 """
 
 from __future__ import annotations
@@ -142,7 +142,7 @@ def _destination(
 
 @contextmanager
 def _pictures(backup: BackupReader, folder: Path) -> Iterator[None]:
-    """Write the pictures that a folder lacks, and remove them if the block fails."""
+    """Restore the pictures missing from ``folder``; undo that if the restore fails."""
     with ExitStack() as undo:
         with writing_to(folder):
             for name in backup.contents.pictures:

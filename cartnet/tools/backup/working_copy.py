@@ -29,9 +29,10 @@ BATCH_ROWS: Final = 512
 
 
 def groups_in_copy_order(topology: Topology) -> tuple[Group, ...]:
-    """Return the groups in the order in which a running shop must be read.
+    """Return the groups in the order in which a running shop must be copied.
 
-    Each group then knows at least as much as those that were read before it.
+    With this order, whatever a group's copy has recorded about earlier groups is at
+    least as recent as their copies.
     """
     return (*topology.shards, topology.inventory, topology.balancers)
 
@@ -71,7 +72,9 @@ class GroupCopy:
         self._machine = machine_for(group.kind)
 
     def apply(self, command: Command) -> CommandResult:
-        """Apply a command as the next log entry, without advancing log time."""
+        """Apply a command as the next log entry, without advancing the replicated
+        clock.
+        """
         self.index += 1
         payload = msgspec.json.encode(TimestampedCommand(0, command))
         return self._machine.apply(self.objects, self.index, payload)
@@ -152,7 +155,7 @@ class ShopCopy(ExitStack):
             )
 
     def require_stock_conserved(self) -> None:
-        """Raise ToolError unless the inventory accounts for every unit (S7)."""
+        """Raise ToolError unless the stock of every item adds up (guarantee S7)."""
         inventory, findings = self.inventory, ReportSection()
         name, cursor = inventory.group.name, inventory.cursor
         check_stock(ReplayedGroup(name, cursor, inventory.index, True), findings)

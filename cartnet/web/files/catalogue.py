@@ -41,7 +41,7 @@ T = TypeVar("T")
 PARAMETERS: Final = ("name", "check", "columns", "stock", "prices", "replace")
 
 _AFTER_ALL_ITEMS: Final = "\U0010ffff"
-"""Sorts after every item id, so listing the items after it returns an empty page."""
+"""A cursor that sorts after every item id, so a listing from it is an empty page."""
 
 
 class CatalogueFileHandlers:
@@ -161,10 +161,11 @@ async def require_catalogue_permission(
 ) -> None:
     """Check that the request's user may change the catalogue.
 
-    Listing all items requires the same permission, so this requests an empty page.
+    The check requests an empty page of the staff's item list, which needs the same
+    permission.
 
-    :raises ApiError: ``unauthenticated``, ``forbidden``, or the error of an inventory
-        that does not respond.
+    :raises ApiError: ``unauthenticated``, ``forbidden``, or the error from an inventory
+        group that does not respond.
     """
     await call_with_retry(
         calls, clock, request, "list_items", {"after": _AFTER_ALL_ITEMS}, first=True

@@ -197,7 +197,7 @@ def _search_arguments(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str,
 
 
 def _midnight(name: str, value: str, timezone: ZoneInfo, days: int) -> int:
-    """Return the Unix time of midnight, ``days`` after the date ``value``."""
+    """Return the Unix time at which the date ``value`` plus ``days`` days begins."""
     try:
         if not _DATE.fullmatch(value):
             raise ValueError

@@ -1,4 +1,4 @@
-"""Retries the calls of an import or download, so that it survives an election."""
+"""Retries the calls of an import or export, so that it survives a leader election."""
 
 from __future__ import annotations
 

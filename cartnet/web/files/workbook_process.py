@@ -1,9 +1,9 @@
-"""Reads a catalogue file for the console and the command line.
+"""Reads a catalogue file for the web server and the command line.
 
 Workbooks are read in a child process with limits on memory and time. A workbook of a
-few hundred bytes can describe gigabytes of cells, in more ways than a check of the file
-can foresee. The workbook library also holds the interpreter lock for seconds, which
-would cost a replica in the same process its leadership.
+few hundred bytes can describe gigabytes of cells, in too many ways to detect in
+advance. The workbook library also holds the GIL for seconds, which would make a Raft
+leader in the same process lose its leadership.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _OUT_OF_MEMORY: Final = (b"memory allocation of", b"MemoryError")
 _IMPORT_PATH: Final = os.pathsep.join(map(os.path.abspath, sys.path))
 
 _ONE_CHILD: Final = Lock()
-"""Simultaneous uploads take turns, so that their memory does not add up."""
+"""Allows one workbook reader process at a time, to bound the total memory."""
 
 
 def read_catalogue(
@@ -71,7 +71,9 @@ def _run_child(request: bytes) -> bytes:
                 timeout=WORKBOOK_SECONDS_MAX,
             )
     except subprocess.TimeoutExpired:
-        raise UnreadableFile("it takes too long to read: save it as CSV") from None
+        raise UnreadableFile(
+            "the workbook takes too long to read: save it as CSV"
+        ) from None
     if child.returncode == 0:
         return child.stdout
     if any(sign in child.stderr for sign in _OUT_OF_MEMORY):

@@ -58,12 +58,12 @@ Further ones get ``overloaded``.
 """
 
 DEVICE_COOKIE_SECONDS: Final = 365 * 24 * 3600
-"""The lifetime of the device cookie, which holds a browser's last session even after it
-has ended.
+"""The lifetime of the device cookie, which marks a browser that has logged in before.
+It holds the last session token, even after that session has ended.
 """
 
 OLD_SESSION_SECONDS_MAX: Final = 0.5
-"""The longest that a login waits for the session that it replaces to be ended."""
+"""The longest that a login waits while the client's previous session is logged out."""
 
 
 PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
@@ -283,7 +283,9 @@ class HttpApp:
         return respond(request, body, 201)
 
     async def _end_session(self, request: HttpRequest, session: str) -> None:
-        """Try briefly to log out the session that the new login replaces."""
+        """Log out the session that a new login replaces, giving up after a short
+        timeout.
+        """
         logout = self._calls.call(
             Request(id=0, call="logout", session=session), HttpCaller(request)
         )
@@ -309,7 +311,7 @@ class HttpApp:
         return respond(request, b"", 204)
 
     def _clear_cookie(self, request: HttpRequest, call_request: Request) -> None:
-        """Clear the session cookie, unless it holds a different session."""
+        """Clear the session cookie, unless the call used a different session."""
         cookie = session_from_cookies(
             header(request, "Cookie"), secure=request.isSecure()
         )

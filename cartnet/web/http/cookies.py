@@ -9,7 +9,7 @@ from cartnet.base.limits import SESSION_CHARACTERS_MAX
 from cartnet.replication.cluster.address import is_loopback
 
 Cookie = Literal["session", "device"]
-"""The two cookies. ``session`` holds the session token. ``device`` holds the last
+"""The kinds of cookie. ``session`` holds the session token. ``device`` holds the last
 login's token and outlives the session, so that the next login can be recognised as
 coming from a known device.
 """

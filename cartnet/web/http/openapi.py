@@ -51,8 +51,8 @@ _SCHEMA_OVERRIDES: Final[dict[str, dict[str, Any]]] = {
     "password": _PASSWORD,
     "new_password": _PASSWORD,
 }
-"""Schemas for fields whose rules JSON Schema can only approximate. Every value that
-they permit is accepted.
+"""Schemas for fields whose validation rules JSON Schema can only approximate. The
+server accepts every value that these schemas permit.
 """
 
 _KEY: Final = {
@@ -173,9 +173,10 @@ def document(*, secure: bool) -> dict[str, Any]:
 
 
 def _with_published_names(schemas: dict[str, Any]) -> dict[str, Any]:
-    """Restore the released names of schemas that msgspec names after their modules.
+    """Rename schemas to the names that earlier releases published.
 
-    It does so for classes that share a name. Generated clients depend on the names.
+    When two classes share a name, msgspec adds their module paths to the schema names.
+    Generated API clients depend on the published names.
     """
     text = msgspec.json.encode(schemas)
     for module, published in (

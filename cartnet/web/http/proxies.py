@@ -24,7 +24,7 @@ class TrustedProxies:
         self._networks = tuple(ip_network(each) for each in networks)
 
     def client_address(self, peer: IAddress, headers: Headers) -> IAddress:
-        """Return the nearest address in the chain that is not a trusted proxy."""
+        """Return the last forwarding address that is not a trusted proxy."""
         nearest = getattr(peer, "host", "")
         if not self.is_trusted(nearest):
             return peer

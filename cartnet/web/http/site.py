@@ -1,4 +1,4 @@
-"""The server on the console's port: connection limits and graceful shutdown."""
+"""The HTTP site of the web server, with connection limits and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ HTTP_IDLE_SECONDS_MAX: Final = 60.0
 
 
 class _TwistedSite(server.Site):
-    """Twisted's site without its access log and that log's once-a-second timer."""
+    """Twisted's ``Site`` without the access log, whose timer fires every second."""
 
     protocol: Any = HttpChannel
     noisy = False

@@ -19,7 +19,7 @@ COMMIT_WINDOW_SECONDS: Final = 2.0
 """The window over which a group's commit rate is measured."""
 
 DIGESTS_SEEN_MAX: Final = 16
-"""The number of recent digests per replica that the console compares."""
+"""The number of recent state digests per replica that are kept for comparison."""
 
 
 class GroupSummariser:
@@ -106,7 +106,7 @@ def _summarise_group(
 def _outage_cause(
     alive: Sequence[Status], leader: Status | None, name: str | None
 ) -> OutageCause | None:
-    """Return why the group cannot serve this console's calls, or None if it can.
+    """Return why the group cannot serve this web server's calls, or None if it can.
 
     :param name: the leader's name, even if it is known only from other replicas.
     """
@@ -186,10 +186,11 @@ def replica_reports(
 
 
 def reasons_not_ready(replicas: Sequence[ReplicaReport]) -> tuple[str, ...]:
-    """Return the replicas' reasons for not being ready that affect this console.
+    """Return the replicas' readiness problems that make this web server unready too.
 
-    A reason counts if its replica runs in this process, or if no live member of its
-    group is ready. One bad host must not take the other hosts' consoles out of service.
+    A problem counts if its replica runs in this process, or if no live member of its
+    group is ready. Otherwise one bad host would take every host's web server out of
+    service.
     """
     alive = [each for each in replicas if each.state == "alive"]
     served = {each.group for each in alive if each.not_ready is None}
@@ -228,7 +229,7 @@ class _CommitRate:
 
 
 class _DigestComparison:
-    """Compares the table digests of a group's live replicas (S4)."""
+    """Checks that a group's live replicas have equal state digests (guarantee S4)."""
 
     def __init__(self) -> None:
         # For each replica: its uptime, and its most recent digests by log index.
@@ -237,11 +238,12 @@ class _DigestComparison:
     def compare(
         self, alive: Sequence[Status], majority: int
     ) -> tuple[DigestResult, int]:
-        """Compare digests taken at the same index; return the result and that index.
+        """Compare digests taken at the same log index; return the result and that
+        index.
 
-        ``equal`` requires a majority to agree, and ``differ`` any two replicas to
-        disagree. A replica's digests are dropped when it dies, because it may restart
-        with different tables.
+        The result is ``equal`` if a majority agrees, and ``differ`` if any two replicas
+        disagree. A dead replica's digests are dropped, because it may restart with
+        different state.
         """
         previous, self._seen = self._seen, {}
         for status in alive:

@@ -98,9 +98,9 @@ class MonitoringEndpoints:
 def _is_local(request: HttpRequest) -> bool:
     """Return whether the request comes directly from a program on this machine.
 
-    A loopback address is not enough. A local browser uses one for any site whose name
-    resolves to this machine (DNS rebinding), which the ``Host`` header reveals. A local
-    proxy uses one for remote visitors.
+    A loopback source address is not enough, for two reasons. A page from another site
+    can reach this server through a local browser (DNS rebinding), which the ``Host``
+    header reveals. A local proxy also forwards remote visitors from a loopback address.
     """
     return (
         is_loopback(HttpCaller(request).address)

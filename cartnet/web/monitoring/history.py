@@ -46,7 +46,7 @@ T = TypeVar("T")
 
 
 class ConsoleHistory:
-    """The stored charts and timeline of one console."""
+    """The chart samples and cluster events that one web server keeps on disk."""
 
     def __init__(
         self, folder: Path, name: str, stock: Callable[[], Mapping[str, int]]
@@ -68,7 +68,7 @@ class ConsoleHistory:
         self._sample_started_at = self._last_report_at = float("-inf")
 
     def add_report(self, report: ClusterReport) -> None:
-        """Record a report. The reports of one minute are merged into one sample."""
+        """Record a cluster report. Each minute's reports are merged into one sample."""
         if not 0 <= report.at - self._last_report_at < HISTORY_SAMPLE_SECONDS:
             # This is the first report, or the clock jumped. Start a new sample.
             self._write_sample()

@@ -1,4 +1,4 @@
-"""Measures this console's call rate, latency and number of WebSockets."""
+"""Measures this web server's call rate, latency and number of WebSockets."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ _DELAY_SAMPLES: Final = 20
 
 
 class LoadMeter:
-    """Tracks the console's calls and the delay of its event loop.
+    """Tracks the web server's API calls and the delay of its event loop.
 
     :ivar websockets: the number of open WebSockets.
     """
@@ -68,7 +68,7 @@ class LoadMeter:
 
     @property
     def loop_delay(self) -> float:
-        """The longest recent delay of a due timer, in seconds."""
+        """The longest time by which a timer recently fired late, in seconds."""
         return max(self._delays)
 
     def report(self) -> LoadReport:

@@ -12,8 +12,7 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.status import BackupStatus, CertificateStatus
 
 BACKUP_GRACE_SECONDS: Final = 3600
-"""A backup counts as overdue only this long after it is due, since making one takes
-time.
+"""The grace period before a due backup counts as overdue, since making one takes time.
 """
 
 
@@ -57,7 +56,7 @@ def merge_backups(
 def merge_certificates(
     reported: Iterable[CertificateStatus],
 ) -> tuple[CertificateStatus, ...]:
-    """Return each certificate once, the first to expire first.
+    """Return the certificates without duplicates, ordered by expiry date.
 
     If hosts have different certificates under one name, the earlier expiry counts.
     """

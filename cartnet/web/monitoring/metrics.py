@@ -147,7 +147,8 @@ class _ReportCollector:
         yield leads
         silent = GaugeMetricFamily(
             "cartnet_group_silent",
-            "1 if the group cannot serve this console's calls for this cause.",
+            "1 if the group cannot serve this web server's calls; a label "
+            "gives the cause.",
             labels=["group", "cause"],
         )
         for group in groups:

@@ -127,7 +127,9 @@ class ClusterObserver:
     def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Record an action of the user ``by`` on the timeline, and poll at once."""
+        """Add an admin action by the user named in ``by`` to the timeline, and poll
+        now.
+        """
         self._timeline.record_action(kind, group, replica, text, by)
         self._polled_at = float("-inf")
         self._poll_soon()
@@ -145,7 +147,7 @@ class ClusterObserver:
         self._subscriptions.pop(subscription, None)
 
     def send(self, subscriptions: Sequence[_ReportSubscription]) -> None:
-        """Send the latest report to the writable subscribers. Slow ones skip it."""
+        """Add an admin action to the timeline, and poll. ``by`` is the username."""
         if self._report is None:
             return
         events: dict[int, bytes] = {}
@@ -162,7 +164,7 @@ class ClusterObserver:
     # --- Polling ---
 
     def _poll_soon(self) -> None:
-        """Poll now, or right after the current poll, whose results may be outdated."""
+        """Send the latest report to subscribers, skipping any that are not reading."""
         if self._poll_timeout is not None:
             self._poll_again = True
         elif not self._stopped:

@@ -38,18 +38,19 @@ class GroupReport(msgspec.Struct, frozen=True):
     :ivar commit: the highest commit index that a member reports.
     :ivar writes_per_second: the recent rate of committed entries.
     :ivar write_p50_ms: the leader's recent median time from proposal to reply.
-    :ivar digests: ``equal`` if a majority reported the same digest at ``digest_index``
-        and no live replicas disagree at any index. ``differ`` if two replicas disagree,
-        or the group has stopped because they did (S4).
+    :ivar digests: ``equal`` if a majority reported the same state digest at
+        ``digest_index`` and no live replicas disagree at any index. ``differ`` if two
+        replicas disagree, or a digest mismatch has stopped the group (guarantee S4).
     :ivar version: the format version (:mod:`cartnet.base.versions`), or None if no
         voter is alive.
     :ivar awaited: the members that block the next format version, each with the reason.
         They need to be restarted with the new release.
-    :ivar silence: why the group cannot serve this console's calls, or None if it can.
-        It has ``no leader``, its leader is ``out of reach`` from here, or it has
+    :ivar silence: why the group cannot serve this web server's calls, or None if it
+        can. It has ``no leader``, its leader is ``out of reach`` from here, or it has
         ``stopped`` until an operator repairs it.
-    :ivar ahead_seconds: how far log time is ahead of the members' clocks. Sessions and
-        idempotency keys expire by log time.
+    :ivar ahead_seconds: how far the replicated clock (the latest timestamp in the log)
+        is ahead of the members' clocks. Sessions and idempotency keys expire by the
+        replicated clock.
     :ivar learners: the members that were added and do not vote yet.
     """
 

@@ -1,4 +1,4 @@
-"""Polls the inventory's check that stock is conserved (S7)."""
+"""Polls the inventory group to check that all stock adds up (guarantee S7)."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ STOCK_CHECK_SECONDS: Final = 2.0
 
 
 class ConservationPoller:
-    """Caches the conservation result and keeps at most one request in flight.
+    """Caches the result of the stock check, with at most one request in flight.
 
     :ivar last: the latest result. Its ``conserved`` is None if the request failed.
     """

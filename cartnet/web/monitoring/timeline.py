@@ -1,4 +1,4 @@
-"""Derives the cluster's timeline from the differences between successive polls."""
+"""Derives a timeline of cluster events by comparing successive status polls."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ if TYPE_CHECKING:
     from cartnet.web.monitoring.report import EventKind, GroupReport
 
 ATTRIBUTION_SECONDS_MAX: Final = 15.0
-"""An observed change to a replica is attributed to an operator's action if the two are
-at most this far apart.
+"""A change in a replica's state is attributed to an admin action if they are at most
+this many seconds apart.
 """
 
 TIMELINE_EVENTS_MAX: Final = 500
@@ -24,7 +24,7 @@ TIMELINE_EVENTS_MAX: Final = 500
 """
 
 TIMELINE_SHOWN_FIRST: Final = 200
-"""The number of recent cluster events that a new watch receives."""
+"""The number of recent cluster events that a new subscriber receives."""
 
 
 _OBSERVED_AS: Final[Mapping[EventKind, EventKind]] = {
@@ -32,8 +32,7 @@ _OBSERVED_AS: Final[Mapping[EventKind, EventKind]] = {
     "healed": "recovered",
     "transferred": "leader",
 }
-"""Maps an operator's action to the event that polling observes, where the two differ.
-"""
+"""Maps an admin action to the kind of event that it causes, if their names differ."""
 
 _DOWN_EVENTS: Final[Mapping[State, tuple[EventKind, str]]] = {
     "dead": ("died", "died"),
@@ -189,7 +188,7 @@ class Timeline:
     def record_action(
         self, kind: EventKind, group: str, replica: str | None, text: str, by: str
     ) -> None:
-        """Record a user's action, merging it with the event that polling observes."""
+        """Record an admin action, merged with the event that polling detects for it."""
         observed_as = _OBSERVED_AS.get(kind, kind)
         observed = self._newest(observed_as, replica)
         if observed is None:
@@ -203,7 +202,9 @@ class Timeline:
             self._update(observed, kind=kind, text=text, by=by)
 
     def _newest(self, kind: EventKind, replica: str | None) -> Event | None:
-        """Return the newest matching event, if it is recent and has no user yet."""
+        """Return the newest matching event, if it is recent and not attributed to a
+        user.
+        """
         for _, event in reversed(self._events.values()):
             if self._wall() - event.at > ATTRIBUTION_SECONDS_MAX:
                 return None

@@ -69,7 +69,10 @@ class ItemPage:
         return f"{name} · {self._shop.name}" if name else self._shop.name
 
     def _tags(self, item: dict[str, Any], variant_unselected: bool) -> str:
-        """:param variant_unselected: the link selects no size or colour."""
+        """Return the Open Graph tags for an item.
+
+        :param variant_unselected: whether the link names no particular size or colour.
+        """
         if not item:
             return ""
         description = item.get("description") or item["name"]

@@ -39,7 +39,7 @@ REQUESTS_PER_WEBSOCKET_MAX: Final = 32
 """The most requests in flight on one WebSocket. Further ones get ``overloaded``."""
 
 WATCHES_PER_WEBSOCKET_MAX: Final = 32
-"""The most watches on one WebSocket. Further ones get ``overloaded``."""
+"""The most subscriptions on one WebSocket. Further ones get ``overloaded``."""
 
 WEBSOCKET_PING_SECONDS: Final = 20.0
 """A WebSocket is pinged after it has been silent for this long."""
@@ -56,7 +56,7 @@ IDLE: Final = 4408
 _LIMITS: Final = ConnectionLimits(REQUESTS_PER_WEBSOCKET_MAX, WATCHES_PER_WEBSOCKET_MAX)
 
 _SESSION_WATCHES: Final = frozenset({"watch_cart", "watch_cluster"})
-"""The watches that end when the session that started them ends."""
+"""The subscription calls that end when the session that made them ends."""
 
 
 class SocketOwner(RequestService, Protocol):
@@ -129,7 +129,7 @@ class WebSocketConnection(WebSocketServerProtocol):
 
     @property
     def session(self) -> str | None:
-        """The session of the last login on this socket, or else the cookie's."""
+        """Read the session from the handshake's cookie."""
         return self._dispatcher.session
 
     @property
@@ -204,7 +204,7 @@ class WebSocketConnection(WebSocketServerProtocol):
 
     @override
     def onConnect(self, request: ConnectionRequest) -> None:
-        """Take the session from the cookie of an already admitted client."""
+        """Read the session from the handshake's cookie. Limits were checked earlier."""
         cookies = request.headers.get("cookie")
         self._dispatcher.session = session_from_cookies(cookies, secure=self._is_secure)
 
@@ -236,7 +236,8 @@ class WebSocketConnection(WebSocketServerProtocol):
             self.sendCloseFrame(code, reason.encode())
 
     def on_logout(self, session: str) -> None:
-        """Close the socket if it uses ``session``, or end that session's watches.
+        """Close the socket if it uses ``session``; else end that session's
+        subscriptions.
 
         The socket that sent the logout stays open without a session.
         """

@@ -27,7 +27,7 @@ _encode = msgspec.json.Encoder().encode
 
 
 class _CartEventHeader(msgspec.Struct):
-    """The header of a shard's cart event. Without a version it has no cart."""
+    """The header of a shard's cart event. An event without a version has no cart."""
 
     version: int | None = None
     stale: bool = False
@@ -37,10 +37,10 @@ _decode = msgspec.json.Decoder(_CartEventHeader).decode
 
 
 class LiveCarts:
-    """Manages the cart subscriptions of one console.
+    """Manages the cart subscriptions of one web server.
 
-    They keep working while the inventory is down, with the last known names and prices
-    (L5).
+    While the inventory group is down, the subscriptions keep working with the last
+    known item names and prices (guarantee L5).
     """
 
     def __init__(
@@ -161,7 +161,7 @@ class _LiveCart:
         self._carts.forget(self)
 
     def cancel_if_unsubscribed(self) -> None:
-        """Cancel the watch if the client left before it subscribed."""
+        """Stop following the cart if the client left before its subscription began."""
         if self._sink is None:
             self.cancel()
 

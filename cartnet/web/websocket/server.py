@@ -1,4 +1,4 @@
-"""Admits, limits and shuts down a console's WebSockets."""
+"""Accepts, limits and shuts down the web server's WebSockets."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ GOING_AWAY: Final = 1001
 
 
 class WebSocketServer:
-    """Manages all WebSockets of a console.
+    """Manages all WebSockets of one web server.
 
     It implements
     :class:`cartnet.replication.replica.request_dispatcher.RequestService`.
