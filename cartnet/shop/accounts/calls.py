@@ -50,7 +50,7 @@ from cartnet.shop.api.field_types import (
 from cartnet.shop.notifications.mail_addresses import is_address
 
 TOKEN_DAYS_DEFAULT: Final = 365
-"""The default lifetime of an API token."""
+"""The default lifetime of an API token, in days."""
 
 
 def _canonicalise_username(credentials: Any, username: str) -> str:
@@ -111,10 +111,10 @@ class ChangePasswordArgs(Arguments, frozen=True):
 
 
 class AccountArgs(Arguments, frozen=True):
-    """Selects the caller's own account or, for staff, the account of ``user``.
+    """Selects the caller's own account or, for staff, the account named in ``user``.
 
-    Only balancers may set ``by``. It names the staff member whose rights they have
-    checked.
+    Only balancers may set ``by``: the name of the staff member whose rights the
+    balancer has checked.
     """
 
     user: SingleLine | None = None
@@ -183,7 +183,7 @@ class LocateArgs(Arguments, frozen=True):
 
 
 class AssignArgs(LocateArgs, frozen=True):
-    """Assigns ``username`` to a shard unless it has one. Responds with ``shard``."""
+    """Assigns ``username`` to a shard, if it has none yet. The response is its shard."""
 
     preferred_shard: GroupName | None = None
 

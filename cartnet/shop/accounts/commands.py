@@ -20,13 +20,14 @@ class AssignShard(Command, frozen=True, tag="assign_shard"):
 class CreateAccount(Command, frozen=True, tag="create_account"):
     """Create an account. If the name is taken, return the existing account instead.
 
-    ``key`` is stored in the account's row, not with the other idempotency keys. It lets
-    a retry of the same call recognise the account as its own.
+    The idempotency key ``key`` is stored in the account's row, not in the table of
+    keys. With it, a retried call can tell that its own first attempt created the
+    account.
 
     :ivar skeleton: The form shared by all usernames that look like this one; null if
         that is the username itself.
     :ivar guest_session: The session of a guest whose orders move to the new account;
-        since version 7.
+        since format version 7.
     """
 
     locks = (Lock.NAMED_ACCOUNT, Lock.GUEST_ACCOUNT)
@@ -52,8 +53,9 @@ class CreateGuest(Command, frozen=True, tag="open_guest"):
 class SetPassword(Command, frozen=True, tag="set_password"):
     """Change an account's password and end its sessions.
 
-    The command is rejected unless ``was`` is the account's current password hash, or
-    ``reset`` is the hash of a valid reset token for the account.
+    The command is rejected unless the field ``was`` holds the account's current
+    password hash, or the field ``reset`` holds the hash of a valid reset token for the
+    account.
 
     :ivar session: A session to keep open.
     """
@@ -154,7 +156,10 @@ class CloseSession(Command, frozen=True, tag="close_session"):
 
 
 class SetOperatorPassword(Command, frozen=True, tag="set_operator_password"):
-    """Create the operator's account. Only ``replace`` changes an existing one."""
+    """Create the shop operator's account.
+
+    If the account exists, its password is changed only if ``replace`` is set.
+    """
 
     locks = (Lock.OPERATOR_ACCOUNT,)
 

@@ -34,9 +34,9 @@ OPEN_ORDER_SECONDS_MAX: Final = 90 * 24 * 3600
 
 
 GUEST_PREFIX: Final = "~"
-"""The prefix of every guest's username, which no account may use.
+"""The prefix of every guest's username, which no registered account may use.
 
-On its own, it is the username that the orders of deleted accounts are given.
+The bare prefix also replaces the username in the orders of a deleted account.
 """
 
 _OPEN_ORDERS_LISTED_MAX: Final = 10
@@ -48,7 +48,7 @@ _OPEN_ORDERS: Final = (
     " OR log_index IN (SELECT log_index FROM payments WHERE due = 1))"
     " ORDER BY log_index LIMIT ?"
 )
-"""Selects a user's open orders, for which the shop still needs their details."""
+"""The SQL that selects a user's open orders, which still need the user's details."""
 
 _OLDEST: Final = "username = ? ORDER BY log_index LIMIT ?"
 
@@ -70,10 +70,10 @@ def on_session_ended(tables: Tables, username: str) -> None:
 
 
 def delete(tables: Tables, now: int, username: str) -> AccountDeleted | CommandRejected:
-    """Anonymise a batch of a user's orders, and after the last one delete the account.
+    """Anonymise one batch of a user's orders; after the last batch, delete the account.
 
-    The command is rejected while the user has open orders. The caller repeats it until
-    the result says that it is done.
+    The command is rejected while the user has open orders. The caller repeats the
+    command until the result has ``done`` set.
     """
     if username == GUEST_PREFIX:
         return AccountDeleted(done=True)

@@ -1,7 +1,7 @@
-"""The directory, which assigns each username to a shard permanently (S9).
+"""The username-to-shard directory. Assignments are permanent (guarantee S9).
 
-It does not know whether an account exists: only the shard decides that. Usernames that
-look alike share one entry, and therefore one shard (see
+The directory does not know whether an account exists: only the shard decides that.
+Usernames that look alike share one entry, and therefore one shard (see
 :mod:`cartnet.shop.accounts.usernames`).
 """
 
@@ -48,12 +48,12 @@ def shards_in_use(tables: Tables) -> list[str]:
 
 
 class Directory:
-    """The state machine of the balancers' group."""
+    """The username-to-shard directory, the state machine that the balancers replicate."""
 
     kinds = DIRECTORY_TABLES
 
     def plan_read_ahead(self, cursor: Cursor) -> None:
-        """Load nothing in advance."""
+        """Preload no rows: this state machine does not warm its cache at start-up."""
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes

@@ -18,14 +18,18 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 ORDERS_MAX: Final = 256
-"""The most orders that are moved. Older ones stay reachable by their private links."""
+"""The most guest orders that move to a new account.
+
+Older orders do not move, but stay reachable by their private links.
+"""
 
 
 def adopt(tables: Tables, now: int, guest_session: str, username: str) -> None:
-    """Give the orders of a guest's session to an account.
+    """Move a guest's orders to the account ``username``.
 
-    Nothing happens if the session has ended or is not a guest's. An undecided checkout
-    stays with the guest, whose cart it has frozen.
+    Nothing happens if ``guest_session`` has ended or is not a guest's. An order whose
+    checkout is still pending stays with the guest, because it has frozen the guest's
+    cart.
     """
     guest = accounts.session_user(tables, guest_session, now)
     if guest is None or not is_guest(guest):

@@ -1,4 +1,4 @@
-"""Handlers for the account calls of customers (in a shard) and of the operator."""
+"""Handlers for account calls, from customers and from the shop's operator."""
 
 from __future__ import annotations
 
@@ -98,7 +98,7 @@ class CommonAccountHandlers:
         )
 
     async def _change_password(self, context: RequestContext) -> object:
-        """Change the password. If the new one is already set, this is a retry."""
+        """Change the password. If the new one is already set, succeed as for a retry."""
         account, args = await self._find_account(context), context.args
         if is_guest(account.username):
             raise ApiError("forbidden", "a guest has no password: create an account")
@@ -122,7 +122,7 @@ class CommonAccountHandlers:
 
 
 class CustomerAccountHandlers(CommonAccountHandlers):
-    """The account calls of a shard, which has customers' accounts."""
+    """Handles the calls about customers' accounts, on the shard that stores them."""
 
     def __init__(
         self,
@@ -216,7 +216,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _require_retry_by_creator(
         self, context: RequestContext, exists: AccountExists
     ) -> None:
-        """Accept a retry by the account's creator, and reject everyone else."""
+        """Reject a registration of a taken name, unless it is the creator's own retry."""
         if not exists.same_key:
             raise ApiError("username_taken", "This username is taken: choose another.")
         # The password is not stored with the key, because neither it nor a fast hash of
@@ -232,7 +232,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
             )
 
     async def _create_guest(self, context: RequestContext) -> object:
-        """Open a guest session. An unused one expires and leaves no data."""
+        """Open a guest session. If it is never used, it expires and leaves no data."""
         letters = [chr(_A + each % 26) for each in self._token_bytes(GUEST_LETTERS)]
         username = GUEST_PREFIX + "".join(letters)
         random_bytes = self._token_bytes(TOKEN_BYTES)
@@ -266,7 +266,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
                 return {}
 
     async def _account_to_change(self, context: RequestContext) -> AccountRow:
-        """Return the account to change. Unlike staff, its owner needs the password."""
+        """Return the account to change. Its owner must give the password; staff not."""
         account, args = await self._find_account(context), context.args
         if args.by is not None or is_guest(account.username):
             return account

@@ -1,8 +1,8 @@
-"""Expires idle sessions, without a log entry for each request.
+"""Expires idle sessions, without writing a Raft log entry for each request.
 
-A session's expiry is set to the idle timeout plus a margin. Only a request that arrives
-after the margin is used up extends the session with a log entry, and no request waits
-for that entry.
+A session is set to expire after the idle timeout plus a margin. A request extends the
+session, with a log entry, only if less than the idle timeout is left. No request waits
+for that entry to commit.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
 
 SESSION_IDLE_SLACK_SHARE: Final = 0.1
-"""The margin, as a share of the idle timeout, by which a session may outlive it.
+"""The fraction of the idle timeout by which an idle session may outlive the timeout.
 
-A session's use is written to the log at most once in that period.
+This margin means that a session in use needs at most one log entry per margin.
 """
 
 
 class SessionKeepAlive:
-    """Extends the sessions of one group while they are in use.
+    """Extends the sessions that one Raft group has issued, while they are in use.
 
     :param minutes: the idle timeout, or None if idle sessions do not expire.
     """

@@ -1,4 +1,4 @@
-"""Login, logout and whoami, for a shard's users and the inventory's operator."""
+"""Login, logout and whoami, for customers and for the shop's operator."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ if TYPE_CHECKING:
 class Logins:
     """Handles ``login``, ``logout`` and ``whoami``, and checks passwords.
 
-    :param shard: the shard's name, which ``whoami`` returns, or ``None`` in the
-        inventory.
+    :param shard: the shard's name, which ``whoami`` returns. It is ``None`` in the
+        inventory group, where the shop's operator logs in.
     """
 
     def __init__(
@@ -114,10 +114,10 @@ class Logins:
     async def confirm_password(
         self, context: RequestContext, account: AccountRow, *passwords: str
     ) -> str:
-        """Return the first of ``passwords`` that is correct for a logged-in user.
+        """Return the first of the given passwords that is correct for a logged-in user.
 
         :raises ApiError: as :meth:`verify_password` does, or ``forbidden`` if none is
-            correct. It is not ``unauthenticated``, because the session is valid.
+            correct. The code is not ``unauthenticated``, because the session is valid.
         """
         device = self._dispatcher.session_hash(context)
         attempt = LoginAttempt(account.username, context.args.address, device)
@@ -175,7 +175,7 @@ class Logins:
         return {}
 
     async def whoami(self, context: RequestContext) -> object:
-        """Return the session's user and, in the inventory, their rights."""
+        """Return the session's user, with rights if it is the operator or an API token."""
         response: dict[str, object] = {"shard": self._shard}
         if self._shard is None:
             session = self._dispatcher.session_hash(context)

@@ -1,4 +1,7 @@
-"""Creates the operator's account, with one initial password for the whole cluster."""
+"""Creates the shop operator's (administrator's) account and its initial password.
+
+The whole cluster gets a single initial password.
+"""
 
 from __future__ import annotations
 
@@ -39,25 +42,28 @@ class InitialPasswordStore(Protocol):
     """
 
     def read_pending(self) -> str | None:
-        """Return the password that this replica proposed, if its outcome is unknown."""
+        """Return the password that this replica proposed, if it awaits confirmation."""
 
     def write_pending(self, password: str) -> None:
-        """Store a password durably before it is proposed."""
+        """Store a generated password durably, before it is proposed to the Raft group."""
 
     def publish(self) -> None:
-        """Publish the pending password, which has become the operator's."""
+        """Make the pending password available to the operator, now that it is in
+        effect.
+        """
 
     def discard(self) -> None:
-        """Discard the pending password, because another one was applied."""
+        """Discard this replica's pending password, because the account got another one."""
 
 
 class OperatorAccount:
-    """Makes sure that the operator's account exists and its password can be found.
+    """Makes sure that the shop operator's account exists, with a password on record.
 
-    A replica generates at most one initial password. It writes the password to disk
-    before proposing it, and keeps it there until the account exists. Checking it
-    against the account's hash then shows whether this replica's proposal won, even if
-    the reply was lost, another leader was first, or the replica restarted.
+    A replica generates at most one initial password. The replica writes the password to
+    disk before proposing it to the Raft group, and keeps it there until the account
+    exists. Comparing that password with the account's hash then shows whether this
+    replica's proposal won, even if the reply was lost, another leader was first, or the
+    replica restarted.
 
     :param password: the configured password, or ``None`` to generate one.
     :param password_store: stores the generated password.
@@ -123,7 +129,7 @@ class OperatorAccount:
         return password
 
     def on_applied(self) -> None:
-        """Check whether this replica's pending password has been decided."""
+        """After entries are applied, check whether this replica's password took effect."""
         if self._resolved or self._check is not None or self._stopped:
             return
         self._check = Deferred.fromCoroutine(self._check_pending())
@@ -134,7 +140,7 @@ class OperatorAccount:
             self._check.addBoth(self._on_check_done)
 
     def stop(self) -> None:
-        """Cancel any running check, and start no more."""
+        """Cancel any running check of the pending password, and start no more."""
         self._stopped = True
         if self._check is not None:
             self._check.cancel()
@@ -181,7 +187,7 @@ class OperatorAccount:
             )
 
     async def _resolve_pending(self, account: AccountRow) -> None:
-        """Publish the pending password if it matches the account, or discard it."""
+        """Publish the pending password if it matches the account; otherwise discard it."""
         if self._resolved:
             return
         password = await self._pending_password()

@@ -10,11 +10,11 @@ from cartnet.replication.storage.folders import sync_folder
 
 
 class PasswordFile:
-    """Publishes a generated password once it is known to be the operator's.
+    """Writes a generated operator password to a file, once it is known to be in effect.
 
-    Before the password is proposed, it is written to a pending file that belongs to
-    this replica. It therefore survives if the replica stops before learning the
-    outcome.
+    Before the password is proposed to the Raft group, it is written to a temporary
+    "pending" file that belongs to this replica. The password therefore survives if the
+    replica stops before learning whether the proposal won.
     """
 
     def __init__(self, path: Path, replica: str) -> None:
@@ -51,7 +51,7 @@ class PasswordFile:
         sync_folder(self._path.parent)
 
     def publish(self) -> None:
-        """Rename the pending file to the operator's file. This is idempotent.
+        """Rename the pending file to the final password file. This is idempotent.
 
         :raises OSError: if the file cannot be renamed.
         """

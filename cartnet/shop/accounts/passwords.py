@@ -109,11 +109,11 @@ class Passwords:
         password: str,
         check_allowed: Callable[[], None] | None = None,
     ) -> bool:
-        """Return whether a password matches a hash. A missing hash takes equally long.
+        """Return whether a password matches a hash. Take as long if there is no hash.
 
-        ``check_allowed`` is called when this attempt reaches the front of the queue,
-        and may raise. That lets the failures of earlier attempts throttle those that
-        were sent at the same time.
+        ``check_allowed`` is called when this attempt reaches the front of the hashing
+        queue, and may raise to reject it. Of many guesses sent at once, the later ones
+        can thus be throttled because the earlier ones failed.
         """
         expected = self._hasher.dummy if password_hash is None else password_hash
 

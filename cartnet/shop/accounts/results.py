@@ -18,7 +18,10 @@ class AccountCreated(msgspec.Struct, frozen=True):
 
 
 class AccountExists(msgspec.Struct, frozen=True):
-    """The username is taken. If key and password match, the caller created it.
+    """The result of creating an account whose username is already taken.
+
+    If the idempotency key and the password both match, the call is a retry by the
+    account's creator.
 
     :ivar same_key: Whether the account was created with this command's idempotency key.
     """

@@ -1,4 +1,4 @@
-"""Looks up a caller's identity and staff rights, from a balancer or the console."""
+"""Looks up a caller's identity and staff rights, for a balancer or the web server."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ if TYPE_CHECKING:
 class CallerRights(msgspec.Struct):
     """A caller's username and staff rights.
 
-    :ivar rights: defaults to all, because release 0.1.0 omits the field and has only
-        the operator.
+    :ivar rights: defaults to all rights. A server on release 0.1.0 omits the field, and
+        its only staff member is the operator, who has all rights.
     """
 
     user: str
@@ -27,7 +27,7 @@ class CallerRights(msgspec.Struct):
 
 
 class AccountIdentity(msgspec.Struct):
-    """Identifies an account, even if its username is later registered again."""
+    """A username and creation time, which tell an account from a later namesake."""
 
     user: str
     created_at: int

@@ -41,8 +41,8 @@ REGISTRATIONS_PER_MINUTE_MAX: Final = 30
 """
 
 REGISTRATION_ADDRESSES_MAX: Final = 10_000
-"""The most client addresses whose registrations are counted. The oldest are evicted
-first.
+"""The most client addresses that the rate limit on registrations tracks. The oldest are
+evicted first.
 """
 
 
@@ -54,7 +54,7 @@ class AccountRoutes:
 
     :ivar handlers: The handlers, by call name.
     :param locate_locally: Looks a username up in this balancer's own copy of the
-        directory.
+        username-to-shard directory.
     """
 
     def __init__(
@@ -136,9 +136,9 @@ class AccountRoutes:
     async def _shard_of(self, username: str, deadline: float) -> Client:
         """Return the username's shard, or a stand-in shard for an unknown username.
 
-        An unknown name must look like a wrong password. It therefore also costs a
-        password verification, always on the same shard, which counts its failed
-        attempts.
+        A login with an unknown name must look like one with a wrong password. It is
+        therefore sent to a shard too, which verifies a password. Each name always gets
+        the same shard, so that its failed attempts are counted in one place.
         """
         shard_name = await self._locator.locate(username, deadline)
         return self._forwarder.shards.assigned(
@@ -181,7 +181,7 @@ class AccountRoutes:
         )
 
     async def forward(self, context: RequestContext) -> object:
-        """Forward a call about the caller's account, or one that staff name."""
+        """Forward a call about the caller's own account or, for staff, about another."""
         user, call, session = (
             context.args.user,
             context.request.call,
@@ -256,7 +256,7 @@ class AccountRoutes:
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]
     ) -> object:
-        """Send a call to all shards, because guests are not in the directory."""
+        """Send a call about a guest to all shards, since no record names their shard."""
         response: object = None
         for shard in self._forwarder.shards.values():
             try:

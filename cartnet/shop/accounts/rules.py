@@ -1,9 +1,10 @@
-"""State machine rules for accounts and sessions, in the shards and the inventory.
+"""State machine rules for accounts and sessions, in the shards and inventory group.
 
-The leader verifies a password before it proposes a command. These rules only check that
-the hash it was verified against is still current.
+The leader verifies a password against the stored hash before it proposes a command.
+These rules only check that the stored hash has not changed since then.
 
-A guest also has an account, which has no password and lasts as long as its session.
+A guest also has an account, which has no password and lasts as long as the guest's
+session.
 """
 
 from __future__ import annotations
@@ -110,7 +111,7 @@ def open_guest(
 def set_password(
     tables: Tables, now: int, command: SetPassword, *, is_reset: bool = False
 ) -> AccountDetails | CommandRejected:
-    """Change an account's password, and end all its sessions except the command's.
+    """Change an account's password, and end its sessions except ``command.session``.
 
     :param is_reset: whether a valid reset link was presented, so that the old password
         is not needed.
@@ -226,9 +227,10 @@ def _end_session(tables: Tables, session: SessionRow) -> None:
 
 
 def advance(tables: Tables, stamped: int) -> int:
-    """Advance log time to a command's timestamp, and return the new log time.
+    """Advance the replicated clock to a command's timestamp, and return the new time.
 
-    Sessions and idempotency keys that have expired by then are deleted.
+    The replicated clock is the latest timestamp in the log. Sessions and idempotency
+    keys that have expired by the new time are deleted.
     """
     now, later = group.advance(tables, stamped)
     if later:
@@ -238,7 +240,7 @@ def advance(tables: Tables, stamped: int) -> int:
 
 
 def delete_expired_sessions(tables: Tables, now: int) -> None:
-    """Delete a batch of expired sessions. The others are invalid even while stored."""
+    """Delete one batch of expired sessions. Any that remain are invalid anyway."""
     if now < tables.notes.get(SessionRow, 0):
         return
     for expired in tables.select(

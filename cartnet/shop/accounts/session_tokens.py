@@ -1,8 +1,8 @@
 """Session tokens: random bytes followed by a MAC that ties them to an account.
 
-A client that presents an old token at login has logged in to that account before, which
-can be verified even after the session has been deleted. The MAC's key is the account's
-password hash, whose salt never leaves the group.
+If a client presents an old token at login, the MAC proves that the client has logged in
+to that account before, even if the session has since been deleted. The MAC's key is the
+account's password hash, whose salt never leaves the Raft group that stores the account.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Finds the shard of a username in the directory, and caches it."""
+"""Looks usernames up in the username-to-shard directory, and caches the results."""
 
 from __future__ import annotations
 
@@ -28,12 +28,12 @@ _RESPONSE_DECODER = msgspec.json.Decoder(_LocateResponse)
 
 
 class ShardLocator:
-    """A balancer's client of the directory.
+    """A balancer's client of the username-to-shard directory.
 
     An assignment never changes, so it is cached without expiry. The absence of an
     assignment is not cached.
 
-    :param directory: a client of the balancers' group.
+    :param directory: a client of the balancers' Raft group, which stores the directory.
     :param local_lookup: looks a username up in this balancer's own state, which may
         lack recent assignments but is never wrong.
     """

@@ -109,8 +109,9 @@ def apply_account_command(
 
 
 def may_reset(tables: Tables, now: int, username: str, token: str | None) -> bool:
-    """Return whether a reset token is valid for an account at log time ``now``.
+    """Return whether a password reset token is valid for an account.
 
+    :param now: the time on the replicated clock, in Unix seconds.
     :param token: the SHA-256 of the token, in hex.
     """
     reset = None if token is None else tables.get(ResetTokenRow, token)
@@ -120,7 +121,7 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 def _set_password(
     tables: Tables, now: int, command: SetPassword
 ) -> AccountDetails | CommandRejected:
-    """Set a password, given the old one or a reset token, and revoke all resets."""
+    """Set a password, given the old one or a reset token, and revoke all reset links."""
     is_reset = may_reset(tables, now, command.username, command.reset)
     result = accounts.set_password(tables, now, command, is_reset=is_reset)
     if isinstance(result, CommandRejected):

@@ -53,7 +53,7 @@ class StaffHandlers:
     async def _read_as_operator(
         self, context: RequestContext, query: Callable[[Tables, int], object]
     ) -> object:
-        """Run a query, passing it the log time, if the caller is the operator."""
+        """If the caller is the operator, run a query with the replicated clock's time."""
         session = self._dispatcher.session_hash(context)
         now = self._dispatcher.store.now()
 

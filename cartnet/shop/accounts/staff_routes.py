@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class StaffRoutes:
-    """Forwards administrative calls to the inventory.
+    """Forwards calls about staff, API tokens and subscribers to the inventory group.
 
     :ivar handlers: The handlers, by call name.
     :param accounts: Looks up the accounts that are to get rights.

@@ -1,4 +1,7 @@
-"""State machine rules for staff rights and API tokens. The operator has all rights."""
+"""State machine rules for staff rights and API tokens.
+
+The operator (the shop's administrator) always has all rights.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +47,7 @@ _DAY_SECONDS: Final = 24 * 3600
 
 
 class Principal(NamedTuple):
-    """The operator or an API token, with its rights."""
+    """An authenticated caller and its rights: the shop's operator or an API token."""
 
     user: str
     rights: tuple[str, ...]
@@ -73,7 +76,7 @@ def reject_unless_operator(
 def apply_staff_command(
     tables: Tables, now: int, command: CreateToken | RemoveToken | PutStaff
 ) -> Tokens | Staff | CommandRejected:
-    """Apply one of the operator's commands about API tokens or staff."""
+    """Apply a command by which the shop's operator manages API tokens or staff."""
     match command:
         case CreateToken():
             return create_token(tables, now, command)
@@ -86,7 +89,7 @@ def apply_staff_command(
 
 
 def put_staff(tables: Tables, command: PutStaff) -> Staff | CommandRejected:
-    """Replace a user's rights. A user without any is removed from the staff."""
+    """Replace a user's staff rights. With no rights left, the user leaves the staff."""
     known = tables.get(StaffMemberRow, command.user)
     if command.rights:
         if known is None and len(list_staff(tables).staff) >= STAFF_MAX:
@@ -147,7 +150,7 @@ def remove_token(
 
 
 def list_tokens(tables: Tables, now: int) -> Tokens:
-    """Return all API tokens that are valid at log time ``now``."""
+    """Return all API tokens that are valid at ``now`` on the replicated clock."""
     rows = tables.select(ApiTokenRow, "ends_at > ? ORDER BY name", now)
     return Tokens(
         tuple(

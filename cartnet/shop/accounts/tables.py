@@ -73,8 +73,8 @@ class SessionRow(msgspec.Struct, frozen=True, gc=False):
     """A login session.
 
     :ivar session: The SHA-256 of its token, in hex.
-    :ivar latest: The absolute expiry time, which activity cannot extend; 0 if that is
-        ``ends_at``.
+    :ivar latest: The latest time to which activity can extend the session. 0 means that
+        it cannot be extended beyond ``ends_at``.
     """
 
     session: str

@@ -1,8 +1,9 @@
 # ruff: noqa: RUF001 (this module is about confusable letters)
 """Validates and normalises usernames, and detects confusable ones.
 
-The results are stored, and later used by processes with other Python versions. Only the
-characters of Unicode 3.2 are therefore allowed, which all versions treat alike.
+Normalised names are stored, and may later be used by a process with another Python
+version. Usernames are therefore limited to the characters of Unicode 3.2, which all
+Python versions treat alike.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import Final
 from cartnet.base.limits import USERNAME_CHARACTERS_MAX
 
 _PLAIN: Final = "abcdefghijklmnopqrstuvwxyz0123456789._-"
-"""The only characters that the first releases allowed in a username."""
+"""The ASCII characters to which cartnet's early releases limited usernames."""
 
 _PUNCTUATION: Final = frozenset("._-+@")
 _DIGITS: Final = frozenset("0123456789")
@@ -58,7 +59,10 @@ _SCRIPT_OVERRIDES: Final = {
     "\u17b4": "",  # These two Khmer vowels are invisible.
     "\u17b5": "",
 }
-"""The script of letters whose Unicode name misleads. An empty string forbids one."""
+"""Overrides for letters whose Unicode name suggests the wrong script.
+
+An empty string forbids the letter in usernames.
+"""
 
 _CONFUSABLES: Final = {
     "a": "аαɑ",
@@ -126,14 +130,14 @@ def canonical_username(text: str) -> str:
 
 
 def is_plain(username: str) -> bool:
-    """Return whether a username has only the characters of the first releases."""
+    """Return whether a username has only the ASCII that early releases allowed."""
     return not username.strip(_PLAIN)
 
 
 def skeleton(username: str) -> str:
-    """Return the form that a username shares with all that look like it.
+    """Return the canonical form that a username shares with all its look-alikes.
 
-    An ASCII username is its own skeleton.
+    This is the "skeleton" of Unicode TS 39. An ASCII username is returned unchanged.
     """
     if username.isascii():
         return username
@@ -142,10 +146,10 @@ def skeleton(username: str) -> str:
 
 
 def directory_key(username: str) -> str:
-    """Return the directory's key for a username and all that look like it.
+    """Return the key of a username and its look-alikes in the username-to-shard map.
 
-    Directory entries are never deleted, so a name that could be an e-mail address is
-    hashed.
+    Entries in that map are never deleted, so a name that could be an e-mail address is
+    hashed for privacy.
     """
     key = skeleton(username)
     if is_plain(key):

@@ -1,4 +1,4 @@
-"""The admin commands, as listed by the admin line, the console and the docs."""
+"""The admin commands, as listed on the admin port, in the web UI and in the docs."""
 
 from __future__ import annotations
 
@@ -6,19 +6,20 @@ from dataclasses import dataclass
 from typing import Final
 
 RUN_REPLICA: Final = "twistd -n --pidfile= cartnet --replica"
-"""The shell command that starts a replica; replies append the replica's name."""
+"""The shell command that starts a replica. Admin replies append the replica's name."""
 
 
 @dataclass(frozen=True)
 class AdminCommand:
     """The definition of one admin command.
 
-    :ivar description: Its line in the output of ``help``.
+    :ivar description: The command's line in the output of ``help``.
     :ivar note: Further text for the documentation.
-    :ivar is_write: Whether it can change anything.
-    :ivar past_tense: Set only for commands that act on one replica, which the console
-        also offers.
-    :ivar event: Its name in the console's timeline, if that is not ``past_tense``.
+    :ivar is_write: Whether the command can change anything.
+    :ivar past_tense: A word such as "killed". It is set only for commands that act on
+        one replica, which the web console also offers.
+    :ivar event: The command's name in the web console's timeline of events, if that
+        differs from ``past_tense``.
     """
 
     usage: str

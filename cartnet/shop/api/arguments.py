@@ -1,7 +1,8 @@
-"""Helpers for the features' call arguments, and the arguments of console calls.
+"""Helpers for defining call arguments, and the arguments of the web console's calls.
 
-If a call maps directly to a command, :func:`arguments_for` derives its arguments from
-that command. Decoding validates types and bounds, but never looks at the shop's state.
+If a call maps directly to a log command, :func:`arguments_for` derives the call's
+arguments from that command. Decoding validates types and bounds, but never looks at the
+shop's state.
 """
 
 from __future__ import annotations
@@ -98,9 +99,9 @@ def arguments_for(
 ) -> type[Arguments]:
     """Derive an arguments class from a command. Nullable fields become optional.
 
-    A command's ``unknown_item`` or ``unknown_items`` becomes the flag ``unchecked``. A
-    balancer sets it when an item is missing from its catalogue cache, so that the shard
-    checks with the inventory.
+    A command's field ``unknown_item`` or ``unknown_items`` becomes the flag
+    ``unchecked``. A balancer sets that flag when an item is missing from its catalogue
+    cache, so that the shard asks the inventory group whether the item exists.
 
     :param check: Validates the whole struct, and raises ValueError with a message for
         the caller.
@@ -171,7 +172,7 @@ class GetLog(Arguments, frozen=True):
 
 
 TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "created_at"})
-"""The arguments that only callers who have proved the cluster secret may send."""
+"""The arguments that only callers who know the cluster's shared secret may send."""
 
 
 OMITTABLE_SINCE: Final[Mapping[str, int]] = {
@@ -180,15 +181,16 @@ OMITTABLE_SINCE: Final[Mapping[str, int]] = {
     **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }
-"""The arguments that may be omitted for an older peer, with their first version.
+"""Arguments that may be left out when calling a peer that runs an older release.
 
-Other new arguments are sent regardless, and the older peer rejects them. For example,
-an order must fail rather than be sold without its ``shipping``.
+Each is listed with the format version that introduced it. Other new arguments are sent
+regardless, and the older peer rejects the call. For example, a checkout must fail
+rather than go through without its ``shipping`` cost.
 """
 
 
 def downgrade_arguments(version: int, args: Any) -> Any:
-    """Remove the omittable arguments that a peer on format ``version`` would reject."""
+    """Drop the ``OMITTABLE_SINCE`` arguments that are newer than format ``version``."""
     if not isinstance(args, dict) or version >= max(OMITTABLE_SINCE.values()):
         return args
     return {
@@ -218,7 +220,7 @@ def fields_of(field_type: Any) -> dict[str, Any]:
 
 
 def describe_type(field_type: Any) -> str:
-    """Return the description of a field type's valid values. The outermost one wins."""
+    """Describe a field type's valid values, using its outermost annotation's text."""
     for meta in getattr(field_type, "__metadata__", ()):
         if meta.description is not None:
             return str(meta.description)

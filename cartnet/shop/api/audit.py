@@ -28,12 +28,14 @@ if TYPE_CHECKING:
     from cartnet.shop.api.request_context import Handler, RequestContext
 
 AUDIT_OTHERS_PER_MINUTE_MAX: Final = 60
-"""The most rejected requests per minute and port in the audit log. The same limit
-applies separately to customers' actions.
+"""The most rejected requests that each listening port writes to the audit log per
+minute. The same limit applies separately to customers' actions.
 """
 
 AUDIT_CANCELLATIONS_MAX: Final = 4_096
-"""The number of orders whose cancellation a port remembers having audited."""
+"""The number of cancelled orders that a listening port remembers, so that it does not
+write the same cancellation to the audit log twice.
+"""
 
 
 _CALLS_BY_USERNAME: Final = frozenset(
@@ -46,7 +48,10 @@ _CUSTOMER_CALLS: Final = _CALLS_BY_USERNAME | {
     "end_sessions",
     "delete_account",
 }
-"""The calls that customers may make on their own account. Staff add a ``user``."""
+"""The calls that customers may make on their own account.
+
+Staff make the same calls on another account by passing the argument ``user``.
+"""
 
 AUDITED: Final = (
     STAFF_WRITES
@@ -160,7 +165,9 @@ class Audit:
         self._logger.debug("{audit.what}: {audit.outcome}", audit=act)
 
     def _is_staff(self, token: str | None) -> bool:
-        """Return whether a session is the inventory's, or has acted as staff."""
+        """Return whether a session is the operator's or an API token, or acted as
+        staff.
+        """
         return token is not None and (
             token.startswith(f"{INVENTORY}.") or hash_token(token) in self._staff
         )

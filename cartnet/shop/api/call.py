@@ -22,21 +22,22 @@ from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type, fields_of
 from cartnet.shop.machines.commands import KeyedCommand
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
-"""The callers who may make a call.
+"""The kinds of caller to which a call can be restricted.
 
-A ``shopper`` is a customer or guest, and has a cart. ``staff`` is the operator, or any
-account or API token that has the call's right. A ``user`` is either of these. A
-``replica`` is any process that has proved the cluster secret.
+A ``shopper`` is a customer or guest, and has a cart. ``staff`` is the shop's operator,
+or any account or API token that has the right which the call requires. A ``user`` is a
+shopper or staff. A ``replica`` is any process that has proved that it knows the
+cluster's shared secret.
 """
 
 Via = Literal["session", "account", "order", "catalogue", "inventory"]
-"""The way in which a balancer forwards a call.
+"""The Raft group to which a balancer forwards a call.
 
-- ``session``: to the group that issued the session.
-- ``account``: to the shard of the account named by ``user``.
-- ``order``: to the shard of the order named by ``order``.
-- ``catalogue``: to the inventory, with the identity of the staff member.
-- ``inventory``: to the inventory, after the balancer has checked the caller's right.
+- ``session``: the group that issued the session.
+- ``account``: the shard of the account named by ``user``.
+- ``order``: the shard of the order named by ``order``.
+- ``catalogue``: the inventory group, which is told the staff member's identity.
+- ``inventory``: the inventory group, after the balancer has checked the caller's right.
 """
 
 _SECRET_FIELDS: Final = frozenset(

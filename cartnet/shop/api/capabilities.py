@@ -1,8 +1,8 @@
-"""Tells clients which of the newer arguments they can use during an upgrade.
+"""Tells clients which recently added arguments they can use during an upgrade.
 
 Processes are upgraded one at a time, and an older release rejects unknown arguments. A
-response therefore lists the newer arguments that every process on the next call's path
-accepts.
+response therefore lists the new arguments that are accepted by every process that the
+client's next call may pass through.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ CHECKOUT_ARGUMENTS_SINCE: Final = {"version": 3, "contact": 4}
 
 @cache
 def checkout_arguments(version: int) -> tuple[str, ...]:
-    """Return the newer ``checkout`` arguments that a group on ``version`` accepts."""
+    """Return the ``checkout`` arguments added since 0.1.0, up to format ``version``."""
     return tuple(
         name for name, since in CHECKOUT_ARGUMENTS_SINCE.items() if since <= version
     )

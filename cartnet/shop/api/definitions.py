@@ -94,7 +94,7 @@ INTERNAL: Final = (
 """The calls that only the cluster's own processes may make."""
 
 CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | INTERNAL
-"""The calls of the line protocol."""
+"""The calls of the line protocol (one JSON request per line, over TCP)."""
 
 STAFF_WRITES: Final = frozenset(
     name
@@ -104,7 +104,7 @@ STAFF_WRITES: Final = frozenset(
 
 
 def writes_via(via: Via) -> list[str]:
-    """Return the calls that are routed by ``via`` and map directly to a command."""
+    """Return the calls that have the route ``via`` and map directly to a log command."""
     return [name for name, call in CALLS.items() if call.via == via and call.command]
 
 
@@ -132,4 +132,4 @@ CALL_TABLE: Final = CallTable(
     decode_arguments=decode_arguments,
     downgrade_arguments=downgrade_arguments,
 )
-"""The shop's calls, as they are handed to the replication kit."""
+"""The shop's calls, in the form that :mod:`cartnet.replication` needs."""

@@ -1,4 +1,4 @@
-"""A balancer's handlers: the username directory, and the router for all other calls."""
+"""A balancer's handlers: the username-to-shard directory, and routing of other calls."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ if TYPE_CHECKING:
     from cartnet.shop.api.router import Router
 
 LOCAL_LOOKUP_SECONDS_MAX: Final = 0.5
-"""The longest that a balancer waits for a local directory lookup before it asks the
-leader.
+"""The longest that a balancer waits for its own copy of the username-to-shard
+directory, before it asks the balancers' leader instead.
 """
 
 
@@ -60,7 +60,7 @@ def _read_timed_out() -> ApiError:
 
 
 class DirectoryHandlers:
-    """Handles the directory's calls, and passes all other calls to the router.
+    """Handles calls to the username-to-shard directory, and routes all other calls.
 
     A balancer serves the shop API in any Raft role. Only the leader serves the
     directory's calls, and only to the cluster's own processes.
@@ -111,7 +111,7 @@ class DirectoryHandlers:
         self._leader_tasks.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """Do nothing, because the directory has no subscribers."""
+        """Do nothing, because nobody subscribes to changes of shard assignments."""
 
     def stop(self) -> None:
         """Cancel all requests, watches and tasks."""

@@ -6,10 +6,11 @@ from cartnet.base.errors import ApiError
 
 
 def still_upgrading(subject: str, consequence: str) -> ApiError:
-    """Build the error for a call that needs a newer format version than the group's.
+    """Build the error for a call that must wait until a group has been upgraded.
 
-    Do not change the words "still being upgraded". The command line of release 0.5.0
-    looks for them, while later ones use the detail ``upgrading``.
+    Do not change the words "still being upgraded": the command-line tools of release
+    0.5.0 search for them. Later releases check for ``upgrading`` in the error's
+    details.
     """
     message = f"{subject} is still being upgraded: {consequence}"
     return ApiError("unavailable", message, {"upgrading": True})

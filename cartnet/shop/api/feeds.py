@@ -1,8 +1,8 @@
 """Base classes of the feeds that push changes to subscribers.
 
 A feed queues no events. It only remembers what each subscriber has received, and sends
-the difference when the subscriber can take it. A slow subscriber therefore gets merged
-changes and uses no extra memory.
+the difference when the subscriber's connection is writable. A slow subscriber therefore
+gets merged changes and uses no extra memory.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class FeedSubscription:
         self._feed = feed
 
     def wake(self) -> None:
-        """Send the changes that accumulated while the sink was not writable."""
+        """Send the changes that accumulated while the connection was not writable."""
         self._feed.wake(self)
 
     def cancel(self) -> None:
@@ -106,7 +106,7 @@ class Feed(ABC, Generic[S]):
 
 
 class StoreFeed(Feed[S]):
-    """A feed that polls its replica's store after entries have been applied.
+    """A feed that queries its replica's state after log entries have been applied.
 
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """

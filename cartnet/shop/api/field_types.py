@@ -50,7 +50,7 @@ TOKEN_DAYS_MAX: Final = 3_650
 
 
 OPERATOR: Final = "operator"
-"""The operator's username, which is reserved."""
+"""The reserved username of the operator, who is the shop's administrator."""
 
 ItemId = Annotated[
     str,

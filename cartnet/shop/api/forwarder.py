@@ -25,12 +25,13 @@ KEY_BYTES: Final = 16
 
 
 class Forwarder:
-    """Forwards requests from a balancer to the other groups.
+    """Forwards requests from a balancer to the shards and the inventory group.
 
-    :ivar inventory: The client of the inventory, which has the operator's sessions and
-        the API tokens.
-    :ivar shards: The clients of the shards, by name. Each has its own users' sessions.
-    :param groups: A client for each group of the topology, by name.
+    :ivar inventory: The client of the inventory group, which stores the operator's
+        sessions and the API tokens.
+    :ivar shards: The clients of the shards, by name. Each shard stores its own users'
+        sessions.
+    :param groups: A client for each configured Raft group, by name.
     """
 
     def __init__(
@@ -74,7 +75,9 @@ class Forwarder:
         return group
 
     def require_inventory_session(self, request: Request) -> Client:
-        """Return the inventory if it issued the session, or else raise an error."""
+        """Return the inventory group's client if that group issued the session, or
+        raise.
+        """
         if self.group_of(request) is not self.inventory:
             raise ApiError("forbidden", "only the operator may make this call")
         return self.inventory
@@ -104,10 +107,10 @@ class Forwarder:
     def forward_as_staff(
         self, context: RequestContext, group: Client, by: str
     ) -> Deferred[msgspec.Raw]:
-        """Forward a request on behalf of the staff member ``by``, without a session.
+        """Forward a request without a session, on behalf of the staff member in ``by``.
 
-        The caller must have checked the rights, because the group does not know the
-        session.
+        The caller must already have checked that person's rights, because the receiving
+        group does not know the session.
         """
         return group.call(
             context.request.call,

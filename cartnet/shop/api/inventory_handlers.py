@@ -38,7 +38,9 @@ if TYPE_CHECKING:
 
 
 UPGRADE_WAIT_SECONDS: Final = 1.0
-"""The longest time that a new inventory delays its first command for an upgrade."""
+"""The longest that a newly created inventory group delays its first command, while it
+waits to reach the newest format version.
+"""
 
 UPGRADE_POLL_SECONDS: Final = 0.01
 
@@ -142,7 +144,7 @@ class InventoryHandlers:
             self._leader_task.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """Notify the feeds and the operator's account that entries were applied."""
+        """Tell the feeds and the operator account's set-up that entries were applied."""
         self._catalogue.on_applied()
         self._offsets.on_applied()
         self._operator.on_applied()
@@ -161,10 +163,11 @@ class InventoryHandlers:
     # --- The version that created the shop -------------------------------------------
 
     async def _await_upgrade(self) -> None:
-        """Let a new group reach the newest version before its first command.
+        """Let a new group reach the newest format version before its first command.
 
-        The version at that command tells new shops from upgraded ones. A group whose
-        members all run this release reaches it within a tick.
+        The version in force at the first command later distinguishes new shops from
+        upgraded ones. If all members run this release, the wait is at most one Raft
+        tick.
         """
         store, clock = self._dispatcher.store, self._clock
         deadline = clock.seconds() + self._dispatcher.request_timeout

@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
 
 CLOCK_SKEW_CHECK_SECONDS: Final = 60.0
-"""The interval at which a leader checks whether log time is ahead of its group's
-clocks.
+"""The interval at which a leader checks whether the replicated clock (the latest
+timestamp in the log) is ahead of its members' system clocks.
 """
 
 LEADER_TASK_RETRY_SECONDS_MIN: Final = 0.1
@@ -153,10 +153,10 @@ class LeaderTasks:
             await with_timeout(clock, seconds, proposed, timed_out)
 
     async def _record_clock_skew(self) -> None:
-        """Record how far log time is ahead of the clocks, so that it keeps advancing.
+        """Record how far the replicated clock is ahead of the members' system clocks.
 
-        Log time never goes back. Without this, it would stand still until the clocks
-        catch up.
+        The replicated clock (the latest timestamp in the log) never goes back. Without
+        this recorded offset, it would stand still until the system clocks caught up.
         """
         clock, seconds = self._environment.clock, self._request_timeout
         now = self._store.now()

@@ -1,8 +1,9 @@
 """Detects shards that hold customers' data but are missing from the configuration.
 
-No table lists a shop's shards, so three kinds of evidence are used: the directory names
-the shard of every account, the inventory names every shard that has orders, and this
-host's data folder has the files of its replicas.
+No table lists a shop's shards, so three kinds of evidence are used: the
+username-to-shard directory names the shard of every account, the inventory group knows
+every shard that has orders, and this host's data folder has a database file for each
+local replica.
 """
 
 from __future__ import annotations
@@ -33,7 +34,9 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
 
 CHECK_SECONDS: Final = 300.0
-"""The time between two checks. Each check scans the whole directory."""
+"""The time between two checks for missing shards. Each check scans the whole
+username-to-shard directory.
+"""
 
 RETRY_SECONDS: Final = 1.0
 """The time until the next check if a group did not respond."""
@@ -107,9 +110,11 @@ class ShardCheck:
             print_line(f"warning  not ready: {self.reason()}")
 
     async def _query_groups(self, deadline: float | None = None) -> None:
-        """Update :attr:`missing` from the directory and the inventory.
+        """Update :attr:`missing` by asking the balancers' group and the inventory
+        group.
 
-        :raises ApiError: One of them did not respond, or runs an older release.
+        :raises ApiError: One of the two groups did not respond, or runs an older
+            release.
         """
         for client in self._sources:
             try:
@@ -188,7 +193,8 @@ class MissingShard:
 
 
 class ShardClients(Mapping[str, Client]):
-    """A client for each of the shop's shards, by name, including the missing ones.
+    """A client for each of the shop's shards, even those missing from the
+    configuration.
 
     Callers therefore treat a missing shard like one that is down: its sessions stay
     valid, and a search of all shards fails instead of returning part of the result.
@@ -207,7 +213,7 @@ class ShardClients(Mapping[str, Client]):
         self._check = check
 
     def assigned(self, name: str) -> Client:
-        """Return the client of a shard that the directory has named."""
+        """Return the client of a shard that a username is assigned to."""
         if name in self.configured:
             return self.configured[name]
         if self._check is not None:

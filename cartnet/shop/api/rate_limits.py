@@ -30,14 +30,17 @@ seen are evicted first.
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:
-    """Return the names in the configured limits that are not routed calls."""
+    """Return the call names in the configured rate limits that balancers do not route."""
     known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - known - {ALL_CALLS})
 
 
 class FollowUpCaller:
-    """Marks the later calls of a file transfer, which do not count towards ``all``."""
+    """Marks a caller's second and later calls within one file upload or download.
+
+    These calls do not count towards the rate limit named ``all``.
+    """
 
     trusted = False
 
@@ -46,7 +49,7 @@ class FollowUpCaller:
 
 
 class CallRateLimits:
-    """Enforces the limits at a balancer or console, before a call is forwarded."""
+    """Enforces rate limits at a balancer or the web server, before forwarding a call."""
 
     def __init__(
         self,

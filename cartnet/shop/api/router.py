@@ -1,4 +1,4 @@
-"""The router, through which every balancer and console serves the whole shop API."""
+"""The router, through which every balancer and web server serves the whole shop API."""
 
 from __future__ import annotations
 
@@ -45,16 +45,16 @@ if TYPE_CHECKING:
 
 
 class Router:
-    """Validates each call, and routes it to the group that has the data.
+    """Validates each call, and routes it to the Raft group that has the data.
 
-    :ivar users: A cache of the users of the sessions that it has seen.
-    :param groups: A client for each group of the topology, by name.
+    :ivar users: A cache of the username behind each recently seen session.
+    :param groups: A client for each configured group, by name.
     :param catalogue: This balancer's cache of the catalogue.
     :param request_timeout: The time limit for a request, in seconds.
     :param locate_locally: Looks a username up in this balancer's own copy of the
-        directory.
-    :param version: Returns the format version that all balancers support. A console,
-        which has no peers, uses the newest.
+        username-to-shard directory.
+    :param version: Returns the format version that all balancers support. The web
+        server, which has no peers, uses the newest.
     :param shop: The shop's settings.
     :param mail: Whether the shop mails password reset links.
     :param shard_check: Knows the shards that the configuration lacks.
@@ -144,7 +144,7 @@ class Router:
         return ensureDeferred(response)
 
     def stop(self) -> None:
-        """End all watches. The owner stops the clients and the catalogue cache."""
+        """End all subscriptions. The caller must stop the clients and catalogue cache."""
         self._items.stop()
         self._feed.stop()
 

@@ -1,4 +1,4 @@
-"""Ends a staff member's watch soon after the session behind it has ended."""
+"""Ends a staff member's subscription soon after their login session has ended."""
 
 from __future__ import annotations
 
@@ -19,8 +19,8 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink, Subscription
 
 OPERATOR_WATCH_SECONDS: Final = 5.0
-"""The interval at which a cluster watch revalidates its session. The watch ends when
-the session does.
+"""The interval at which a staff member's subscription checks that their session is
+still valid. The subscription ends when the session does.
 """
 
 
@@ -52,7 +52,7 @@ class SessionCheckedSubscription:
         self._schedule_check()
 
     def wake(self) -> None:
-        """Resume sending, now that the sink is writable again."""
+        """Resume sending, now that the subscriber's connection is writable again."""
         self._subscription.wake()
 
     def cancel(self) -> None:

@@ -117,7 +117,9 @@ class ShardHandlers:
         self._coordinator.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """Notify the cart feed and the event reporter that entries were applied."""
+        """After entries are applied, wake the cart feed and the reporter of order
+        events.
+        """
         self._carts.on_applied()
         if not self._store.atomic_checkout:
             self._event_reporter.on_applied()

@@ -1,7 +1,8 @@
-"""Lets concurrent callers share one read.
+"""Lets concurrent callers share one read request.
 
-A caller only shares a read that is sent after its own call, so the result is as fresh
-as that of a separate read. At most one read is in flight, and one more is queued.
+A caller only gets the result of a read that was sent after the caller asked, so the
+result is as fresh as that of a separate read. At most one read is in flight, and one
+more is queued.
 """
 
 from __future__ import annotations

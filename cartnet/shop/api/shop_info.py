@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 
 
 def shop_info(shop: ShopConfig, currency: Currency, mail: bool) -> ShopInfo:
-    """Return a shop's public settings. ``mail`` is whether it mails reset links."""
+    """Return a shop's public settings.
+
+    :param mail: Whether the shop mails password reset links.
+    """
     terms = shop.terms
     return ShopInfo(
         shop.name,

@@ -14,9 +14,9 @@ if TYPE_CHECKING:
     from twisted.internet.interfaces import IReactorTime
 
 LOGIN_FAILURES_BEFORE_DELAY: Final = 5
-"""The number of failed logins before further attempts are delayed with
-``rate_limited``. Failures are counted per account and client address, or per earlier
-session of the account.
+"""The number of failed logins after which further attempts must wait, or else get
+``rate_limited``. Failures are counted for each pair of account and client address. A
+client that presents an earlier session token of the account has its own count.
 """
 
 LOGIN_FAILURES_SECONDS_MAX: Final = 900.0
@@ -98,7 +98,7 @@ class LoginAttempt:
 
     @property
     def origin(self) -> tuple[str, str | None]:
-        """The key under which failures delay later attempts."""
+        """The key under which this client's failed logins to the account are counted."""
         return self.username, self.device or self.address
 
 
@@ -163,7 +163,7 @@ class LoginFailures:
             self._failures.popitem(last=False)
 
     def record_success(self, attempt: LoginAttempt) -> None:
-        """Clear the failures of the attempt's origin after a successful login."""
+        """After a successful login, forget this client's failures for the account."""
         self._failures.pop(attempt.origin, None)
 
 

@@ -23,8 +23,9 @@ class AddToCart(KeyedCommand, frozen=True, tag="add_to_cart"):
     item: str
     quantity: int
     unknown_item: bool = False
-    """True if neither the balancer nor the inventory knows the item. The command is
-    then rejected with ``not_found``, unless its key already has a stored result.
+    """True if the item is in neither the balancer's catalogue cache nor the inventory.
+    The command is then rejected with ``not_found``, unless its idempotency key already
+    has a stored result.
     """
 
 

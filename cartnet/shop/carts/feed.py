@@ -24,8 +24,8 @@ if TYPE_CHECKING:
     from cartnet.shop.carts.results import Cart
 
 FEED_SHARE_OF_TIME: Final = 0.2
-"""The largest share of time spent polling a feed that serves many users. A slow poll is
-followed by a longer pause.
+"""The largest fraction of time that the cart feed spends polling for changes. A slow
+poll is therefore followed by a longer pause.
 """
 
 
@@ -33,7 +33,7 @@ _encode = msgspec.json.Encoder().encode
 
 _KEEP_ALIVE: Final = b"{}"
 _KEEP_ALIVE_STALE: Final = b'{"stale":true}'
-"""Keep-alive events. The stale one is sent while this replica knows no leader."""
+"""The keep-alive events. One is marked stale, for when this replica knows no leader."""
 
 
 class _CartSubscription(FeedSubscription):

@@ -36,11 +36,12 @@ if TYPE_CHECKING:
 class CartHandlers:
     """Handles the calls that read, watch and change a cart.
 
-    The checkout handler shares :meth:`propose`, :meth:`known_result` and
-    :meth:`find_item`, because a checkout also begins as a command on the cart.
+    The checkout handler also uses :meth:`propose`, :meth:`known_result` and
+    :meth:`find_item`, because a checkout begins as a command on the cart.
 
     :param coordinator: Reports when the checkout that has frozen a cart is finished.
-    :param inventory: The client of the inventory, for looking up unchecked items.
+    :param inventory: The inventory group's client, for looking up items that the
+        balancer did not find in its catalogue cache.
     """
 
     def __init__(
@@ -154,7 +155,7 @@ class CartHandlers:
         )
 
     async def _merge(self, context: RequestContext) -> Cart:
-        """Add several items atomically, after looking up any unchecked ones."""
+        """Add several items atomically, first looking up any that the balancer lacked."""
         command = self._build_command(context)
         assert isinstance(command, MergeCart)
         if context.args.unchecked:
@@ -227,7 +228,7 @@ class CartHandlers:
     async def known_result(
         self, context: RequestContext, command: KeyedCommand
     ) -> CommandResult | None:
-        """Return the command's result if it is known without proposing it."""
+        """Return a command's result if it is known in advance, as it is for a retry."""
         now = self._store.now()
 
         def query(tables: Tables) -> CommandResult | None:

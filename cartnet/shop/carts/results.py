@@ -29,8 +29,8 @@ class Cart(msgspec.Struct, frozen=True, omit_defaults=True):
 class CartFrozen(msgspec.Struct, frozen=True):
     """A pending checkout has frozen the cart, so the command had no effect.
 
-    The idempotency key is not stored. The caller waits until ``order`` is decided, and
-    proposes the command again.
+    The command's idempotency key is not stored. The caller waits until the checkout of
+    ``order`` has succeeded or failed, and proposes the command again.
     """
 
     order: str

@@ -1,7 +1,7 @@
 """Carts in the state machine: items and quantities, in the order they were added.
 
-A cart is frozen while its checkout is pending. It does not check or reserve stock, and
-holds no names or prices.
+A cart is frozen (cannot be changed) while its checkout is pending. Carts do not check
+or reserve stock, and hold no item names or prices.
 """
 
 from __future__ import annotations
@@ -34,10 +34,12 @@ QUANTITY_TOO_LARGE: Final = stored_rejection(
 )
 
 ABANDONED_VERSION: Final = -1
-"""The version that marks a frozen guest cart whose session has ended."""
+"""A special cart version, which marks the cart of a guest whose session ended while a
+checkout was pending.
+"""
 
 _SESSIONS_PER_QUERY: Final = 500
-"""The number of sessions per SQL statement, which allows only so many parameters."""
+"""The most sessions in one SQL statement, since the number of parameters is limited."""
 
 
 def find(tables: Tables, username: str) -> CartRow:
@@ -53,7 +55,8 @@ def read(tables: Tables, username: str) -> Cart:
 def to_response(cart: CartRow, checkout_takes: tuple[str, ...] = ()) -> Cart:
     """Convert a cart row to a response.
 
-    Commands return the row itself, so that followers do not pay for this conversion.
+    Applying a command returns the unconverted row, so that followers, which send no
+    response, skip this work.
     """
     lines = tuple([CartLine(line.item, line.quantity) for line in cart.lines])
     return Cart(cart.version, lines, cart.pending, checkout_takes)
@@ -155,7 +158,8 @@ def states(tables: Tables, sessions: Sequence[str], now: int) -> dict[str, CartS
     """Return the cart state for each of the sessions that is still valid.
 
     :param sessions: Hashes of session tokens.
-    :param now: The log time at which to check expiry, in Unix seconds.
+    :param now: The time at which to check expiry, in Unix seconds on the replicated
+        clock.
     """
     found: dict[str, CartState] = {}
     # Avoid SQL here, which would force a flush on every poll.

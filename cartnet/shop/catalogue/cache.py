@@ -18,7 +18,9 @@ if TYPE_CHECKING:
     from cartnet.replication.client.interfaces import Client, WatchHandle
 
 STALE_EVENTS_MAX = 2
-"""After this many stale events in a row, switch replicas: this one may be cut off."""
+"""The number of consecutive events marked stale after which the cache subscribes to
+another inventory replica, because the current one may be partitioned.
+"""
 
 
 class InventoryEvent(CatalogueChanges, frozen=True):
@@ -77,7 +79,9 @@ class CatalogueCache:
             self._watch = None
 
     def has_item(self, item: str, *, hidden: bool = False) -> bool:
-        """Return whether an item is cached. Hidden items count only with ``hidden``."""
+        """Return whether an item is cached. Hidden items count only if ``hidden`` is
+        set.
+        """
         found = self.items.get(item)
         return found is not None and (hidden or not found.hidden)
 

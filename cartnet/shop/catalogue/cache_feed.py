@@ -19,7 +19,9 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.cache import CatalogueCache
 
 TICK_SECONDS = (5 - WATCH_KEEPALIVE_SECONDS) / 2
-"""The interval of the keep-alive check, short enough that no watch is idle for 5 s."""
+"""The interval at which keep-alives are checked, short enough that every subscriber
+gets an event at least every 5 s.
+"""
 
 _ENCODER = msgspec.json.Encoder()
 

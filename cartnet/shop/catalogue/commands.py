@@ -85,7 +85,7 @@ class RemoveItem(StaffCommand, frozen=True, tag="remove_item"):
 class StagedItem(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
 ):
-    """One item of a catalogue import. Null fields keep their value, or stay empty."""
+    """One item of a catalogue import. A null field leaves that value unchanged."""
 
     item: str
     name: str | None = None

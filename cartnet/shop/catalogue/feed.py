@@ -26,7 +26,9 @@ if TYPE_CHECKING:
     from cartnet.replication.replica.interfaces import Sink
 
 FEED_REVISIONS_AT_ONCE_MAX: Final = 64
-"""The most distinct subscriber revisions that one poll of a feed looks up."""
+"""The most queries in one poll of the catalogue feed. Subscribers that are at the same
+catalogue revision share a query.
+"""
 
 
 _encode = msgspec.json.Encoder().encode
@@ -35,10 +37,10 @@ _encode = msgspec.json.Encoder().encode
 class _CatalogueSubscription(FeedSubscription):
     """A subscription to the catalogue, with the revision that the subscriber has.
 
-    :ivar revision: None until the first event, unless the watch resumed from a
-        revision.
-    :ivar has_first_event: Whether an event has been sent, so that ``revision`` is known
-        to this replica.
+    :ivar revision: None until the first event, unless the subscriber gave a revision to
+        resume from.
+    :ivar has_first_event: Whether an event has been sent, which means that this replica
+        has reached ``revision``.
     :ivar catch_up_timer: Limits the wait for this replica to catch up with
         ``revision``.
     """
@@ -96,7 +98,7 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
 
     @override
     async def _poll(self) -> float:
-        """Bring each writable subscriber up to this replica's revision."""
+        """Send the latest changes to each subscriber whose connection is writable."""
         unknown = dict.fromkeys(
             subscription.revision
             for subscription in self.subscriptions
@@ -208,10 +210,11 @@ class CatalogueFeed(StoreFeed[_CatalogueSubscription]):
 
 
 class _Delta:
-    """The changes since one revision, encoded at most once.
+    """The catalogue's changes since one revision, encoded at most once.
 
-    :ivar is_linearizable: Whether they come from a linearizable read. If so, any higher
-        revision is invalid.
+    :ivar is_linearizable: Whether the changes come from a linearizable read. If so, a
+        subscriber that claims a newer revision is wrong, and not just ahead of this
+        replica.
     """
 
     def __init__(self, changed: CatalogueChanges) -> None:

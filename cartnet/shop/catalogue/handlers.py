@@ -79,7 +79,7 @@ class CatalogueHandlers:
         )
 
     def on_elected(self) -> None:
-        """Discard the stock ledger, which a snapshot may have invalidated."""
+        """Discard the cached stock ledger, which installing a snapshot makes invalid."""
         self._ledger = stock_ledger.StockLedger()
 
     def on_applied(self) -> None:
@@ -116,7 +116,9 @@ class CatalogueHandlers:
         )
 
     async def _include_hidden(self, context: RequestContext) -> bool:
-        """Return whether hidden items were requested, and check the right to them."""
+        """Return whether hidden items were requested; raise if the caller may not see
+        them.
+        """
         if context.args.all and not context.caller.trusted:
             await self._require_right(context)
         return bool(context.args.all)

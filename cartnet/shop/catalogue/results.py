@@ -71,12 +71,13 @@ class Inventory(msgspec.Struct, frozen=True):
 
 
 class InventoryChanged(msgspec.Struct, frozen=True):
-    """A change to the catalogue was applied.
+    """The result of a command that changed the catalogue.
 
-    The items are not included. There are many, so callers read them separately, and
-    concurrent callers share that read.
+    The result does not include the items, because there are many. Callers fetch them
+    with a separate read, which concurrent callers share.
 
-    :ivar revision: The inventory's revision after the change.
+    :ivar revision: The catalogue's revision (the log index of its latest change) after
+        the command.
     """
 
     revision: int

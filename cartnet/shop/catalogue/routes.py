@@ -63,12 +63,14 @@ class CatalogueRoutes:
         }
 
     def stop(self) -> None:
-        """End all watches. The cache is stopped by its owner."""
+        """End all subscriptions. This does not stop the catalogue cache."""
         for feed in self._feeds.values():
             feed.stop()
 
     async def _include_hidden(self, context: RequestContext) -> bool:
-        """Return whether hidden items were requested, and check the right to them."""
+        """Return whether hidden items were requested; raise if the caller may not see
+        them.
+        """
         if context.args.all:
             session = context.request.session
             await self._rights.confirm(session, "catalogue", context.deadline)

@@ -35,8 +35,8 @@ if TYPE_CHECKING:
     from cartnet.shop.catalogue.commands import ChangeItem, PutItem
 
 CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
-"""The encoded size of the whole catalogue without descriptions, which must fit in one
-line. A larger catalogue is ``too_large``.
+"""The largest encoded size of the whole catalogue, without descriptions. The catalogue
+must fit in one response line; a change that would exceed this fails with ``too_large``.
 """
 
 
@@ -60,7 +60,9 @@ STOCK_TOO_SMALL: Final = stored_rejection(
 )
 
 _RECENT: Final = "recent items"
-"""The cache key of a pair: a revision, and the items changed since then, by id."""
+"""The key under which recent changes are cached: a revision, and the items changed
+since that revision, by id.
+"""
 
 _ITEM_BYTES: Final = 150
 """An upper bound on an item's encoded size in bytes, without its strings."""
@@ -201,7 +203,10 @@ def with_description(tables: Tables, item: Item) -> DescribedItem:
 
 
 def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedItems:
-    """Return up to ``length_max`` bytes of described items, after item ``after``."""
+    """Return a page of items with their descriptions, of at most ``length_max`` bytes.
+
+    :param after: The id of the last item on the previous page.
+    """
     listed: list[DescribedItem] = []
     length = 0
     rows = tables.select(ItemRow, "removed = 0 AND item > ? ORDER BY item", after or "")
@@ -233,8 +238,8 @@ def before_and_after(
     """Return an item's row before and after a command, without storing anything.
 
     Fields that the command omits keep their value, or are empty in a new item. The
-    first stock that an id ever gets is its ``initial_stock``; later changes count
-    towards ``operator_changes``.
+    stock with which an item id is first created is stored as ``initial_stock``. Later
+    changes by staff are summed in ``operator_changes``.
     """
     old = tables.get(ItemRow, command.item)
     present = old is not None and not old.removed
@@ -398,8 +403,8 @@ def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
 def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
     """Put sold units back into stock.
 
-    Units that exceed ``STOCK_MAX``, or whose item was removed, are written off as a
-    staff change (S7).
+    Units that would exceed ``STOCK_MAX``, or whose item was removed, are written off as
+    if staff had removed them, so that the stock still adds up (guarantee S7).
     """
     for item, quantity in lines:
         old = _existing_row(tables, item)

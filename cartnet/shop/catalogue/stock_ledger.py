@@ -33,9 +33,10 @@ class Balance(msgspec.Struct, frozen=True):
 
 @dataclass(frozen=True)
 class StockLedger:
-    """The running totals for every item, as of one revision of the inventory.
+    """Running totals for checking that each item's stock matches its sales.
 
-    Installing a snapshot renumbers the rows, so the ledger must be discarded then.
+    The ledger remembers the last rows that it has read. Installing a snapshot renumbers
+    the rows, so the ledger must be discarded then.
 
     :ivar gone: The units of each item that have left the stock; -1 if its stock is
         negative.
@@ -57,7 +58,7 @@ class StockLedger:
 
 
 def update(tables: Tables, before: StockLedger) -> StockLedger:
-    """Return the ledger ``before``, updated with everything that has changed since."""
+    """Return an updated ledger: the given one, plus all changes since it was made."""
     cursor = tables.cursor
     cursor.execute(
         "SELECT item, CASE WHEN stock < 0 THEN -1"

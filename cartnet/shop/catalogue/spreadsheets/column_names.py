@@ -103,7 +103,10 @@ _TITLES_BY_ROLE: Final = {
     "option 3": "option3 value|option value 3",
     "parent": "parent|ubergeordnetes produkt|superior|genitore|родительский",
 }
-"""The known titles for each column role. Most roles are named after a :data:`Field`."""
+"""The known titles for each column role (meaning), such as ``price`` or ``sku``.
+
+Most roles are named after the :data:`Field` that they set.
+"""
 
 FIELD_OF: Final[dict[str, Field]] = {
     **{name: name for name in FIELDS},
@@ -158,7 +161,10 @@ _ROLES: Final = {
 
 
 def role_of(title: str) -> tuple[str, int] | None:
-    """Return the role of a column title and its rank in that role's list, or None."""
+    """Return a title's role (such as ``price``) and rank among that role's titles.
+
+    Return None if the title is unknown.
+    """
     whole, bare = normalise_title(title), _normalise_without_brackets(title)
     for name in (whole, bare, _CURRENCY.sub("", whole), _CURRENCY.sub("", bare)):
         if name in _ROLES:

@@ -61,7 +61,8 @@ _COMMON_ENCODINGS: Final = (
 """The most common legacy encodings, each with a pattern of plausible text.
 
 A price list has too few non-ASCII letters for statistical detection. But decoding it
-with the wrong code page gives characters that these languages do not use.
+with the wrong code page gives characters that the code page's languages rarely use, so
+the pattern does not match.
 """
 
 _OTHER_ENCODINGS: Final = [

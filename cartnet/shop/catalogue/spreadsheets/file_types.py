@@ -26,7 +26,7 @@ IMPORT_CELL_CHARACTERS_MAX: Final = 100_000
 
 
 Cell = str | Decimal
-"""A cell is a Decimal only if the file itself stores it as a number."""
+"""A cell's value: a Decimal if the file stores it as a number, and otherwise text."""
 
 Row = Sequence[Cell]
 
@@ -82,7 +82,7 @@ def read_sheets(data: bytes) -> Iterator[Sheet]:
 
 
 def _detect_separator(text: str) -> str:
-    """Pick the separator that gives the most known titles, or else the most cells."""
+    """Pick the CSV separator that gives the most known column titles, then most cells."""
     best, best_score = ",", (0, 0)
     head = io.StringIO(text[:IMPORT_CELL_CHARACTERS_MAX], newline="")
     lines = [line for _, line in zip(range(IMPORT_HEADER_ROWS_MAX), head, strict=False)]

@@ -1,4 +1,4 @@
-"""Finds a file's header row, and decides the role of each column."""
+"""Finds a spreadsheet's header row, and decides what each column means (its role)."""
 
 from __future__ import annotations
 
@@ -27,12 +27,14 @@ from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted
 _FIELD: Final = re.compile(rf"(?:^|,)\s*({'|'.join(FIELDS)})\s*=")
 
 _PLATFORM_RANK: Final = 1_000
-"""The rank of a platform's own column name: below all names that every file may use."""
+"""The priority of a column title that is specific to one shop platform. It loses to all
+the generic titles.
+"""
 
 _TITLE_CHARACTERS_SHOWN: Final = 200
 
 _IDENTIFYING_ROLES: Final = ("id", "sku", "handle", "name")
-"""A header needs one of these roles, so that each row's item can be identified."""
+"""A header needs a column with one of these meanings, to identify each row's item."""
 
 
 @dataclass(frozen=True)
@@ -160,7 +162,7 @@ def _candidates(
     roles: list[tuple[str, int] | None],
     column_map: Mapping[Field, str],
 ) -> dict[str, dict[int, int]]:
-    """Return, for each role, the rank of every candidate column by its position."""
+    """Return each role's candidate columns, as a map from column position to rank."""
     candidates: dict[str, dict[int, int]] = {}
     for position, (title, known) in enumerate(zip(titles, roles, strict=True)):
         found = known
@@ -178,7 +180,7 @@ def _candidates(
 
 
 def _best_position(ranks: Mapping[int, int]) -> int:
-    """Return the position with the lowest rank, or the last one if there is a tie."""
+    """Return the position of the column with the lowest rank; the last one wins a tie."""
     return min(ranks, key=lambda position: (ranks[position], -position))
 
 

@@ -92,7 +92,7 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
 def _parse_figure(
     cell: str, figure: str, decimals: int, *, grouped: bool
 ) -> tuple[Decimal, str, str]:
-    """Return a figure's value, its decimal separator and its thousands separator."""
+    """Parse a number's digits; return its value and decimal and thousands separators."""
     signs = [each for each in figure if each in ".,"]
     if not signs:
         return Decimal(figure), "", ""
@@ -130,7 +130,7 @@ def _to_ascii(text: str) -> str:
 
 
 def _is_currency(before: str, after: str) -> bool:
-    """Return whether the text around a number is at most a currency and a sign."""
+    """Return whether the text around a number has nothing but a currency and a sign."""
     if any(each.isdigit() for each in before + after):
         return False
     # Swiss prices end in a dash: 49.-
@@ -168,8 +168,8 @@ def parse_prices(
 ) -> PriceColumn:
     """Parse a column of prices, given by row.
 
-    :param unit: the meaning of integers. If it is None, they are minor units unless
-        some cell has a separator or a currency.
+    :param unit: whether 50 means 50.00 or 0.50. If it is None, integers are minor units
+        (cents), unless some cell has a separator or a currency.
     """
     numbers: dict[int, ParsedNumber] = {}
     errors: dict[int, str] = {}

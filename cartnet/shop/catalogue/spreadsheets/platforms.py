@@ -13,10 +13,11 @@ from dataclasses import dataclass, field, replace
 from typing import Final, Literal
 
 ParentLink = Literal["handle", "position", "reference", "list"]
-"""The way in which a variant's row is tied to its product's row.
+"""The way in which an export links a variant's row to its product's row.
 
-In order: they share a handle, the variant follows the product, the variant names the
-product, or the product lists its variants.
+The four values mean, respectively: both rows have the same handle (URL slug); the
+variant's row follows the product's; the variant names its product; the product lists
+its variants.
 """
 
 
@@ -178,7 +179,7 @@ PLATFORMS: Final = (
         "Vendure", ("name|slug|optiongroups|optionvalues",), allows_empty_price=True
     ),
 )
-"""The first platform with a matching signature wins."""
+"""The known shop platforms. A file belongs to the first whose column names it has."""
 
 
 def recognise(names: Set[str], roles: Set[str]) -> Platform:

@@ -22,7 +22,9 @@ _TOTALS: Final = frozenset(
     "total totals sum summe gesamt totaal totale suma somme итого".split()
 )
 _ROW_ABOVE: Final = "\n"
-"""Stands in for the handle in files whose variants follow their product's row."""
+"""A placeholder for the product's handle (URL slug), in exports that link a variant to
+its product only by putting it in a following row.
+"""
 
 _HASH_DIGITS: Final = 8
 _NUMBER: Final = re.compile(r"\d+(\.\d+)?")
@@ -54,7 +56,9 @@ class ProductRow:
 
     @property
     def reference_keys(self) -> list[str]:
-        """The texts by which a WooCommerce variation can name this row as parent."""
+        """The values that a WooCommerce variation may use to name this row as its
+        parent.
+        """
         number = self.texts.get("id", "").removesuffix(".0")
         return [key for key in (f"id:{number}", self.texts.get("sku")) if key]
 
@@ -159,8 +163,8 @@ class ProductParser:
 def strip_float_suffixes(products: Iterable[ProductRow]) -> ProductRow | None:
     """Change ids such as 40.0 to 40, if all numeric ids end in ``.0``.
 
-    That only happens when a program has written them as floats. Return the first
-    changed product, or None.
+    Ids only all end that way when a program has written them as floats. Return the
+    first changed product, or None.
     """
     numbers = [each for each in products if _NUMBER.fullmatch(each.id)]
     if not all(each.id.endswith(".0") for each in numbers):

@@ -1,4 +1,4 @@
-"""The import report, for the terminal and the operator's page."""
+"""The report on a catalogue import, for the terminal and the operator's web page."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from cartnet.shop.catalogue.spreadsheets.text import printable
 
 
 class Column(msgspec.Struct, frozen=True):
-    """A column that was used.
+    """A spreadsheet column that the import used.
 
     :ivar field: the item field that it sets, such as ``name``.
     :ivar title: its title in the file, such as ``Bezeichnung``.
@@ -38,8 +38,8 @@ class Remark(msgspec.Struct, frozen=True):
 class Notice(msgspec.Struct, frozen=True):
     """Something that the user should check before importing the file.
 
-    :ivar options: the parameters to repeat the import with, for the other
-        interpretation.
+    :ivar options: if the file is ambiguous, the import options that select the other
+        reading.
     """
 
     text: str

@@ -47,8 +47,8 @@ def unescape_cell(cell: str) -> str:
 def _needs_escaping(text: str) -> bool:
     """Return whether a spreadsheet would read a text as a formula, number or date.
 
-    Leading apostrophes are ignored, so that a text that starts with its own is escaped
-    too and survives a round trip.
+    Leading apostrophes are ignored. A text such as ``'=1`` therefore gets a second
+    apostrophe, and survives an export and import unchanged.
     """
     text = text.lstrip("'")
     visible = (

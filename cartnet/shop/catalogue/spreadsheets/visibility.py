@@ -1,4 +1,4 @@
-"""Decides which rows are hidden, from their own cells and those of their parents."""
+"""Decides which imported items are hidden, from their rows and their parent rows."""
 
 from __future__ import annotations
 
@@ -119,7 +119,10 @@ class Visibility:
         return None
 
     def _is_unlisted(self, product: ProductRow, item: ProductRow) -> bool:
-        """Return whether shoppers cannot find ``product``: ``item`` or its parent."""
+        """Return whether the row ``product`` is marked as not listed for shoppers.
+
+        :param product: the row of ``item`` itself, or of its parent.
+        """
         word = _word(product, "listing")
         if word and word not in (*self._platform.listed, *self._platform.unlisted):
             # Magento translates these words, so an unknown one is not an error.

@@ -16,7 +16,7 @@ SEPARATORS: Final = (",", ";", "\t")
 DECIMALS: Final = (".", ",")
 
 _BYTE_ORDER_MARK: Final = "\ufeff"
-"""Spreadsheets need this to recognise UTF-8."""
+"""Spreadsheet programs need a byte order mark to recognise UTF-8."""
 
 
 def export_csv(
