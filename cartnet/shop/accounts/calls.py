@@ -183,7 +183,7 @@ class LocateArgs(Arguments, frozen=True):
 
 
 class AssignArgs(LocateArgs, frozen=True):
-    """Assigns ``username`` to a shard, if it has none yet. The response is its shard."""
+    """Assigns ``username`` a shard if it has none, and responds with its shard."""
 
     preferred_shard: GroupName | None = None
 

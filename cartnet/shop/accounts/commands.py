@@ -124,8 +124,8 @@ class OpenSession(Command, frozen=True, tag="open_session"):
 
     :ivar session: The SHA-256 of the session token, in hex.
     :ivar renewed: A stronger hash of the same password, which replaces the stored one;
-        since version 5.
-    :ivar seconds: The idle timeout of the session; since version 6.
+        since format version 5.
+    :ivar seconds: The idle timeout of the session; since format version 6.
     """
 
     locks = (Lock.NAMED_ACCOUNT,)

@@ -48,7 +48,7 @@ def shards_in_use(tables: Tables) -> list[str]:
 
 
 class Directory:
-    """The username-to-shard directory, the state machine that the balancers replicate."""
+    """The state machine of the balancers: the username-to-shard directory."""
 
     kinds = DIRECTORY_TABLES
 

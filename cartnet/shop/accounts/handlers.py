@@ -98,7 +98,7 @@ class CommonAccountHandlers:
         )
 
     async def _change_password(self, context: RequestContext) -> object:
-        """Change the password. If the new one is already set, succeed as for a retry."""
+        """Change the password. If the new one is already set, assume a retry."""
         account, args = await self._find_account(context), context.args
         if is_guest(account.username):
             raise ApiError("forbidden", "a guest has no password: create an account")
@@ -216,7 +216,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
     async def _require_retry_by_creator(
         self, context: RequestContext, exists: AccountExists
     ) -> None:
-        """Reject a registration of a taken name, unless it is the creator's own retry."""
+        """Reject a registration of a taken name, unless its creator is retrying."""
         if not exists.same_key:
             raise ApiError("username_taken", "This username is taken: choose another.")
         # The password is not stored with the key, because neither it nor a fast hash of
@@ -227,7 +227,7 @@ class CustomerAccountHandlers(CommonAccountHandlers):
         ):
             raise ApiError(
                 "conflict",
-                "This key already created the account with a different "
+                "This idempotency key already created the account with a different "
                 "password: use a new key.",
             )
 

@@ -175,7 +175,7 @@ class Logins:
         return {}
 
     async def whoami(self, context: RequestContext) -> object:
-        """Return the session's user, with rights if it is the operator or an API token."""
+        """Return the session's user, plus rights for the operator or an API token."""
         response: dict[str, object] = {"shard": self._shard}
         if self._shard is None:
             session = self._dispatcher.session_hash(context)

@@ -45,7 +45,7 @@ class InitialPasswordStore(Protocol):
         """Return the password that this replica proposed, if it awaits confirmation."""
 
     def write_pending(self, password: str) -> None:
-        """Store a generated password durably, before it is proposed to the Raft group."""
+        """Store a generated password durably, before proposing it through Raft."""
 
     def publish(self) -> None:
         """Make the pending password available to the operator, now that it is in
@@ -53,7 +53,7 @@ class InitialPasswordStore(Protocol):
         """
 
     def discard(self) -> None:
-        """Discard this replica's pending password, because the account got another one."""
+        """Discard this replica's pending password, since the account got another."""
 
 
 class OperatorAccount:
@@ -129,7 +129,7 @@ class OperatorAccount:
         return password
 
     def on_applied(self) -> None:
-        """After entries are applied, check whether this replica's password took effect."""
+        """After entries are applied, check whether this replica's password won."""
         if self._resolved or self._check is not None or self._stopped:
             return
         self._check = Deferred.fromCoroutine(self._check_pending())
@@ -187,7 +187,7 @@ class OperatorAccount:
             )
 
     async def _resolve_pending(self, account: AccountRow) -> None:
-        """Publish the pending password if it matches the account; otherwise discard it."""
+        """Publish the pending password if the account has it, or else discard it."""
         if self._resolved:
             return
         password = await self._pending_password()

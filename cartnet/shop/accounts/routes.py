@@ -181,7 +181,7 @@ class AccountRoutes:
         )
 
     async def forward(self, context: RequestContext) -> object:
-        """Forward a call about the caller's own account or, for staff, about another."""
+        """Forward a call about the caller's own account or, for staff, any account."""
         user, call, session = (
             context.args.user,
             context.request.call,
@@ -192,7 +192,8 @@ class AccountRoutes:
         if user is None and self._rights.is_inventory_session(session):
             raise ApiError(
                 "forbidden",
-                "specify a customer with user: the operator's account cannot be "
+                "name a customer in the parameter 'user': "
+                "the operator's account cannot be "
                 "changed or deleted this way",
             )
         if user is None and call != "delete_account":
@@ -256,7 +257,7 @@ class AccountRoutes:
     async def _forward_for_guest(
         self, context: RequestContext, args: dict[str, Any]
     ) -> object:
-        """Send a call about a guest to all shards, since no record names their shard."""
+        """Send a call about a guest to all shards, as their shard is not recorded."""
         response: object = None
         for shard in self._forwarder.shards.values():
             try:

@@ -121,7 +121,7 @@ def may_reset(tables: Tables, now: int, username: str, token: str | None) -> boo
 def _set_password(
     tables: Tables, now: int, command: SetPassword
 ) -> AccountDetails | CommandRejected:
-    """Set a password, given the old one or a reset token, and revoke all reset links."""
+    """Set a password, given the old one or a reset token; revoke all reset links."""
     is_reset = may_reset(tables, now, command.username, command.reset)
     result = accounts.set_password(tables, now, command, is_reset=is_reset)
     if isinstance(result, CommandRejected):

@@ -1,4 +1,4 @@
-"""The inventory's handlers for API tokens and staff rights."""
+"""The inventory group's handlers for API tokens and staff rights."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ class StaffHandlers:
     async def _read_as_operator(
         self, context: RequestContext, query: Callable[[Tables, int], object]
     ) -> object:
-        """If the caller is the operator, run a query with the replicated clock's time."""
+        """If the caller is the operator, run a query, passing the replicated time."""
         session = self._dispatcher.session_hash(context)
         now = self._dispatcher.store.now()
 

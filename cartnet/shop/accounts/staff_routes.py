@@ -68,7 +68,7 @@ class StaffRoutes:
         return response
 
     async def forward(self, context: RequestContext) -> object:
-        """Check the caller's right, then forward the call to the inventory."""
+        """Check the caller's right, then forward the call to the inventory group."""
         request = context.request
         right = CALLS[request.call].right
         assert right is not None, "every call on this route requires a right"
@@ -78,7 +78,7 @@ class StaffRoutes:
         )
 
     async def _create_token(self, context: RequestContext) -> object:
-        """Create an API token, and send only its hash to the inventory.
+        """Create an API token, and send only its hash to the inventory group.
 
         With an idempotency key the token is derived from the request, so a retry
         returns the same token.

@@ -34,7 +34,7 @@ minute. The same limit applies separately to customers' actions.
 
 AUDIT_CANCELLATIONS_MAX: Final = 4_096
 """The number of cancelled orders that a listening port remembers, so that it does not
-write the same cancellation to the audit log twice.
+audit a repeated cancellation as a staff action.
 """
 
 

@@ -104,7 +104,7 @@ STAFF_WRITES: Final = frozenset(
 
 
 def writes_via(via: Via) -> list[str]:
-    """Return the calls that have the route ``via`` and map directly to a log command."""
+    """Return the calls with the route ``via`` that map directly to a log command."""
     return [name for name, call in CALLS.items() if call.via == via and call.command]
 
 

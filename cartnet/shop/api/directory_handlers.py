@@ -1,4 +1,4 @@
-"""A balancer's handlers: the username-to-shard directory, and routing of other calls."""
+"""A balancer's handlers: the username-to-shard directory, and call routing."""
 
 from __future__ import annotations
 
@@ -114,7 +114,7 @@ class DirectoryHandlers:
         """Do nothing, because nobody subscribes to changes of shard assignments."""
 
     def stop(self) -> None:
-        """Cancel all requests, watches and tasks."""
+        """Cancel all requests, subscriptions and tasks."""
         self.on_step_down()
         self._dispatcher.stop()
         self._router.stop()

@@ -105,7 +105,7 @@ class Dispatcher:
         return done
 
     def stop(self) -> None:
-        """Cancel the requests in flight. Callers do not learn whether they took effect."""
+        """Cancel the requests in flight, whose callers cannot know the outcome."""
         self._stopped = True
         for result in list(self._in_flight):
             result.cancel()
@@ -136,7 +136,7 @@ class Dispatcher:
         return handler(RequestContext(request, caller, args, deadline))
 
     def _audited(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
-        """Write a call to the audit log, unless a balancer forwarded it and does that."""
+        """Write a call to the audit log, unless a forwarding balancer does that."""
         return (
             handler(context)
             if context.caller.trusted
@@ -235,7 +235,7 @@ class Dispatcher:
         return hash_token(token)
 
     def user_query(self, context: RequestContext) -> Callable[[Tables], str]:
-        """Return a query that finds the session's user or raises ``unauthenticated``."""
+        """Return a query for the session's user, which raises ``unauthenticated``."""
         session = self.session_hash(context)
         now = self.store.now()
 

@@ -198,7 +198,7 @@ PageCursor = Annotated[
     str,
     Meta(
         pattern=rf"\A[!-~]{{1,{ORDER_ID_CHARACTERS_MAX + 32}}}\Z",
-        description="the value of next from the previous page",
+        description="the value of 'next' from the previous page",
     ),
 ]
 FeedCursor = Annotated[
@@ -253,7 +253,7 @@ TokenName = Annotated[
     str,
     Meta(
         pattern=r"\A(?!operator$)[A-Za-z0-9._-]{1,64}\Z",
-        description="1 to 64 characters of A-Z a-z 0-9 . _ -, and not operator",
+        description="1 to 64 characters of A-Z a-z 0-9 . _ -, other than 'operator'",
     ),
 ]
 Rights = Annotated[

@@ -1,4 +1,4 @@
-"""Assembles the inventory's handlers and leader tasks from the features."""
+"""Assembles the inventory group's handlers and leader tasks from the features."""
 
 from __future__ import annotations
 
@@ -144,13 +144,13 @@ class InventoryHandlers:
             self._leader_task.on_step_down()
 
     def on_applied(self, index: int) -> None:
-        """Tell the feeds and the operator account's set-up that entries were applied."""
+        """After entries are applied, wake the feeds and the operator account set-up."""
         self._catalogue.on_applied()
         self._offsets.on_applied()
         self._operator.on_applied()
 
     def stop(self) -> None:
-        """Cancel all requests, watches and tasks."""
+        """Cancel all requests, subscriptions and tasks."""
         self.on_step_down()
         self._dispatcher.stop()
         self._operator.stop()

@@ -72,8 +72,8 @@ class ShardCheck:
     """Checks periodically whether this process's configuration lacks any shard.
 
     :ivar missing: The names of the missing shards.
-    :param sources: Clients of the balancers' group and of the inventory. :meth:`stop`
-        stops them.
+    :param sources: Clients of the balancers' group and of the inventory group.
+        :meth:`stop` stops them.
     """
 
     def __init__(

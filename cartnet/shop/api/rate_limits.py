@@ -30,7 +30,7 @@ seen are evicted first.
 
 
 def unknown_calls(shop: ShopConfig) -> list[str]:
-    """Return the call names in the configured rate limits that balancers do not route."""
+    """Return the calls that have a configured rate limit but are not routed."""
     known = CALLS.keys() - {*INTERNAL, "ping", "cancel", "status", "heartbeat"}
     limited = dict(shop.address_limit + shop.account_limit)
     return sorted(limited.keys() - known - {ALL_CALLS})
@@ -49,7 +49,7 @@ class FollowUpCaller:
 
 
 class CallRateLimits:
-    """Enforces rate limits at a balancer or the web server, before forwarding a call."""
+    """Enforces the per-minute call limits at a balancer or the web server."""
 
     def __init__(
         self,

@@ -144,7 +144,7 @@ class Router:
         return ensureDeferred(response)
 
     def stop(self) -> None:
-        """End all subscriptions. The caller must stop the clients and catalogue cache."""
+        """End all subscriptions. This does not stop the clients or catalogue cache."""
         self._items.stop()
         self._feed.stop()
 

@@ -39,8 +39,8 @@ class SessionCheckedSubscription:
         clock: IReactorTime,
         logger: Logger,
     ) -> None:
-        """:param confirm: Checks the session, and raises ``ApiError`` if the watch must
-        end.
+        """:param confirm: Checks the session, and raises ``ApiError`` if the
+        subscription must end.
         """
         self._sink = sink
         self._subscription = subscription

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 class ShardHandlers:
     """Handles a shard's calls on one replica. The leader also finishes checkouts.
 
-    :param inventory: The client of the inventory.
+    :param inventory: The client of the inventory group.
     :param passwords: The password hasher, which all replicas of this process share.
     :param shop: The shop's settings.
     :param mail_link: None if the shop sends no mail.
@@ -125,7 +125,7 @@ class ShardHandlers:
             self._event_reporter.on_applied()
 
     def stop(self) -> None:
-        """Cancel all requests, watches and tasks."""
+        """Cancel all requests, subscriptions and tasks."""
         self.on_step_down()
         self._dispatcher.stop()
         self._carts.stop()

@@ -98,7 +98,7 @@ class LoginAttempt:
 
     @property
     def origin(self) -> tuple[str, str | None]:
-        """The key under which this client's failed logins to the account are counted."""
+        """The key that counts this client's failed logins to the account."""
         return self.username, self.device or self.address
 
 

@@ -61,7 +61,7 @@ class CartItem(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class MergeCart(KeyedCommand, frozen=True, tag="merge_cart"):
     """Add several items to the cart atomically.
 
-    :ivar unknown_items: The ids in ``items`` that the inventory does not know.
+    :ivar unknown_items: The ids in ``items`` that the inventory group does not know.
     """
 
     since = versions.V5_ITEM_DETAILS

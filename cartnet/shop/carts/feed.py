@@ -64,7 +64,7 @@ class CartFeed(StoreFeed[_CartSubscription]):
 
     @override
     async def _poll(self) -> float:
-        """Send the changed carts, and end the watches whose session has ended."""
+        """Send the changed carts, and end the subscriptions whose session has ended."""
         accepted = checkout_arguments(self._store.version)
         if accepted != self._checkout_arguments:
             # An upgrade has changed `checkout_takes`, so send every cart again.

@@ -74,7 +74,7 @@ class CartHandlers:
         self._feed.on_applied()
 
     def stop(self) -> None:
-        """End all watches."""
+        """End all subscriptions."""
         self._feed.stop()
 
     def _get_cart(self, context: RequestContext) -> Awaitable[object]:
@@ -155,7 +155,7 @@ class CartHandlers:
         )
 
     async def _merge(self, context: RequestContext) -> Cart:
-        """Add several items atomically, first looking up any that the balancer lacked."""
+        """Add several items atomically, first checking any that the balancer lacks."""
         command = self._build_command(context)
         assert isinstance(command, MergeCart)
         if context.args.unchecked:
@@ -242,7 +242,7 @@ class CartHandlers:
     async def find_item(
         self, context: RequestContext, item: str, make_error: Callable[[], ApiError]
     ) -> msgspec.Raw:
-        """Look an item up at the inventory, or raise ``make_error()``."""
+        """Look an item up at the inventory group, or raise ``make_error()``."""
         response = self._inventory.call(
             "find_item", {"item": item}, resend=True, deadline=context.deadline
         )

@@ -24,7 +24,7 @@ another inventory replica, because the current one may be partitioned.
 
 
 class InventoryEvent(CatalogueChanges, frozen=True):
-    """One event of the inventory's feed.
+    """One event of the inventory group's feed.
 
     :ivar stale: Whether the replica that sent it knows no leader.
     """
@@ -39,7 +39,7 @@ class CatalogueCache:
     """A copy of the catalogue as of :attr:`revision`.
 
     After each event, the copy equals the inventory's table at the event's revision.
-    During an outage of the inventory, it keeps serving the last known state.
+    During an outage of the inventory group, it keeps serving the last known state.
 
     :ivar items: The items, by id.
     :ivar revision: The inventory's revision; 0 before the first event.
@@ -63,7 +63,7 @@ class CatalogueCache:
         self._changed_at: dict[str, int] = {}
 
     def start(self) -> None:
-        """Start following the inventory's feed."""
+        """Start following the inventory group's feed."""
         assert self._watch is None
         self._watch = self._inventory.watch(
             "watch_inventory",

@@ -30,7 +30,7 @@ from cartnet.shop.catalogue.results import (
 
 
 class GetInventoryArgs(Arguments, frozen=True):
-    """Setting ``all`` includes hidden items, and needs the staff right ``catalogue``."""
+    """Setting ``all`` includes hidden items; it needs the ``catalogue`` staff right."""
 
     all: Flag = False
 
@@ -46,7 +46,7 @@ class WatchInventoryArgs(Arguments, frozen=True):
 
 
 class ListItemsArgs(Arguments, frozen=True):
-    """Selects the next page of items: those whose ids sort above the id in ``after``."""
+    """Selects a page of items: those whose ids sort above the id in ``after``."""
 
     after: ItemId | None = None
     by: SingleLine | None = None

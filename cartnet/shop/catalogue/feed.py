@@ -1,4 +1,4 @@
-"""Serves ``watch_inventory`` from any replica of the inventory."""
+"""Serves ``watch_inventory`` from any replica of the inventory group."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The inventory's handlers for reading and changing items."""
+"""The inventory group's handlers for reading and changing items."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ class CatalogueHandlers:
         )
 
     def on_elected(self) -> None:
-        """Discard the cached stock ledger, which installing a snapshot makes invalid."""
+        """Discard the cached stock ledger, which a snapshot may have invalidated."""
         self._ledger = stock_ledger.StockLedger()
 
     def on_applied(self) -> None:
@@ -88,7 +88,7 @@ class CatalogueHandlers:
             feed.on_applied()
 
     def stop(self) -> None:
-        """End all watches."""
+        """End all subscriptions."""
         for feed in self._feeds.values():
             feed.stop()
 

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 class CatalogueRoutes:
-    """Serves reads of the catalogue, and forwards changes to the inventory.
+    """Serves reads of the catalogue, and forwards changes to the inventory group.
 
     :ivar handlers: The handlers, by call name.
     :param catalogue: This balancer's cache of the catalogue.
@@ -153,7 +153,7 @@ class CatalogueRoutes:
             by = await self._rights.confirm(session, "catalogue", context.deadline)
         except ApiError as error:
             if error.code == "forbidden":
-                message = "changing the inventory requires the right catalogue"
+                message = "changing items requires the staff right 'catalogue'"
                 raise ApiError("forbidden", message) from None
             raise
         return await self._forwarder.forward_as_staff(context, inventory, by)

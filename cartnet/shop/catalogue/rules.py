@@ -1,4 +1,4 @@
-"""Items in the inventory's state machine: their fields, stock and revisions."""
+"""Items in the inventory group's state machine: their fields, stock and revisions."""
 
 from __future__ import annotations
 

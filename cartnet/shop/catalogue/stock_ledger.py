@@ -1,4 +1,4 @@
-"""Checks that stock is conserved (S7).
+"""Checks that stock is conserved (guarantee S7).
 
 For every item that has ever existed, ``initial_stock + operator_changes - stock`` must
 equal its units in all allocations that were not restocked. The check is incremental: it

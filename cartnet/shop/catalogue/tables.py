@@ -13,7 +13,8 @@ from cartnet.replication.objects.layout import Since, stored
 class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
 
-    ``initial_stock + operator_changes - stock`` is the number of units sold (S7).
+    ``initial_stock + operator_changes - stock`` is the number of units sold (guarantee
+    S7).
 
     :ivar removed: 1 if the item has been removed from the catalogue.
     :ivar revision: The log index of its last change.

@@ -1,8 +1,8 @@
-"""Stock allocation: one log entry allocates all lines of an order, or none (S8).
+"""Stock allocation: one log entry allocates all of an order or none (guarantee S8).
 
-Decisions are stored by the order's shard and log index, so repeated, late or concurrent
-requests change nothing. Allocations are kept permanently, and rejections until the
-shard reports the order as finished.
+Each decision is stored under the order's shard and log index, so repeated, late or
+concurrent requests change nothing. Allocations are kept permanently. Rejections are
+kept until the shard reports the order as finished.
 """
 
 from __future__ import annotations
@@ -93,7 +93,10 @@ def decide(
 
 
 def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
-    """Record a shard's finished index, and drop the rejections up to it."""
+    """Record the log index up to which a shard's checkouts are all finished.
+
+    The stored rejections of those checkouts are deleted.
+    """
     known = tables.get(ShardProgressRow, group_id)
     if known is not None and reported <= known.finished_index:
         return known.finished_index
@@ -111,7 +114,7 @@ def _record_finished(tables: Tables, group_id: str, reported: int) -> int:
 
 
 def cache_no_decisions(tables: Tables, group_id: str) -> None:
-    """Cache that a shard has no stored decisions, so that its next order is new."""
+    """Note in the cache that no order of a shard has been decided, to save a query."""
     tables.cache(ShardProgressRow(group_id, 0))
     tables.note((RejectedAllocationRow, group_id), {})
     tables.note((AllocationRow, group_id), 0)

@@ -1,4 +1,4 @@
-"""Log commands for checkouts and restocks, and the inventory's decisions."""
+"""Log commands for checkouts and restocks, and the inventory group's decisions."""
 
 from __future__ import annotations
 
@@ -26,8 +26,8 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
         stored with the idempotency key.
     :ivar found_by: The contact details, normalised for searching. The leader computes
         this, because Unicode normalisation differs between Python versions.
-    :ivar access_key: The random secret in the order's private link; since version 7,
-        like ``currency`` and ``decimals``.
+    :ivar access_key: The random secret in the order's private link; since format
+        version 7, like ``currency`` and ``decimals``.
     """
 
     call = "checkout"
@@ -109,14 +109,14 @@ class PriceChanged(
 class AlreadyFinished(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, tag="lapsed"
 ):
-    """The inventory's reply to a late request for an order that is already finished."""
+    """The reply to a late stock request for a checkout that the shard has finished."""
 
 
 Decision = Allocated | OutOfStock | PriceChanged | AlreadyFinished
 
 
 class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
-    """Apply the inventory's decision to a pending order.
+    """Apply the inventory group's decision to a pending order.
 
     Either the order is placed and the cart emptied, or the order is dropped and the
     cart unfrozen. The command does nothing if the order is no longer pending.
@@ -133,7 +133,7 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
 
 
 class FinishRestock(Command, frozen=True, tag="finish_return"):
-    """Record that the inventory has restocked the lines of a cancelled order."""
+    """Record that the inventory group has restocked the lines of a cancelled order."""
 
     since = versions.V4_FULFILMENT
     locks = None  # On PostgreSQL, this is a step within another command.
@@ -154,9 +154,10 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar group_id: The shard's random id. Together with ``index`` it forms the order
         id.
     :ivar index: The log index of the shard's ``begin_checkout``.
-    :ivar finished: All orders of this shard up to this log index are finished, so the
-        inventory can forget its rejections of them.
-    :ivar numbered: Whether to assign an order number. Older shards cannot decode one.
+    :ivar finished: A log index up to which all of this shard's checkouts are finished,
+        so that the inventory group can delete the rejections it has stored for them.
+    :ivar numbered: Whether to assign an order number. Shards on older releases cannot
+        decode one.
     :ivar shipping: The shipping cost, or null.
     :ivar shipping_free_from: The subtotal from which shipping is free, or null.
     :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.

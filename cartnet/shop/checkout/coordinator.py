@@ -47,8 +47,8 @@ if TYPE_CHECKING:
 
 
 SETTLEMENTS_AT_ONCE_MAX: Final = 256
-"""The most checkouts that a shard's leader has in progress with the inventory. Further
-ones are queued.
+"""The most checkouts that a shard's leader has in progress with the inventory group.
+Further ones are queued.
 """
 
 SETTLEMENT_RETRY_SECONDS_MIN: Final = 0.05
@@ -56,14 +56,14 @@ SETTLEMENT_RETRY_SECONDS_MAX: Final = 1.0
 """The bounds of the exponential backoff before a failed checkout step is retried."""
 
 DECISION_FRESH_SECONDS: Final = 1.0
-"""For this long after the inventory has decided a checkout, a shard's leader begins new
-checkouts without first probing the inventory.
+"""A shard's leader normally checks that the inventory group responds before it begins a
+checkout. It skips that check for this long after the group's last checkout decision.
 """
 
 SETTLEMENTS_REMEMBERED_MAX: Final = 1_024
-"""The number of finished checkouts that a coordinator remembers. A scan that races with
-a checkout still sees it as pending, and finishing it again would make six replicas read
-from disk.
+"""The number of finished checkouts that a coordinator remembers. A scan for pending
+orders can still see a checkout that has just finished, and finishing it again would
+make the replicas of the shard and of the inventory group read from disk.
 """
 
 PENDING_SCAN_SECONDS: Final = 1.0
@@ -122,12 +122,13 @@ class _SagaRun:
 
 
 class Coordinator:
-    """Runs the checkout and restock sagas while this replica is the leader.
+    """Runs the checkout and restock sagas while this replica is its shard's leader.
 
     It is safe for several coordinators to believe that they lead, and for their
-    messages to arrive late: the inventory decides an order once, and the shard finishes
-    it once. One coordinator never runs the same saga twice at a time. Steps need no
-    timers, because the store and the inventory's client have their own timeouts.
+    messages to arrive late: the inventory group decides an order only once, and the
+    shard finishes it only once. One coordinator never runs two copies of a saga at
+    once. Steps need no timers, because calls to the shard and to the inventory group
+    have their own timeouts.
 
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
@@ -165,14 +166,14 @@ class Coordinator:
 
     @property
     def has_recent_decision(self) -> bool:
-        """Whether the inventory has just decided one of this replica's orders."""
+        """Whether the inventory group has just decided one of our checkouts."""
         return (
             self._decided_at is not None
             and self._clock.seconds() - self._decided_at < DECISION_FRESH_SECONDS
         )
 
     def on_elected(self) -> None:
-        """Start work. This replica has applied all entries of the previous leaders."""
+        """Start running sagas. Earlier leaders' entries have all been applied."""
         assert not self._is_leader, "a leader steps down before it is elected again"
         self._is_leader = True
         self._scan_loop = Deferred.fromCoroutine(self._scan_periodically())
@@ -334,7 +335,7 @@ class Coordinator:
         if self._group_id is None:
             await self._resume_unfinished()
         if self._group_id is None:
-            raise ApiError("unavailable", "the group is not initialised yet")
+            raise ApiError("unavailable", "this shard is not initialised yet")
         command = saga.next(self._group_id, self._finished_index)
         match command:
             case AllocateStock():
@@ -349,7 +350,7 @@ class Coordinator:
     def _call_inventory(
         self, command: AllocateStock | Restock
     ) -> Deferred[msgspec.Raw]:
-        """Send a command to the inventory, as the call named by its tag."""
+        """Send a command to the inventory group, with its type tag as the call name."""
         fields = msgspec.to_builtins(command).items()
         args = {name: value for name, value in fields if value is not None}
         return self._inventory.call(
@@ -383,9 +384,9 @@ _DECISIONS: Final = msgspec.json.Decoder[Decision](Decision)
 class _Scan:
     """The result of a scan for unfinished orders.
 
-    :ivar last_order: The shard's counters, which change with every new checkout or
-        hold.
-    :ivar due_at: The log time at which the next hold expires.
+    :ivar last_order: The shard's order counters, which change with every new checkout
+        and every new hold on stock (for an unpaid or cancelled order).
+    :ivar due_at: The time on the replicated clock at which the next hold expires.
     """
 
     group_id: str | None

@@ -1,4 +1,4 @@
-"""Handlers for ``checkout`` in a shard, and for its steps in the inventory."""
+"""Handlers for ``checkout`` in a shard, and for its steps in the inventory group."""
 
 from __future__ import annotations
 
@@ -36,7 +36,9 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.saga import SagaOutcome
 
 ANY_ITEM: Final = "A"
-"""The item looked up to probe the inventory's leader. It need not exist."""
+"""An item id that is looked up only to check that the inventory group's leader
+responds. The item need not exist.
+"""
 
 ACCESS_KEY_BYTES: Final = 18
 
@@ -190,7 +192,7 @@ class CheckoutHandlers:
 
 
 class AllocationHandlers:
-    """Handles the calls by which shards allocate and restock in the inventory."""
+    """Handles the calls by which shards allocate and restock in the inventory group."""
 
     def __init__(self, dispatcher: Dispatcher) -> None:
         self._dispatcher = dispatcher

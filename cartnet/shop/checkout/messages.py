@@ -1,4 +1,7 @@
-"""Builds the commands that pass between a shard and the inventory, for both engines."""
+"""Builds the commands that pass between a shard and the inventory group.
+
+Both storage engines (Raft replicas and PostgreSQL) use them.
+"""
 
 from __future__ import annotations
 
@@ -21,11 +24,12 @@ if TYPE_CHECKING:
 def allocate_command(
     group_id: str, begun: CheckoutBegun, finished: int, terms: Terms | None
 ) -> AllocateStock:
-    """Build the inventory's command for a pending order.
+    """Build the command that asks the inventory group for a pending order's stock.
 
     :param group_id: The shard's id.
     :param finished: All orders of the shard up to this log index are finished.
-    :param terms: The shop's terms; None if the shard's format version predates them.
+    :param terms: The shop's shipping, tax and payment settings; None if the shard's
+        format version predates them.
     """
     command = AllocateStock(
         group_id, begun.index, begun.lines, begun.expected_total, finished
@@ -44,11 +48,11 @@ def allocate_command(
 def finish_command(
     begun: CheckoutBegun, decision: Decision, terms: Terms | None
 ) -> FinishCheckout:
-    """Build the shard's command that applies the inventory's decision."""
+    """Build the shard's command that applies the inventory group's decision."""
     payment_seconds = 0 if terms is None else terms.payment_seconds
     return FinishCheckout(begun.order, decision, payment_seconds)
 
 
 def restock_command(begun: RestockBegun) -> Restock:
-    """Build the inventory's command for a cancelled order."""
+    """Build the command that asks the inventory group to restock a cancelled order."""
     return Restock(begun.order.rpartition("-")[0], begun.index)

@@ -51,7 +51,7 @@ def price_changed(decision: PriceChanged) -> CommandRejected:
 
 
 def already_finished() -> CommandRejected:
-    """Build the rejection for a checkout that the inventory regards as finished."""
+    """Build the rejection for a checkout that the inventory group reports as over."""
     return stored_rejection(
         "conflict",
         "This checkout was cut off and has been undone; check out again.",

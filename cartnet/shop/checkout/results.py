@@ -8,7 +8,7 @@ from cartnet.shop.checkout.commands import RequestedLine
 
 
 class CheckoutBegun(msgspec.Struct, frozen=True):
-    """A pending order that awaits the inventory's decision.
+    """A pending order that awaits the inventory group's decision.
 
     :ivar order: The order id.
     :ivar index: The log index of its ``begin_checkout``.
@@ -21,7 +21,7 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
 
 
 class RestockBegun(msgspec.Struct, frozen=True):
-    """A cancelled order whose lines the inventory has yet to restock.
+    """A cancelled order whose lines the inventory group has yet to restock.
 
     :ivar order: The order id.
     :ivar index: The log index of its ``begin_checkout``.

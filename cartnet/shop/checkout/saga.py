@@ -1,7 +1,7 @@
 """The checkout and restock sagas: an order's next step, and its outcome.
 
-A checkout is decided by one entry in the inventory's log, and so is a restock. Each
-saga has two steps, and any coordinator may repeat either step at any time: the
+A checkout is decided by one entry in the inventory group's log, and so is a restock.
+Each saga has two steps, and any coordinator may repeat either step at any time: the
 inventory returns the same decision again, and finishing an order again changes nothing.
 """
 
@@ -43,7 +43,10 @@ class LeadershipLostError(Exception):
 
 @dataclass(frozen=True)
 class Superseded:
-    """Another coordinator finished the order, and the shard has its outcome."""
+    """The outcome when another coordinator finished the order first.
+
+    The order's real outcome must then be read from the shard.
+    """
 
 
 SagaOutcome: TypeAlias = Order | CommandRejected | Superseded
@@ -52,13 +55,13 @@ SagaOutcome: TypeAlias = Order | CommandRejected | Superseded
 class CheckoutSaga:
     """The saga of one pending order.
 
-    :ivar decision: The inventory's decision, once it is known.
+    :ivar decision: The inventory group's decision, once it is known.
     :ivar outcome: The result for the caller, once the shard has applied the decision.
     """
 
     def __init__(self, begun: CheckoutBegun, terms: Terms | None = None) -> None:
-        """:param terms: The shop's terms; None if the shard's format version predates
-        them.
+        """:param terms: The shop's shipping, tax and payment settings; None if the
+        shard's format version predates them.
         """
         self.begun = begun
         self._terms = terms
@@ -68,9 +71,10 @@ class CheckoutSaga:
     def next(
         self, group_id: str, finished: int
     ) -> AllocateStock | FinishCheckout | None:
-        """Return the next command, for the inventory or the shard, or None when done.
+        """Return the next command for the inventory group or the shard; None when done.
 
-        ``group_id`` is the shard's id. All its orders up to ``finished`` are finished.
+        :param group_id: The shard's id.
+        :param finished: All orders of the shard up to this log index are finished.
         """
         if self.outcome is not None:
             return None
@@ -84,12 +88,12 @@ class CheckoutSaga:
         )
 
     def on_decision(self, decision: Decision) -> None:
-        """Record the inventory's decision."""
+        """Record the inventory group's decision."""
         assert self.decision is None, "an order is decided once"
         self.decision = decision
 
     def on_shard_result(self, result: CommandResult) -> None:
-        """Record the shard's result. Another coordinator may have been first."""
+        """Record the shard's result. Another coordinator may have finished first."""
         assert self.decision is not None, "the decision comes before the shard's result"
         assert self.outcome is None, "an order is finished once"
         if isinstance(result, Order | CommandRejected):
@@ -108,8 +112,8 @@ class RestockSaga:
     """
 
     def __init__(self, begun: RestockBegun, *, from_scan: bool = False) -> None:
-        """:param from_scan: Whether a scan found its hold expired, so it may need
-        cancelling.
+        """:param from_scan: Whether a periodic scan found that the order's hold on
+        stock has expired. The order may then have to be cancelled first.
         """
         self.begun = begun
         self.outcome: SagaOutcome | None = None
@@ -127,7 +131,7 @@ class RestockSaga:
         return restock_command(self.begun)
 
     def on_restocked(self) -> None:
-        """Record that the inventory has restocked the lines."""
+        """Record that the inventory group has restocked the lines."""
         self._is_restocked = True
 
     def on_shard_result(self, result: CommandResult) -> None:
@@ -139,7 +143,7 @@ class RestockSaga:
 
 
 def outcome_of(decision: Decision) -> SagaOutcome:
-    """Return the outcome that a decision implies, if the order itself is gone."""
+    """Derive a checkout's outcome from the stock decision, if the order is deleted."""
     match decision:
         case OutOfStock():
             return out_of_stock(decision)

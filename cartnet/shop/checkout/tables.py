@@ -1,4 +1,4 @@
-"""The inventory's tables of stock allocations, rejections and restocks."""
+"""The inventory group's tables of stock allocations, rejections and restocks."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ class RestockRow(msgspec.Struct, frozen=True, gc=False):
 class RejectedAllocationRow(msgspec.Struct, frozen=True, gc=False):
     """A rejected allocation. It is kept until the shard reports the order as finished.
 
-    :ivar decision: The inventory's decision, as JSON.
+    :ivar decision: The inventory group's decision, as JSON.
     """
 
     group_id: str
@@ -61,12 +61,12 @@ class RejectedAllocationRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("finished_orders", "group_id", kept=True)
 class ShardProgressRow(msgspec.Struct, frozen=True, gc=False):
-    """The progress that one shard has reported to the inventory.
+    """The progress that one shard has reported to the inventory group.
 
     :ivar finished_index: All of the shard's orders up to this log index are finished.
     :ivar events: The number of the shard's events that have an offset in the order
         feed.
-    :ivar shard: The shard's name, once it has reported events at version 7.
+    :ivar shard: The shard's name, which its reports include from format version 7.
     """
 
     group_id: str

@@ -20,14 +20,14 @@ from cartnet.replication.objects.commands import Command
 
 
 class KeyedCommand(Command, frozen=True):
-    """A command that is executed at most once per idempotency key (S6).
+    """A command that is executed at most once per idempotency key (guarantee S6).
 
     Its fields are ``session`` and ``key``, followed by the call's arguments.
 
     :cvar call: The name of the API call that creates this command.
     :cvar key_fields: The fields that are stored with the key. Reusing the key with
-        other values is a conflict. Empty if the command has no arguments, or is
-        naturally idempotent and stores no key.
+        other values is a conflict. The list is empty if the command has no arguments,
+        or is naturally idempotent and stores no key.
     """
 
     call: ClassVar[str]
@@ -42,13 +42,13 @@ class KeyedCommand(Command, frozen=True):
 
 
 class StaffCommand(KeyedCommand, frozen=True):
-    """Base class of the inventory commands that staff can issue.
+    """Base class of the inventory group's commands that staff can issue.
 
     :ivar session: The operator's session or an API token. It is null if the command
-        comes from the admin line, or if ``by`` names a staff member whose rights a
-        balancer has checked.
-    :cvar optional_key_fields: Fields added in later versions. They are stored with the
-        idempotency key only when set, so that older keys still match.
+        comes from the admin port, or if the field ``by`` names a staff member whose
+        rights a balancer has checked.
+    :cvar optional_key_fields: Fields added in later format versions. They are stored
+        with the idempotency key only when set, so that older keys still match.
     """
 
     optional_key_fields: ClassVar[tuple[str, ...]] = ()

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 def machine_for(kind: Kind) -> Machine:
-    """Return the state machine for a kind of group."""
+    """Return the state machine for a balancer, shard or inventory group."""
     match kind:
         case "balancer":
             return Directory()

@@ -1,9 +1,9 @@
-"""Idempotency keys: store the outcome of a call, so that a retry can return it (S6).
+"""Idempotency keys: store a call's outcome for retries to return (guarantee S6).
 
 A key is kept while it is among its user's last ``KEYS_PER_USER_MAX`` keys and is
-younger than ``KEY_SECONDS_MAX`` in log time. Its row holds the call, the arguments and
-the outcome: a rejection, an order, or plain success. After plain success, a retry
-returns the current cart or inventory.
+younger than ``KEY_SECONDS_MAX`` on the replicated clock. Its row holds the call, the
+arguments and the outcome: a rejection, an order, or success with no stored result. In
+the last case, a retry returns the current cart or inventory.
 
 Passwords never reach this table, because ``create_account`` and ``login`` do not use
 it.
@@ -25,8 +25,9 @@ if TYPE_CHECKING:
     from cartnet.shop.machines.commands import KeyedCommand
 
 KEYS_EXPIRED_AT_ONCE_MAX: Final = 4_096
-"""The most expired idempotency keys that one log entry deletes, at most once per second
-of log time. The rest already count as expired and are deleted later.
+"""The most expired idempotency keys that one log entry deletes. Deletion runs at most
+once per second of the replicated clock. The remaining expired keys are ignored, and
+deleted later.
 """
 
 
@@ -38,7 +39,9 @@ CONFLICT: Final = CommandRejected(
 _FINGERPRINT_BYTES: Final = 4
 
 _FINGERPRINTS_PER_ROW: Final = 32
-"""The number of fingerprints that take about as much memory as one cached row."""
+"""The number of key fingerprints (short hashes of idempotency keys) that take about as
+much memory as one cached row.
+"""
 
 _ENCODER = msgspec.json.Encoder()
 _REJECTION = msgspec.json.Decoder(CommandRejected)
@@ -59,7 +62,9 @@ class KeyedCall(msgspec.Struct, frozen=True, gc=False):
 
 
 class StoredOutcome(msgspec.Struct, frozen=True):
-    """The outcome stored for a key. Both fields are None after plain success.
+    """The outcome stored for an idempotency key.
+
+    Both fields are None if the call succeeded and was not a checkout.
 
     :ivar order_index: For a checkout, the log index of its ``begin_checkout``.
     """
@@ -69,7 +74,7 @@ class StoredOutcome(msgspec.Struct, frozen=True):
 
 
 def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
-    """Describe a user's command as a keyed call, or return None if it has no key."""
+    """Return a command's :class:`KeyedCall`, or None if it has no idempotency key."""
     if command.key is None:
         return None
     encoded = _ENCODER.encode(command.key_arguments()).decode()
@@ -81,7 +86,7 @@ def keyed_call(username: str, command: KeyedCommand) -> KeyedCall | None:
 def find_outcome(
     tables: Tables, keyed: KeyedCall, now: int
 ) -> StoredOutcome | CommandRejected | None:
-    """Return the outcome stored for a key, or None if the key is new or has expired.
+    """Return an idempotency key's stored outcome, or None if it is new or expired.
 
     Return a ``conflict`` if the key was used with another call or other arguments.
     """
@@ -154,7 +159,7 @@ def store_checkout_rejection(
     order_index: int,
     rejection: CommandRejected,
 ) -> None:
-    """Replace the pending order stored for a checkout's key with a rejection."""
+    """Store a failed checkout's rejection under its key, in place of the order."""
     found = tables.get(IdempotencyKeyRow, (username, key))
     if found is not None and found.order_index == order_index:
         undone = msgspec.structs.replace(
@@ -183,7 +188,7 @@ def delete_expired(tables: Tables, now: int) -> None:
 
 
 def delete_for_user(tables: Tables, username: str) -> None:
-    """Delete all keys of a deleted account."""
+    """Delete all idempotency keys of a deleted account."""
     for key in tables.select(IdempotencyKeyRow, "username = ?", username):
         tables.remove(key)
     # Restart the numbering for a later account with the same name.
@@ -191,15 +196,16 @@ def delete_for_user(tables: Tables, username: str) -> None:
 
 
 def read_ahead(tables: Tables, username: str) -> int:
-    """Load the fingerprints of a user's keys into memory, and return their count."""
+    """Cache the short hashes of a user's idempotency keys, and return their count."""
     return len(_key_summary(tables, username)[1]) // _FINGERPRINT_BYTES
 
 
 def _key_summary(tables: Tables, username: str) -> tuple[int, bytes]:
-    """Return a user's highest key number (0 if none) and all key fingerprints.
+    """Summarise a user's idempotency keys: the last sequence number, and all hashes.
 
-    The fingerprints are concatenated, oldest first, and may include deleted keys. At a
-    few bytes per key, they identify almost every new key as new without a query.
+    The number is 0 if there are no keys. The short hashes (fingerprints) are
+    concatenated, oldest first, and may include deleted keys. At a few bytes per key,
+    they identify almost every new key as new without a query.
     """
     summary = tables.keys_used.get(username)
     if summary is None:
@@ -224,10 +230,10 @@ def _fingerprint(key: str) -> bytes:
 def cache_key_numbers(
     tables: Tables, username: str, key: str | None, last: int, number: int | None
 ) -> None:
-    """Cache key numbers that the caller has already read from the database.
+    """Cache the sequence numbers of idempotency keys that the caller has already read.
 
-    :param last: The user's highest key number.
-    :param number: The number of ``key``, or None if it is not stored.
+    :param last: The highest sequence number among the user's keys.
+    :param number: The sequence number of ``key``, or None if it is not stored.
     """
     fingerprints = b"" if key is None or number is None else _fingerprint(key)
     tables.note(username, (last, fingerprints), tables.keys_used)

@@ -98,7 +98,7 @@ class InventoryMachine:
     kinds = INVENTORY_TABLES
 
     def plan_read_ahead(self, cursor: Cursor) -> None:
-        """Load nothing in advance."""
+        """Preload no rows: this state machine does not warm its cache at start-up."""
 
     def apply(
         self, tables: Tables, index: int, payload: msgspec.Raw | bytes
@@ -189,9 +189,9 @@ def known_result(
 ) -> CommandResult | None:
     """Return the result of a command if it is known without applying the command.
 
-    That is an authorisation failure, or the outcome stored for the command's key.
-    Return None if the command has no key or a new one. This only reads; ``now`` is in
-    Unix seconds.
+    Such a result is an authorisation failure, or the outcome stored for the command's
+    idempotency key. Return None if the command has no key or a new one. Nothing is
+    written. ``now`` is in Unix seconds.
     """
     key_owner = _authorise(tables, command, now)
     if isinstance(key_owner, CommandRejected):
@@ -203,9 +203,9 @@ def known_result(
 def _authorise(
     tables: Tables, command: CatalogueCommand | StageItems | ImportItems, now: int
 ) -> str | CommandRejected:
-    """Authorise a command, and return the name under which its key is stored.
+    """Authorise a command, and return the name that owns its idempotency key.
 
-    A command without a session comes from the admin line, and counts as the operator's.
+    A command without a session comes from the admin port, and counts as the operator's.
     """
     if command.by is not None:
         return f"staff:{command.by}"  # No username or token name can contain a colon.
@@ -231,7 +231,7 @@ def _stored_result(
 def _apply_once(
     tables: Tables, index: int, now: int, command: CatalogueCommand
 ) -> CommandResult:
-    """Apply a catalogue command, unless its key already has a stored outcome."""
+    """Apply a catalogue command, unless its idempotency key has a stored outcome."""
     key_owner = _authorise(tables, command, now)
     if isinstance(key_owner, CommandRejected):
         return key_owner

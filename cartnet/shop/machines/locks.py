@@ -12,38 +12,41 @@ from enum import IntEnum, auto
 
 
 class Lock(IntEnum):
-    """A set of rows to lock. To prevent deadlocks, list them in the order given here.
+    """A set of rows that a command locks in PostgreSQL.
 
-    The lock on an account protects all of that user's data, including cart and orders.
+    To prevent deadlocks, a command must list its locks in the order of this
+    enumeration. The lock on an account protects all of that user's data, including cart
+    and orders.
     """
 
     NAMED_ACCOUNT = auto()
-    """The account in the command's ``username``."""
+    """Lock the account named in the command's ``username``."""
 
     GUEST_ACCOUNT = auto()
-    """The account of the command's ``guest_session``, if it has one."""
+    """Lock the account of the command's ``guest_session``, if it has one."""
 
     SESSION_ACCOUNT = auto()
-    """The account of the command's ``session``."""
+    """Lock the account that the command's ``session`` belongs to."""
 
     OPERATOR_ACCOUNT = auto()
-    """The operator's account, which also protects the lists of staff and API tokens."""
+    """Lock the operator's account, which also protects the staff and API token lists.
+    """
 
     API_TOKEN = auto()
-    """The API token in the command's ``session``, which protects that client's keys."""
+    """Lock the API token in the command's ``session``, and so its idempotency keys."""
 
     ORDER = auto()
-    """The order in the command's ``order``, and before it the customer's account."""
+    """Lock the customer's account, and then the order in the command's ``order``."""
 
     ITEM = auto()
-    """The item in the command's ``item``."""
+    """Lock the item named in the command's ``item``."""
 
     ALL_ITEMS = auto()
 
     SUBSCRIBER = auto()
-    """The order feed subscriber in the command's ``name``."""
+    """Lock the order feed subscriber named in the command's ``name``."""
 
     ALL_SUBSCRIBERS = auto()
 
     CURRENCY = auto()
-    """The recorded currency."""
+    """Lock the row that records the shop's currency."""

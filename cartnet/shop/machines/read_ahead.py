@@ -1,6 +1,6 @@
-"""Warms a shard's object cache with recent sessions after a start.
+"""Preloads recent sessions into a shard's in-memory row cache when a replica starts.
 
-A cache miss costs a transaction, and delays all later entries.
+A cache miss costs a database transaction, and delays all later log entries.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 SESSIONS_READ_AHEAD_MAX: Final = 20_000
-"""The number of recent sessions that are loaded, with their carts, after a start."""
+"""The number of recent sessions that are preloaded, with their carts, at start-up."""
 
 ROWS_READ_AHEAD_MAX: Final = 512
-"""The approximate number of rows that read-ahead loads per tick while the writer is
-idle.
+"""The approximate number of rows that are preloaded into the cache per Raft tick, while
+the database's writer thread is idle.
 """
 
 

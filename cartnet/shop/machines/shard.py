@@ -1,7 +1,8 @@
 """A shard's state machine: the accounts, sessions, carts and orders of its users.
 
-A user's command is checked in this order: session, idempotency key, cart. A retry
-therefore gets its stored outcome even if the cart has changed since.
+A user's command is checked first for a valid session, then for a known idempotency key,
+and only then against the cart. A retry therefore gets its stored outcome even if the
+cart has changed since.
 """
 
 from __future__ import annotations
@@ -142,9 +143,9 @@ def known_result(
 ) -> CommandResult | None:
     """Return the result of a command if it is known without applying the command.
 
-    That is ``unauthenticated``, or the outcome stored for the command's key. Return
-    None if the command has no key or a new one. This only reads; ``now`` is in Unix
-    seconds.
+    Such a result is ``unauthenticated``, or the outcome stored for the command's
+    idempotency key. Return None if the command has no key or a new one. Nothing is
+    written. ``now`` is in Unix seconds.
     """
     username = accounts.session_user(tables, command.session, now)
     if username is None:
@@ -156,7 +157,7 @@ def known_result(
 def _stored_result(
     tables: Tables, keyed: idempotency.KeyedCall, now: int
 ) -> CommandResult | None:
-    """Return the result for a retried key, or None if the key is new."""
+    """Return the stored result for an idempotency key, or None if the key is new."""
     stored = idempotency.find_outcome(tables, keyed, now)
     if stored is None or isinstance(stored, CommandRejected):
         return stored
@@ -176,7 +177,7 @@ def _stored_result(
 def _apply_cart_command_once(
     tables: Tables, index: int, now: int, command: CartCommand
 ) -> CommandResult:
-    """Apply a cart command, unless its key already has a stored outcome."""
+    """Apply a cart command, unless its idempotency key has a stored outcome."""
     username = accounts.session_user(tables, command.session, now)
     if username is None:
         return accounts.UNAUTHENTICATED
@@ -237,7 +238,7 @@ def _apply_cart_command(
 def _apply_order_command(
     tables: Tables, index: int, now: int, command: OrderCommand
 ) -> CommandResult:
-    """Apply a command to an order. Cancelling and paying are idempotent anyway."""
+    """Apply a command to an order. Cancelling and paying need no idempotency key."""
     user = command.by or accounts.session_user(tables, command.session, now)
     if user is None:
         return accounts.UNAUTHENTICATED
@@ -262,7 +263,7 @@ def _apply_order_command_once(
     order: OrderRow,
     command: MarkOrder | ConfirmRefund,
 ) -> CommandResult:
-    """Apply an order command, unless its key already has a stored outcome.
+    """Apply an order command, unless its idempotency key has a stored outcome.
 
     Without the key, a retry could undo a later change, or succeed after the first
     attempt was rejected.

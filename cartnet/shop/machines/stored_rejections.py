@@ -1,8 +1,9 @@
 """Rejections whose message is part of the replicated state, and must never change.
 
-A state machine stores the rejection of a keyed command, including its message, so that
-a retry gets the same result. Replicas compare digests of their tables. If a release
-changed such a message, a group with members on both releases would diverge.
+If a command with an idempotency key is rejected, the state machine stores the
+rejection, including its message, so that a retry gets the same result. Replicas compare
+digests of their state. If a release changed such a message, replicas on the old and the
+new release would diverge.
 
 To improve the wording for callers, add an entry to ``_REWORDINGS`` instead.
 """
@@ -42,9 +43,10 @@ _REWORDINGS: Final = {
 def stored_rejection(
     code: Code, message: str, details: dict[str, Any] | None = None
 ) -> CommandRejected:
-    """Build a rejection that may be stored. Never change the arguments of a call.
+    """Build a rejection that may be stored in the replicated state.
 
-    That includes the values of any limits that the message quotes.
+    Never change the code, message or details where this function is called, including
+    any limit that the message quotes: replicas on different releases would diverge.
     """
     return CommandRejected(code, message, details or {})
 

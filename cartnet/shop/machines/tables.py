@@ -118,4 +118,6 @@ TABLES: Final = {
     for table in (LAYOUTS[row_type].table, LAYOUTS[row_type].lines)
     if table is not None
 }
-"""The SQL tables of all state machines, by name, including the tables of lines."""
+"""The SQL tables of all state machines, by name, including the child tables that hold
+the lines of carts, orders and allocations.
+"""

@@ -24,7 +24,7 @@ class UpdateSubscriber(Command, frozen=True, tag="note_receiver"):
 
 
 class PruneSubscribers(Command, frozen=True, tag="keep_receivers"):
-    """Delete all subscribers except ``names``, along with their progress."""
+    """Delete every order feed subscriber that is not in ``names``, and its progress."""
 
     since = versions.V4_FULFILMENT
     locks = (Lock.ALL_SUBSCRIBERS,)

@@ -58,7 +58,7 @@ class FeedSubscriber(Protocol):
 
     @property
     def name(self) -> str:
-        """The name under which the inventory's log records its progress."""
+        """The name under which the inventory group records the delivery progress."""
 
     def send(self, event: FeedEvent) -> Coroutine[Deferred[Any], Any, None]:
         """Deliver one event.
@@ -79,7 +79,7 @@ class SuspensionAlert(Protocol):
 class SubscriberDelivery:
     """Delivers events to one subscriber, from its recorded position, until stopped.
 
-    :param store: the inventory's store, which records the subscriber's progress.
+    :param store: the inventory group's store, which records the subscriber's progress.
     :param on_fatal_error: called with an unexpected failure, to stop the replica.
     :param on_suspended: called with the subscriber's name and the reason when retries
         end.
@@ -212,9 +212,10 @@ class SubscriberDelivery:
     async def _record_failure(
         self, progress: SubscriberRow, error: Undelivered
     ) -> SubscriberRow:
-        """Record a failure, unless its reason is already recorded.
+        """Record a failed delivery, unless the same reason is already recorded.
 
-        The subscriber is suspended if it is gone or has been failing for days.
+        The subscriber is suspended if it wants no more events (HTTP 410) or has been
+        failing for days.
         """
         now, why = self._store.now(), str(error)
         since = now if progress.failing_since is None else progress.failing_since
@@ -246,7 +247,7 @@ class SubscriberDelivery:
         return await self._with_timeout(self._store.read(query))
 
     async def _record(self, progress: SubscriberRow) -> SubscriberRow:
-        """Record the subscriber's state in the inventory's log."""
+        """Record the subscriber's state in the inventory group's log."""
         await self._with_timeout(
             self._store.propose(UpdateSubscriber(*astuple(progress)))
         )

@@ -26,7 +26,8 @@ class SubscriberGone(Undelivered):
 class MailRejected(Exception):
     """One mail was not accepted, although others may be.
 
-    The message follows the same rules as that of :class:`Undelivered`.
+    The error's message is logged and replicated, so it must be one line and contain no
+    customer's address and no password.
 
     :ivar permanent: whether the same mail would be rejected again.
     """

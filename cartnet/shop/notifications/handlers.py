@@ -1,4 +1,4 @@
-"""The inventory's handlers for order feed subscribers and undelivered mail."""
+"""The inventory group's handlers for order feed subscribers and undelivered mail."""
 
 from __future__ import annotations
 
@@ -51,11 +51,13 @@ class SubscriberHandlers:
         )
 
     def on_elected(self) -> None:
-        """Register the subscribers again, in case another leader pruned them."""
+        """Register the configured subscribers again, in case another leader deleted
+        them.
+        """
         self._are_registered = False
 
     async def sync_with_configuration(self) -> None:
-        """Delete unconfigured subscribers, and register new ones."""
+        """Delete subscribers that are no longer configured, and register new ones."""
         store, clock = self._dispatcher.store, self._dispatcher.environment.clock
         deadline = clock.seconds() + self._dispatcher.request_timeout
         reading = store.read(feed_offsets.subscribers)
@@ -68,11 +70,12 @@ class SubscriberHandlers:
             await self.register_new(deadline)
 
     async def register_new(self, deadline: float) -> None:
-        """Give each new subscriber its starting offset, before any event gets one.
+        """Record each new subscriber's starting offset in the order feed.
 
-        On replicas, the handler that assigns offsets calls this first. PostgreSQL
-        assigns them together with the order, so a new shop registers its subscribers
-        before it opens.
+        This must happen before further events get offsets, or the subscriber would miss
+        them. On Raft replicas, the handler that assigns offsets therefore calls this
+        first. PostgreSQL assigns an event's offset when it stores the order, so there a
+        new shop registers its subscribers before it opens.
         """
         if self._are_registered or not self._configured:
             return

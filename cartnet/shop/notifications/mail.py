@@ -61,9 +61,9 @@ class Mailer:
 
 @dataclass(frozen=True)
 class MailSubscriber:
-    """A subscriber to the order feed that gets mail: the customers or the owner.
+    """An order feed subscriber that mails either the customers or the shop's owner.
 
-    :ivar name: the name under which the inventory's log records its progress.
+    :ivar name: the name under which the inventory group records its progress.
     :ivar compose: returns the message for an order's latest change, if there is one.
     """
 
@@ -73,7 +73,7 @@ class MailSubscriber:
 
 
 def _mailbox(configured: str) -> str:
-    """Return the bare address of a configured one such as ``Shop <a@example>``."""
+    """Return the bare address from a setting such as ``Shop <a@example>``."""
     return parseaddr(configured)[1] or configured
 
 

@@ -13,16 +13,20 @@ import idna
 
 LOCAL_PART_BYTES_MAX: Final = 64
 ADDRESS_BYTES_MAX: Final = 254
-"""The limits of RFC 5321, section 4.5.3.1."""
+"""The longest local part and the longest address (RFC 5321, section 4.5.3.1)."""
 
 _ATOM: Final = re.compile(r"[A-Za-z0-9!#$%&'*+/=?^_`{|}~\-\xa1-\U0010ffff]+")
 """RFC 5321's atom, with the characters that RFC 6531 adds."""
 
 _ENCODED_WORD: Final = re.compile(r"=\?.*\?=")
-"""Mail programs would decode this (RFC 2047) and read another address."""
+"""Matches an RFC 2047 encoded word, which mail programs would decode into a different
+address.
+"""
 
 _LABEL: Final = re.compile(r"(?!-)[A-Za-z0-9_-]{1,63}(?<!-)")
-"""Host names in private networks often have underscores."""
+"""One label of a domain name. Underscores are allowed, because host names in private
+networks often have them.
+"""
 
 
 def encode_address(address: str) -> str:

@@ -1,8 +1,8 @@
-"""Sends the mails of one subscriber so that no single mail holds up the others.
+"""Sends order mails so that no single mail holds up the others.
 
 A mail that is rejected, or that the server is slow to accept, is recorded in the
-inventory's log, and the feed moves on. Whichever process leads the inventory retries
-the recorded mails.
+inventory group's log, and delivery continues with the next order event. The inventory
+group's current leader retries the recorded mails.
 """
 
 from __future__ import annotations
@@ -43,16 +43,22 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 PATIENCE_SECONDS: Final = 10.0
-"""An attempt that takes longer continues in the background, and the next one begins."""
+"""If sending a mail takes longer than this, it continues in the background, and the
+next mail is started.
+"""
 
 CONNECTIONS_MAX: Final = 8
-"""The limit on concurrent first attempts. Retries have a separate, equal limit."""
+"""The most mails being sent at once for the first time. Retries have a separate, equal
+limit.
+"""
 
 POLL_SECONDS: Final = 2.0
 
 RETRY_SECONDS_MIN: Final = 60
 RETRY_SECONDS_MAX: Final = 3600
-"""A retry is delayed by the mail's age, clamped to these bounds."""
+"""The bounds of the delay before a mail is retried. Between them, the delay equals the
+time since the first attempt.
+"""
 
 GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 """A mail that is still deferred after this long has failed (RFC 5321, 4.5.4.1)."""
@@ -60,7 +66,9 @@ GIVE_UP_SECONDS: Final = 5 * 24 * 3600
 FAILED_KEPT_SECONDS: Final = 30 * 24 * 3600
 
 UNRECORDED_SECONDS_MAX: Final = 15 * 60
-"""The longest that a deferred mail may block others while the log cannot record it."""
+"""The longest that a deferred mail may block others during an upgrade, while the
+group's format version cannot record undelivered mails yet.
+"""
 
 _ORDER: Final = msgspec.json.Decoder(Order | None)
 
@@ -68,7 +76,7 @@ _ORDER: Final = msgspec.json.Decoder(Order | None)
 class MailQueue:
     """Sends the mail for each new event, and retries deferred mails.
 
-    :param store: the inventory's store.
+    :param store: the inventory group's store.
     :param on_failure: called with any unexpected failure of the background work.
     """
 
@@ -151,7 +159,7 @@ class MailQueue:
             await self._record_error(mail, error)
 
     async def _send_unrecorded(self, cursor: str, order: Order) -> None:
-        """Send a mail during an upgrade, while the log cannot record mails yet."""
+        """Send a mail during an upgrade, while failed mails cannot be recorded yet."""
         error = await self._attempt(cursor, order)
         if self._unrecorded[0] != cursor:
             self._unrecorded = cursor, self._clock.seconds()
@@ -224,7 +232,9 @@ class MailQueue:
             await self._record_outcome(mail, self._attempt(*found))
 
     async def _event_of(self, mail: UndeliveredMailRow) -> tuple[str, Order] | None:
-        """Return the cursor and the order of a mail's event, or None if it was lost."""
+        """Return the feed cursor and order of a mail's event; None if the event is
+        lost.
+        """
         feed_id = await self._read(group_id)
         after = f"{feed_id}-{mail.place - 1}" if mail.place > 1 else None
         deadline = self._clock.seconds() + self._request_timeout
@@ -285,9 +295,9 @@ class MailQueue:
         return await self._retry_request(lambda: self._store.read(query))
 
     async def _retry_request(self, request: Callable[[], Deferred[T]]) -> T:
-        """Retry a request to the store until it succeeds.
+        """Retry a request to the replicated store until it succeeds.
 
-        Losing the record of an outcome would duplicate a mail.
+        If a delivery went unrecorded, the mail would be sent twice.
         """
         while True:
             with suppress(ApiError):
@@ -305,7 +315,7 @@ class MailQueue:
     def _start_busy(
         self, offset: int, work: Coroutine[Deferred[Any], Any, None]
     ) -> Deferred[None]:
-        """Run a task for a recorded mail, which is not retried until the task ends."""
+        """Run a task for an undelivered mail, and hold back its retries meanwhile."""
         self._busy.add(offset)
         task = _finally(self._start(work), lambda: self._busy.remove(offset))
         return task.addErrback(self._on_failure)

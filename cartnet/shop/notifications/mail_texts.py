@@ -17,7 +17,9 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.results import Order, ShownLine
 
 _ISOLATED: Final = "\u2068{}\u2069"
-"""Unicode's first strong isolate, which keeps a text's direction from leaking out."""
+"""Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot
+reorder its surroundings.
+"""
 
 _DIRECTIONAL_CLASSES: Final = frozenset(
     {"R", "AL", "AN", "RLE", "RLO", "LRE", "LRO", "PDF", "RLI"}
@@ -48,7 +50,7 @@ def _change_time(order: Order) -> int:
 
 
 def customer_mail(shop: ShopConfig, order: Order) -> MailMessage | None:
-    """Return the customer's mail about an order's latest change, if it has one."""
+    """Return the mail to the customer about an order's latest change, if one is due."""
     address = order.contact and order.contact.email
     if not address:
         return None
@@ -116,7 +118,7 @@ def _refund_promise(shop: ShopConfig, order: Order) -> Iterator[str]:
 
 
 def owner_mail(shop: ShopConfig, owner: str, order: Order) -> MailMessage | None:
-    """Return the owner's mail about a new order, or None for any other change."""
+    """Return the mail to the shop's owner about a new order; None for other changes."""
     if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
     contact = order.contact
@@ -139,7 +141,7 @@ def owner_mail(shop: ShopConfig, owner: str, order: Order) -> MailMessage | None
 def suspension_mail(
     shop: ShopConfig, owner: str, subscriber: str, reason: str, at: int
 ) -> MailMessage:
-    """Return the owner's mail about a subscriber that has been suspended."""
+    """Return the mail telling the shop's owner that a subscriber has been suspended."""
     text = (
         f"{subscriber} is not accepting events: "
         f"{isolate_bidi(reason)}\n\nDeliveries to it have been suspended, but "

@@ -1,4 +1,4 @@
-"""The inventory's record of mails that were deferred or have failed."""
+"""The inventory group's record of mails that were deferred or have failed."""
 
 from __future__ import annotations
 
@@ -19,9 +19,10 @@ if TYPE_CHECKING:
 
 
 def record(tables: Tables, command: RecordMailFailure) -> NoResult:
-    """Record an undelivered mail and advance its subscriber, in one step.
+    """Record an undelivered mail, and move its subscriber past the mail's event.
 
-    A new leader therefore finds the mail in the feed or in this table, never in both.
+    Both happen in one log entry, so a new leader finds the mail either among the unsent
+    events or among the undelivered mails, and never sends it from both.
     """
     subscriber = tables.get(SubscriberRow, command.name)
     if subscriber is not None:
@@ -40,9 +41,10 @@ def forget(tables: Tables, command: RemoveMailFailure) -> NoResult:
 
 
 def retry(tables: Tables, command: RetryMail) -> NoResult:
-    """Make undelivered mails due at once.
+    """Make undelivered mails due for an immediate retry.
 
-    A failed mail may be out of date, so it is retried only if its order is named.
+    A mail that has failed permanently may be out of date, so it is retried only if the
+    command names its order.
     """
     for mail in of_order(tables, command.order):
         if command.order is not None or not mail.failed:
@@ -63,9 +65,9 @@ def of_subscriber(tables: Tables, name: str) -> list[UndeliveredMailRow]:
 
 
 def due(tables: Tables, name: str, now: int) -> list[UndeliveredMailRow]:
-    """Return a subscriber's mails that are due to be retried or forgotten.
+    """Return a subscriber's undelivered mails that are due to be retried or deleted.
 
-    Mails that are behind another one (:func:`is_behind`) are left out.
+    Mails that must wait for an earlier mail about the same order are left out.
     """
     condition = """
         name = ? AND due_at <= ? AND NOT EXISTS (

@@ -34,10 +34,11 @@ if TYPE_CHECKING:
 COMMAND_SECONDS: Final = 5 * 60
 DATA_SECONDS: Final = 2 * 60
 MESSAGE_SECONDS: Final = 10 * 60
-"""The timeouts of RFC 5321, section 4.5.3.2.
+"""The timeouts for an SMTP command, for DATA and for the message itself.
 
-The last is long because a server that is still working on a message usually delivers
-it, so a retry would create a duplicate.
+They follow RFC 5321, section 4.5.3.2. The message's timeout is long because a server
+that is still working on a message usually delivers it, so a retry would create a
+duplicate.
 """
 
 REPLY_BYTES_MAX: Final = 64 * 1024
@@ -141,7 +142,7 @@ class _SmtpConnection(Protocol):
         return None
 
     def start_tls(self, host: str) -> None:
-        """Switch to TLS, and discard what was received without it (RFC 3207)."""
+        """Switch to TLS, and discard any buffered plain-text input (RFC 3207)."""
         self._received = b""
         self.transport.startTLS(optionsForClientTLS(host))
 
@@ -175,7 +176,7 @@ async def _connect(server: Mail, reactor: Any, clock: IReactorTime) -> _SmtpConn
 
 
 def _require_success(reply: SmtpReply, step: str) -> None:
-    """Check the reply to a step that comes before the server knows the recipient."""
+    """Raise unless a reply is positive, for a step that no recipient affects."""
     if reply.code // 100 != 2:
         text = one_line(" ".join(reply.lines), 160)
         raise Undelivered(f"the server answers {step} with {reply.code} {text}".strip())
@@ -208,7 +209,7 @@ async def _open_session(
 async def _greet(
     connection: _SmtpConnection, step: str = "EHLO"
 ) -> dict[str, list[str]]:
-    """Introduce this host; return each extension's keyword with its parameters."""
+    """Send the SMTP greeting; return the server's extensions with their parameters."""
     name = DNSNAME
     if b"." not in name:
         # A host without a qualified name gives its address (RFC 5321, section 4.1.4).
@@ -288,7 +289,7 @@ async def _mail_step(
     seconds: float = COMMAND_SECONDS,
     expected: int = 2,
 ) -> None:
-    """Run a step whose failure may be specific to this mail, and must not block others.
+    """Run an SMTP step whose failure concerns only this mail, and blocks no others.
 
     :param expected: the first digit of a positive reply.
     """

@@ -60,10 +60,11 @@ _CAUSES: Final = (
 
 
 def rejection(reply: SmtpReply, step: str) -> MailRejected:
-    """Interpret a negative reply that concerns a single mail.
+    """Interpret a negative SMTP reply that concerns a single mail.
 
-    A 4xx reply is temporary. A 5xx reply is permanent unless its cause is curable. The
-    server's own words are not repeated, because they often contain the address.
+    A 4xx reply is temporary. A 5xx reply is permanent, unless a renewed quota or a
+    corrected setting can remove its cause. The result does not quote the server's text,
+    which often contains the recipient's address.
     """
     text = " ".join(word for word in " ".join(reply.lines).split() if "@" not in word)
     searched = f"{reply.codes} : {text}".lower()

@@ -33,7 +33,9 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.feed import OrderFeed
 
 ALERT_SECONDS_MAX: Final = 60.0
-"""The timeout of the owner's alert. The subscriber cannot be resumed until it ends."""
+"""The timeout for mailing the shop's owner that a subscriber is suspended. The
+subscriber cannot be resumed until that attempt ends.
+"""
 
 
 def make_subscribers(
@@ -58,9 +60,10 @@ def make_subscribers(
 def make_suspension_alert(
     configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
 ) -> SuspensionAlert:
-    """Return a function that mails the owner when a subscriber is suspended.
+    """Return a function that mails the shop's owner when a subscriber is suspended.
 
-    It makes only one attempt, since the operator's page shows the suspension too.
+    The function makes only one attempt, since the operator's web page shows the
+    suspension too.
     """
     mail, shop = configuration.mail, configuration.shop
 
@@ -78,7 +81,7 @@ def make_suspension_alert(
             )
         except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
-                "could not mail the owner that {receiver} is suspended: {why}",
+                "{receiver} is suspended, and mailing the owner failed: {why}",
                 receiver=subscriber,
                 why=describe_error(error),
             )
@@ -87,7 +90,7 @@ def make_suspension_alert(
 
 
 class NotificationJob:
-    """Delivers to all subscribers, for as long as this replica leads the inventory."""
+    """Delivers order events to subscribers while this replica leads the inventory."""
 
     def __init__(
         self,

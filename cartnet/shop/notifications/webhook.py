@@ -112,7 +112,7 @@ def _split_credentials(url: str) -> tuple[str, dict[bytes | str, bytes | str]]:
 
 
 def _retry_after(header: str, now: float) -> float:
-    """Return the seconds that a Retry-After header asks for (RFC 9110), or 0."""
+    """Return the delay in seconds that a Retry-After header gives (RFC 9110), or 0."""
     if header.isascii() and header.isdigit():
         return float(header)
     try:

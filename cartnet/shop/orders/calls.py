@@ -71,7 +71,7 @@ class ListOrderEventsArgs(Arguments, frozen=True):
 
 
 class ListOffsetsArgs(Arguments, frozen=True):
-    """Selects the feed offsets after the cursor ``after``."""
+    """Selects the order feed's offsets that follow the cursor in ``after``."""
 
     after: FeedCursor | None = None
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT

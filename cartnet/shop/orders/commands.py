@@ -95,9 +95,10 @@ class ExpireOrder(Command, frozen=True, tag="expire_order"):
 
 
 class AssignOffsets(Command, frozen=True, tag="place_events"):
-    """Assign offsets in the order feed to a shard's events, up to number ``events``.
+    """Give a shard's new order events their offsets (positions) in the order feed.
 
-    :ivar shard: The shard's name; since version 7.
+    :ivar events: The number of the shard's latest event.
+    :ivar shard: The shard's name; since format version 7.
     """
 
     since = versions.V4_FULFILMENT

@@ -1,4 +1,4 @@
-"""Reports a shard's new order events to the inventory, which assigns their offsets."""
+"""Reports new order events to the inventory group, which places them in the feed."""
 
 from __future__ import annotations
 
@@ -30,10 +30,10 @@ T = TypeVar("T")
 
 
 class EventReporter:
-    """Sends the shard's event count to the inventory while this replica is the leader.
+    """Sends a shard's count of order events to the inventory group, while leader.
 
-    One report covers any number of new events, so the feed does not cost the inventory
-    a log entry per order.
+    One report covers any number of new events, so the inventory group does not need a
+    log entry per order to maintain the order feed.
 
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """

@@ -1,7 +1,7 @@
 """The numbered events that record each change to a shard's orders.
 
-An event is written by the log entry that makes the change. The inventory later gives it
-an offset in the feed of all shards (:mod:`cartnet.shop.orders.feed_offsets`).
+An event is written by the log entry that makes the change. The inventory group later
+gives it an offset in the feed of all shards (:mod:`cartnet.shop.orders.feed_offsets`).
 """
 
 from __future__ import annotations
@@ -88,7 +88,7 @@ def cache(tables: Tables, order_index: int, events: list[OrderEventRow]) -> None
 
 
 def changes(tables: Tables, order: OrderRow, through: int | None) -> list[Change]:
-    """Return an order's history after its first event, up to event ``through``."""
+    """Return an order's events, from its second up to event number ``through``."""
     if order.changes == 0:
         return []
     events = tables.notes.get((OrderEventRow, order.log_index))

@@ -24,11 +24,11 @@ if TYPE_CHECKING:
     from cartnet.shop.orders.shard_ids import ShardIds
 
 EVENTS_AT_ONCE_MAX: Final = 100
-"""The most order events that are read at once for a watch."""
+"""The most order events that are read at once for a subscriber."""
 
 
 class FeedEvent(msgspec.Struct, frozen=True):
-    """A feed event. The order stays in the JSON that the shard sent."""
+    """An event in the order feed. Its order is kept as the raw JSON from the shard."""
 
     cursor: str
     order: msgspec.Raw
@@ -44,11 +44,14 @@ _encode = msgspec.json.Encoder().encode
 
 
 class OrderFeed:
-    """Reads the feed: offsets from the inventory, and their events from the shards.
+    """Reads the feed of all shards' order events.
+
+    The inventory group supplies the sequence of events, and the shards their contents.
 
     :param ids: Finds a shard by its random id.
     :param request_timeout: The time limit for one read, in seconds.
-    :param with_access_keys: Whether orders include their access keys, which mails need.
+    :param with_access_keys: Whether orders include the secret of their private link,
+        which mails need.
     """
 
     def __init__(
@@ -114,7 +117,7 @@ class OrderFeed:
     async def _read_ranges(
         self, parts: list[OffsetRange], deadline: float
     ) -> list[msgspec.Raw]:
-        """Read the events of one shard's ranges, which are consecutive, in one call."""
+        """Read several consecutive ranges of one shard's events, in a single call."""
         group_id, after, through = parts[0].group_id, parts[0].after, parts[-1].through
         shard = await self._ids.find(group_id, deadline)
         args = {"group_id": group_id, "after": after, "through": through}
@@ -253,16 +256,16 @@ class OrderSubscription:
         refused = failure.value
         if not isinstance(refused, ApiError):
             self._logger.failure(
-                "a watch of the order feed failed unexpectedly", failure
+                "an order feed subscription failed unexpectedly", failure
             )
             refused = ApiError(
                 "internal",
-                "the order feed failed on this server: start the watch again",
+                "the order feed failed on this server: subscribe again",
             )
         self._sink.end(refused)
 
     def wake(self) -> None:
-        """Resume sending, now that the sink is writable again."""
+        """Resume sending, now that the subscriber's connection is writable again."""
         writable, self._writable = self._writable, None
         if writable is not None:
             writable.callback(None)

@@ -1,4 +1,4 @@
-"""The inventory's handlers for the offsets of the order feed."""
+"""The inventory group's handlers for the offsets of the order feed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 class OffsetHandlers:
-    """Assigns feed offsets to the events that shards report, and serves them."""
+    """Gives the events that shards report their order feed offsets, and lists those."""
 
     def __init__(self, dispatcher: Dispatcher, subscribers: SubscriberHandlers) -> None:
         self._dispatcher = dispatcher
@@ -43,11 +43,11 @@ class OffsetHandlers:
         )
 
     def on_applied(self) -> None:
-        """Notify the offset feed that entries were applied."""
+        """After entries are applied, tell subscribers if the order feed has grown."""
         self._feed.on_applied()
 
     def stop(self) -> None:
-        """End all watches."""
+        """End all subscriptions."""
         self._feed.stop()
 
     async def _assign_offsets(self, context: RequestContext) -> object:

@@ -1,7 +1,7 @@
 """Changes to a placed order: payment, packing, shipping, cancellation and refund.
 
 If a payment, an expiry and a cancellation race, the first in the log wins. A cancelled
-order keeps a :class:`HoldRow` until the inventory has restocked its lines.
+order keeps a :class:`HoldRow` until the inventory group has restocked its lines.
 """
 
 from __future__ import annotations
@@ -52,7 +52,10 @@ NOTHING_DUE: Final = stored_rejection(
 )
 
 _EXPIRY_NOTE: Final = "not paid in time"
-"""The note of an expired order's event. It is stored, so it must never change."""
+"""The note in the event that cancels an overdue unpaid order.
+
+The text is part of the replicated state, so it must never change.
+"""
 
 
 def mark(
@@ -128,7 +131,7 @@ def _cancel(
 
 
 def finish_restock(tables: Tables, order: OrderRow) -> Order:
-    """Drop a cancelled order's hold, now that the inventory has restocked its lines."""
+    """Delete a cancelled order's :class:`HoldRow`, now that its stock is returned."""
     hold = tables.get(HoldRow, order.log_index)
     if hold is not None and order.status == "cancelled":
         tables.remove(hold)

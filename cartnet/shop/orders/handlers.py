@@ -1,4 +1,4 @@
-"""A shard's handlers for order calls from customers and, through balancers, staff."""
+"""A shard's handlers for order calls. Staff calls arrive through a balancer."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ class OrderHandlers:
     def _customer_query(
         self, context: RequestContext
     ) -> Callable[[Tables], str | None]:
-        """Return a query for the calling customer, which is None for staff."""
+        """Return a query that finds the calling customer's name, or None for staff."""
         if context.caller.trusted and context.request.session is None:
             return lambda tables: None
         return self._dispatcher.user_query(context)

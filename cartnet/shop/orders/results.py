@@ -127,9 +127,10 @@ class OrderEvents(msgspec.Struct, frozen=True):
 
 
 class OffsetRange(msgspec.Struct, frozen=True):
-    """A run of consecutive feed offsets that belong to one shard.
+    """A range of consecutive order feed offsets whose events belong to one shard.
 
-    The offsets after ``place`` hold the shard's events ``after + 1`` to ``through``.
+    The range starts at offset ``place + 1``, and holds the shard's events numbered
+    ``after + 1`` to ``through``.
 
     :ivar group_id: The shard's random id.
     """

@@ -1,8 +1,8 @@
 """Creates and reads orders in a shard's state machine.
 
 An order starts as a pending copy of the cart's lines. It is then either placed, or
-deleted if the checkout fails. Its id is the group's random id and the log index of its
-``begin_checkout``.
+deleted if the checkout fails. An order's id consists of the shard's random id and the
+log index of the ``begin_checkout`` command that created the order.
 """
 
 from __future__ import annotations
@@ -74,7 +74,9 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
     if before is not None:
         index = parse_log_index(before)
         if index is None or before.rpartition("-")[0] != group.group_id(tables):
-            raise ApiError("not_found", "The order given in before does not exist.")
+            raise ApiError(
+                "not_found", "The parameter 'before' names an unknown order."
+            )
         below = index
     tables.cursor.execute(
         "SELECT log_index FROM orders WHERE username = ? AND log_index < ?"
@@ -90,7 +92,7 @@ def list_page(tables: Tables, username: str, limit: int, before: str | None) -> 
 
 
 def page_by_size(found: Iterable[Order]) -> list[Order]:
-    """Return the leading orders that fit in one response."""
+    """Return as many orders from the start of ``found`` as fit in one response."""
     page: list[Order] = []
     bytes_left = ORDERS_PAGE_BYTES_MAX
     for order in found:
@@ -108,15 +110,16 @@ def _existing_row(tables: Tables, index: int) -> OrderRow:
 
 
 def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
-    """Return the orders that await the inventory's decision, oldest first."""
+    """Return the orders that await the inventory group's decision, oldest first."""
     undecided = tables.select(OrderRow, "placed_at IS NULL ORDER BY log_index")
     return tuple([to_checkout_begun(order) for order in undecided])
 
 
 def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
-    """Return one batch of the orders whose holds have expired.
+    """Return one batch of the orders whose stock is due to be released.
 
-    Unpaid orders among them must be cancelled before they are restocked.
+    These are cancelled orders, and unpaid orders past their payment deadline. The
+    unpaid ones must be cancelled before they are restocked.
     """
     ended = tables.select(
         HoldRow,
@@ -129,7 +132,10 @@ def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
 
 
 def next_hold_end(tables: Tables) -> int:
-    """Return the log time at which the next hold expires, or ``INDEX_MAX``."""
+    """Return when the next order's stock is due to be released, or ``INDEX_MAX``.
+
+    The time is on the replicated clock (the latest timestamp in the log).
+    """
     first = tables.select(HoldRow, "TRUE ORDER BY ends_at LIMIT 1")
     return first[0].ends_at if first else INDEX_MAX
 
@@ -145,7 +151,7 @@ def unpaid_units(tables: Tables, username: str) -> Counter[str]:
 
 
 def finished_index(tables: Tables) -> int:
-    """Return a log index up to which all orders are permanently decided."""
+    """Return a log index up to which every checkout has either succeeded or failed."""
     tables.cursor.execute("SELECT MIN(log_index) FROM orders WHERE placed_at IS NULL")
     oldest = tables.cursor.fetchone()[0]
     if oldest is not None:
@@ -199,7 +205,7 @@ def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> 
 
 
 def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
-    """Return an order as it was just after an event, but with its current contact."""
+    """Return an order as it was just after an event, with today's contact details."""
     order = replace(
         _existing_row(tables, event.order_index),
         status=event.status,

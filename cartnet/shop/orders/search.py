@@ -1,4 +1,4 @@
-"""The staff's search of one shard's orders, newest first."""
+"""Searches one shard's orders for staff, newest first."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Finds an order's shard from the group id at the start of the order id."""
+"""Finds an order's shard from the shard's random id, which starts every order id."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class ShardIds:
-    """Maps group ids to shards by querying each shard, and caches the result.
+    """Maps random group ids to shards by querying each shard, and caches the result.
 
     :param shards: The clients of the shards, by name.
     :param check: None if this process does not look for missing shards.
@@ -59,9 +59,11 @@ class ShardIds:
         return None
 
     async def confirm_lost(self, deadline: float) -> None:
-        """Confirm that an unknown group id belongs to a shard that lost its data.
+        """Confirm that a group id which no shard has belongs to a shard that lost its
+        data.
 
-        :raises ApiError: It may instead belong to a shard that the configuration lacks.
+        :raises ApiError: The id may instead belong to a shard that is missing from the
+            configuration.
         """
         if self._check is not None:
             await self._check.require_complete(deadline)

@@ -40,7 +40,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar order_id: The group's id and ``log_index``, joined by a hyphen.
     :ivar key: The idempotency key of its checkout, or null.
     :ivar cart_version: The version of the ordered cart, if the checkout specified it.
-    :ivar number: The order number, which the inventory assigns.
+    :ivar number: The order number, which the inventory group assigns.
     :ivar shipping: The shipping cost included in ``total``; null if none is configured.
     :ivar tax: The amount of tax included in ``total``; null if no rate is configured.
     :ivar contact: The recipient's contact details as JSON, or null.
@@ -50,7 +50,7 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar changes: The number of events after the one that placed it.
     :ivar access_key: The secret in its private link. It is not hashed, because later
         mails contain the link.
-    :ivar decimals: The number of decimals of its amounts; null before version 7.
+    :ivar decimals: The number of decimals of its amounts; null before format version 7.
     """
 
     log_index: int
@@ -115,11 +115,11 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("holds", "log_index", kept=lambda hold: hold is not None)
 class HoldRow(msgspec.Struct, frozen=True, gc=False):
-    """A hold on the stock of an unpaid or cancelled order, which may be restocked.
+    """Marks an unpaid or cancelled order whose stock may have to be put back.
 
-    :ivar ends_at: For an unpaid order, the payment deadline in log time. For a
-        cancelled order it is 0, and the row remains until the inventory has restocked
-        the lines.
+    :ivar ends_at: For an unpaid order, the payment deadline on the replicated clock.
+        For a cancelled order it is 0, and the row remains until the inventory group has
+        restocked the lines.
     """
 
     log_index: int
@@ -157,11 +157,11 @@ class InventoryCountersRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("places", "place")
 class FeedOffsetsRow(msgspec.Struct, frozen=True, gc=False):
-    """A run of consecutive feed offsets, assigned to consecutive events of one shard.
+    """A range of consecutive feed offsets, given to consecutive events of one shard.
 
-    :ivar place: The last offset of the run.
+    :ivar place: The last offset of the range.
     :ivar event: The number of the event at that offset.
-    :ivar count: The length of the run.
+    :ivar count: The length of the range.
     """
 
     place: int

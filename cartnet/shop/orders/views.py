@@ -25,14 +25,15 @@ def for_customer(order: Order) -> Order:
 
 
 def for_staff(order: Order) -> Order:
-    """Remove the access key, which would still work after the reader's rights end."""
+    """Remove the secret of an order's private link, which outlasts staff rights."""
     return replace(order, access_key=None)
 
 
 def for_payments(order: Order) -> Order:
-    """Remove free text and the customer's identity from the staff's view of an order.
+    """Reduce an order for callers who only handle payments.
 
-    Payment references stay, because the payment provider chose them.
+    Free text and the customer's identity are removed. Payment references stay, because
+    the payment provider chose them.
     """
     changes = [
         replace(

@@ -1,7 +1,8 @@
 """The one calculation of an order's total, shipping cost and tax.
 
-A balancer uses it to price a cart, and the inventory uses it to decide a checkout, so
-the two agree. The order stores the result, and receipts show the stored amounts.
+A balancer uses it to price a cart, and the inventory group uses it to decide a
+checkout, so the two agree. The order stores the result, and receipts show the stored
+amounts.
 
 The calculation runs in a state machine, so it uses only integers. Replicas on different
 releases must get the same result for the same log entry.

@@ -1,7 +1,8 @@
-"""The currency that a group has recorded.
+"""Records the shop's currency in a Raft group's state.
 
-The configuration sets the currency, and the owner may change it. The inventory records
-it to notice a change. A shard records it for its orders from before version 7.
+The configuration sets the currency, and the shop's owner may change it. The inventory
+group records the currency in order to notice a change. A shard records it for orders
+from before format version 7, which store no currency of their own.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ def latest(tables: Tables) -> Currency | None:
 
 
 def of_order(tables: Tables, order: OrderRow) -> tuple[str | None, int | None]:
-    """Return the code and decimals of an order's amounts, as far as they are known."""
+    """Return an order's currency code and number of decimals, where they are known."""
     known = None if order.currency else tables.get(CurrencyRow, 1)
     if known is not None and order.decimals in (None, known.first_decimals):
         return known.first_code, known.first_decimals

@@ -26,13 +26,15 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.store import Store
 
 FirstVersionSource: TypeAlias = "Callable[[float], Awaitable[int]]"
-"""Takes a deadline, and returns the version that created the shop (0 if below 7)."""
+"""A function that takes a deadline, and returns the format version at which the shop
+was created, or 0 if that was below 7.
+"""
 
 _EXAMPLE_PRICE: Final = 1250
 
 
 def first_version_from(inventory: Client) -> FirstVersionSource:
-    """Return a function that fetches the format version that created the shop."""
+    """Return a function that fetches the format version the shop was created at."""
 
     async def fetch(deadline: float) -> int:
         try:
@@ -59,11 +61,12 @@ def configured_currency(shop: ShopConfig, *, created_before_v7: bool) -> Currenc
 
 
 class ShopCurrency:
-    """The currency of the current prices.
+    """Determines the currency of the shop's current prices.
 
-    The configuration determines it, except for the few currencies to which older
-    releases gave the wrong decimals. Shops created by those releases keep these
-    decimals, so the inventory is queried once for the version that created the shop.
+    The configuration names the currency. For a few currencies, older releases used the
+    wrong number of decimals, and shops created by those releases keep that number. The
+    inventory group is therefore asked once for the format version at which the shop
+    was created.
     """
 
     def __init__(self, shop: ShopConfig, get_first_version: FirstVersionSource) -> None:

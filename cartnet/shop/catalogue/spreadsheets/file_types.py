@@ -82,7 +82,7 @@ def read_sheets(data: bytes) -> Iterator[Sheet]:
 
 
 def _detect_separator(text: str) -> str:
-    """Pick the CSV separator that gives the most known column titles, then most cells."""
+    """Pick the CSV separator that gives the most known titles, or else most cells."""
     best, best_score = ",", (0, 0)
     head = io.StringIO(text[:IMPORT_CELL_CHARACTERS_MAX], newline="")
     lines = [line for _, line in zip(range(IMPORT_HEADER_ROWS_MAX), head, strict=False)]

@@ -180,7 +180,7 @@ def _candidates(
 
 
 def _best_position(ranks: Mapping[int, int]) -> int:
-    """Return the position of the column with the lowest rank; the last one wins a tie."""
+    """Return the position of the lowest-ranked column; the last one wins a tie."""
     return min(ranks, key=lambda position: (ranks[position], -position))
 
 

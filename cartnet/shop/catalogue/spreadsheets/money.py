@@ -92,7 +92,7 @@ def parse_number(cell: str | Decimal, decimals: int = 2) -> ParsedNumber:
 def _parse_figure(
     cell: str, figure: str, decimals: int, *, grouped: bool
 ) -> tuple[Decimal, str, str]:
-    """Parse a number's digits; return its value and decimal and thousands separators."""
+    """Parse digits, and return the value and the decimal and thousands separators."""
     signs = [each for each in figure if each in ".,"]
     if not signs:
         return Decimal(figure), "", ""

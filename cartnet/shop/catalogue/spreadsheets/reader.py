@@ -62,7 +62,7 @@ class ImportOptions:
 
 @dataclass
 class Remarks:
-    """A list of per-row errors or skip reasons that keeps the first few and counts all."""
+    """Collects rows' errors or skip reasons: keeps the first few, and counts all."""
 
     first: list[Remark] = field(default_factory=list)
     count: int = 0
@@ -239,7 +239,7 @@ def _read_prices(
     options: ImportOptions,
     decimals: int,
 ) -> Mapping[int, int]:
-    """Parse all prices together, since one cell can show whether the rest are in cents."""
+    """Parse all prices together, since one cell can show if the rest are in cents."""
     title = parsed.header.titles.get("price", "")
     cells = {row: each.price for row, each in items.items() if each.price != ""}
     is_plain_list = parsed.header.source is None and title.lower() == "price"
@@ -276,7 +276,7 @@ def _read_prices(
 def _price_unit_notice(
     items: Mapping[int, ProductRow], prices: PriceColumn, decimals: int
 ) -> Notice:
-    """Ask whether prices are in cents, showing the first and the highest as examples."""
+    """Ask whether prices are in cents, with the first and highest as examples."""
     amounts = prices.amounts
     first, dearest = next(iter(amounts)), max(amounts, key=lambda row: amounts[row])
     shift = decimals if prices.are_cents else -decimals
