@@ -12,7 +12,7 @@ from cartnet.base.limits import CHECK_FINDINGS_SHOWN_MAX
 
 SAFETY: Final = {
     "S1": "durable",
-    "S2": "one leader per term",
+    "S2": "one leader/term",
     "S3": "log matching",
     "S4": "same state",
     "S5": "linearizable",

@@ -45,8 +45,13 @@ PROSE_PATHS: Final = re.compile(
 )
 """The paths of error messages, an import's remarks and a command's standard error."""
 
-CHECK_LINE: Final = re.compile(r"(?m)^([SL]\d+|feeds) .*?( ok| WRONG| not seen)? *$")
-"""A line of ``cartnet check``: a guarantee's id, its title (prose) and the verdict."""
+CHECK_LINE: Final = re.compile(
+    r"(?m)^([SL]\d+|feeds) .*?(?:( ok| WRONG| not seen)\b.*)?$"
+)
+"""A line of ``cartnet check``: an id, a title (prose), a verdict, a summary (prose)."""
+
+DATA: Final = re.compile(r"replicas = .*|\d+ (?:new|changed|removed)\b")
+"""Data within advice: a line to paste into the configuration, or an import's counts."""
 
 REPORTS: Final = re.compile(
     r"cartnet (import-catalog|backup|restore|certs) |admin> (add|remove)-replica"
@@ -184,7 +189,8 @@ def _missing_text(request: str, at: str, released: str, today: str) -> str | Non
     if at in ("out", "reply") and REPORTS.search(request):
         summary, _, advice = released.partition("\n")
         missing = _missing_line(summary, today.partition("\n")[0])
-        return missing or _missing_prose(advice, today)
+        data = ("\n".join(DATA.findall(text)) for text in (released, today))
+        return missing or _missing_line(*data) or _missing_prose(advice, today)
     if "\n" in released:
         return _missing_line(released, today)
     return None if released == today else released

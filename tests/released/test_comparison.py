@@ -118,3 +118,23 @@ class ComparisonTests(SynchronousTestCase):
             ("imported 2 items\n", ["out"]),
         ):
             self.assertEqual(self.found(old, {"out": text}, request), expected)
+
+    def test_check_keeps_the_verdict_before_a_summary(self) -> None:
+        old = {"out": "S7    conserved  ok        11 items\n"}
+        for text, expected in (
+            ("S7    stock      ok        11 products\n", []),
+            ("S7    conserved  not seen  11 items\n", ["out"]),
+        ):
+            found = self.found(old, {"out": text}, "$ cartnet check")
+            self.assertEqual(found, expected, text)
+
+    def test_advice_keeps_its_data(self) -> None:
+        for request, old, new in (
+            ("me@admin> add-replica", "replicas = {a} - {b}", "replicas = {b} {a}"),
+            ("$ cartnet import-catalog a", "2 new, 5 removed", "5 new, 2 removed"),
+        ):
+            released = {"out": f"done\nso: {old}\n"}
+            reworded = {"out": f"done\nnow: {old}\n"}
+            self.assertEqual(self.found(released, reworded, request), [])
+            changed = {"out": f"done\nso: {new}\n"}
+            self.assertEqual(self.found(released, changed, request), ["out"])

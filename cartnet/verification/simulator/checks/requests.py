@@ -20,8 +20,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.replica.replica import Replica
     from cartnet.verification.simulator.checks.committed_log import CommittedLog
-    from cartnet.verification.simulator.release_adapter import CACHE_VIEW_CLASS
-from cartnet.verification.workload.findings import Tally
+    from cartnet.verification.workload.findings import Tally
 
 
 class RequestChecker:
