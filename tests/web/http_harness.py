@@ -86,7 +86,7 @@ class FakeCluster:
     """A fake cluster that records the commands it receives."""
 
     def __init__(self, topology: Topology) -> None:
-        self.topology = self.everyone = topology
+        self.topology = self.combined_topology = topology
         self.commands: list[tuple[str, str]] = []
 
     async def control(self, verb: str, name: str) -> None:
