@@ -26,7 +26,7 @@ _TYPES: Final = {"TEXT": "text", "BIGINT": "int8"}
 
 
 class DatabaseUnusable(Exception):
-    """The database cannot be used. The message is meant to be shown to the user."""
+    """PostgreSQL cannot be used for the copy. The message is written for the user."""
 
 
 @contextmanager
@@ -79,7 +79,7 @@ class BulkDatabase:
         schema.create(topology, self._connection)
 
     def is_in_use(self) -> bool:
-        """Return whether a cartnet process is connected to this database."""
+        """Return whether another cartnet process is connected to this database."""
         others = (
             "SELECT count(*) FROM pg_stat_activity"
             " WHERE application_name = 'cartnet' AND datname = current_database()"
@@ -87,7 +87,7 @@ class BulkDatabase:
         return _fetch_int(self._connection, others) > 0
 
     def now(self) -> int:
-        """Return the database's time, which all processes use, in Unix seconds."""
+        """Return PostgreSQL's time, which all processes use, in Unix seconds."""
         now = "SELECT extract(epoch FROM clock_timestamp())::bigint"
         return _fetch_int(self._connection, now)
 
@@ -123,7 +123,7 @@ class GroupTables:
         )
 
     def resume_order_numbers_after(self, number: int) -> None:
-        """Give the next order ``number + 1``. Only valid for the inventory."""
+        """Make ``number + 1`` the next order number. Only for the inventory group."""
         set_next = f"""setval('"{self._name}".order_number', {number + 1}, false)"""
         _fetch_int(self._connection, f"SELECT {set_next}")
 

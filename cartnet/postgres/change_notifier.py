@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from cartnet.postgres.pool import ConnectionPool
 
 DATABASE_NOTIFY_SECONDS: Final = 0.02
-"""Change notifications to other processes are batched for this long."""
+"""Changes are collected for this long, then announced to other processes together."""
 
 
 _LISTEN: Final = (b"LISTEN cartnet", ())
@@ -61,7 +61,7 @@ class ChangeNotifier:
 
     @property
     def is_listening(self) -> bool:
-        """Whether notifications arrive. If not, the caller has to poll."""
+        """Whether notifications are being received. If not, the caller has to poll."""
         return self._connection is not None and not self._connection.pooled
 
     def start(self) -> None:
@@ -73,7 +73,7 @@ class ChangeNotifier:
             self._task.cancel()
 
     async def _listen(self) -> None:
-        """Listen whenever the database allows it. The heartbeat reports outages."""
+        """Keep a ``LISTEN`` connection open. Outages are logged by the heartbeat."""
         while True:
             try:
                 with suppress(DatabaseLost):
@@ -118,9 +118,9 @@ class ChangeNotifier:
         self._schedule()
 
     def _schedule(self) -> None:
-        """Schedule the next notification, unless one is in flight.
+        """Schedule the next notification, unless one is still being sent.
 
-        A pooler needs each one to finish before the next is sent.
+        A connection pooler needs each notification to finish before the next is sent.
         """
         if self._changed and not self._sending:
             self._sending = True

@@ -1,8 +1,8 @@
-"""Applies a command inside its transaction.
+"""Applies a state machine command inside a PostgreSQL transaction.
 
-On replicas, a checkout or a restock is a saga across the logs of a shard and the
-inventory. Here both groups' steps run in one transaction, so nobody sees them half
-done.
+With Raft, a checkout or a restock is a saga across the logs of a shard and the
+inventory group. In PostgreSQL, both groups' steps run in one transaction, so nobody
+sees them half done.
 """
 
 from __future__ import annotations
@@ -89,11 +89,11 @@ class CommandRunner:
         self._group_rows: dict[str, GroupRow] = {}
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
-        """Apply a command, including the inventory's part of a checkout or restock.
+        """Apply a command. For a checkout or restock, also update the inventory.
 
         :raises ApiError: if the transaction must be rolled back.
         :raises cartnet.postgres.restores.UncheckedServer: if the database may have been
-            restored. Nothing has been changed.
+            restored from a backup. Nothing has been changed.
         """
         changes_group_row = isinstance(command, InitGroup | RecordClockSkew)
         objects = self._objects(
@@ -129,7 +129,7 @@ class CommandRunner:
         shard: _Participant,
         transaction: Transaction,
     ) -> CommandResult:
-        """Apply the inventory's step, then finish the shard's checkout or restock."""
+        """Finish a checkout or restock: first in the inventory, then in the shard."""
         stock = self._objects(transaction, self._inventory, shard.now)
         inventory = _Participant(self._inventory_machine, stock, shard.index, shard.now)
         if isinstance(begun, CheckoutBegun):
@@ -147,7 +147,9 @@ class CommandRunner:
         self, begun: CheckoutBegun, shard: _Participant, inventory: _Participant
     ) -> CommandResult:
         stock, shard_id = inventory.objects, group_id(shard.objects)
-        assert shard_id is not None, "a shard that begins a checkout has an id"
+        assert shard_id is not None, (
+            "a shard must have an id before it begins a checkout"
+        )
         fetch_number = stock.cursor.queue_nextval("order_number")
         lock_items(stock, [line.item for line in begun.lines])
         stock.cache(InventoryCountersRow(numbers=fetch_number() - 1))

@@ -108,7 +108,7 @@ class DatabaseConnection:
         reactor.addReader(self)
 
     async def detect_pooler(self) -> None:
-        """Set :attr:`pooled`. A pooler gives itself away by announcing a fake pid."""
+        """Set :attr:`pooled` if the pid announced on connecting is not the server's."""
         announced = self._pgconn.backend_pid
         (((actual,),),) = await self.execute([(BACKEND_PID, ())])
         self.pooled = actual != announced
@@ -150,10 +150,11 @@ class DatabaseConnection:
         batch.expected.append(None)
 
     async def end_transaction(self, statement: Statement) -> None:
-        """End a transaction whose outcome does not matter, without waiting if possible.
+        """End a transaction whose outcome does not matter.
 
-        A pooler takes the session back when a transaction ends, so it must not have
-        been sent part of the next transaction by then.
+        Wait for the result only behind a connection pooler. A pooler reassigns the
+        server session when a transaction ends, so the next transaction must not be sent
+        before then.
         """
         done = self.execute([statement])
         done.addErrback(lambda failure: failure.trap(Error, DatabaseLost))

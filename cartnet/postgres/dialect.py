@@ -34,10 +34,10 @@ _COMPARED: Final = re.compile(
     rf"|(?:(?<= [<>] )|(?<= [<>]= )|(?<=MIN\()|(?<=MAX\()){_TEXT}"
     r"|(?:(?<=LOWER\()|(?<=UPPER\())[\w.?]+"
 )
-"""Matches text whose order or case matters.
+"""Matches the text operands in SQL whose sort order or letter case matters.
 
-Equality tests are left alone: they give the same result in every collation, and adding
-one would stop them from using an index.
+Equality tests are not matched: they give the same result in every collation, and a
+``COLLATE`` clause would stop them from using an index.
 """
 
 
@@ -78,7 +78,7 @@ class GroupCursor:
         self._fetched = 0
 
     def execute(self, sql: str, parameters: Iterable[Any] = ()) -> None:
-        """Queue a statement. It is sent when its rows, or later ones, are fetched."""
+        """Queue a statement. It is sent when this or a later result is fetched."""
         translated_sql = translate(sql, self._schema)
         self._statement = self._transaction.queue(translated_sql, tuple(parameters))
         self._fetched = 0

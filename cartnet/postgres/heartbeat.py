@@ -1,4 +1,4 @@
-"""Finds out whether the database commits writes, by committing one regularly."""
+"""Monitors whether PostgreSQL accepts writes, by committing one regularly."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 INTERVAL_SECONDS: Final = 2.0
 
 STALLED_SECONDS: Final = 5.0
-"""A database that takes longer to commit a heartbeat is not ready."""
+"""If a heartbeat write takes longer than this, PostgreSQL is reported as not ready."""
 
 _STALLED: Final = "the database is not committing; its synchronous standby may be down"
 
@@ -32,7 +32,7 @@ _STALLED: Final = "the database is not committing; its synchronous standby may b
 async def commit_heartbeat(
     topology: Topology, logger: Logger, connection: DatabaseConnection
 ) -> None:
-    """Commit one heartbeat, which also makes a restored database safe to use."""
+    """Commit a heartbeat write. After a restore, also skip ids that may be in use."""
     skipped = await Transaction(BEGIN_WRITE).run(
         connection, partial(restores.check, topology)
     )
@@ -46,11 +46,11 @@ async def commit_heartbeat(
 
 
 class DatabaseHeartbeat:
-    """Keeps the pool's ``not_ready_reason`` up to date.
+    """Writes to PostgreSQL regularly, and sets the pool's ``not_ready_reason``.
 
-    Reads cannot show that a database is read-only or is waiting for a standby, so this
-    writes. ``/readyz`` publishes the reason, so the server's own error message goes
-    only to the log.
+    A read would not reveal that the server is read-only or is waiting for a standby.
+    The reason is public at ``/readyz``, so PostgreSQL's own error message goes only to
+    the log.
     """
 
     def __init__(

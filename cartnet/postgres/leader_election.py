@@ -30,7 +30,7 @@ _LOCK_ID: Final = int.from_bytes(b"cartnet")
 """The id of the advisory lock, chosen not to clash with other applications."""
 
 _IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
-"""The server releases the lock of a silent leader after this long.
+"""PostgreSQL releases the advisory lock after its holder is silent for this long.
 
 The leader steps down sooner than that, so two processes never lead at once.
 """
@@ -66,9 +66,8 @@ class LeaderElection:
         on_step_down: Callable[[], None],
         logger: Logger,
     ) -> None:
-        """
-        :param on_step_down: called once after each ``on_elected``, even when this is
-        stopped.
+        """:param on_step_down: called once after each ``on_elected``, even if
+        leadership ends because of :meth:`stop`.
         """
         self._pool = pool
         self._clock = clock
@@ -79,12 +78,12 @@ class LeaderElection:
         self._task: Deferred[None] | None = None
 
     def start(self) -> None:
-        """Start competing for the lock."""
+        """Start competing for the advisory lock that makes a process the leader."""
         self._task = Deferred.fromCoroutine(self._campaign())
         self._task.addErrback(lambda failure: failure.trap(CancelledError))
 
     def stop(self) -> None:
-        """Stop competing, and release the lock if this process holds it."""
+        """Leave the election, and release the advisory lock if it is held."""
         if self._task is not None:
             self._task.cancel()
 
@@ -124,12 +123,12 @@ class LeaderElection:
 
 
 async def _try_lock(connection: DatabaseConnection) -> bool:
-    """Try to take the lock, and return whether that succeeded.
+    """Try to take the advisory lock, and return whether that succeeded.
 
-    A session-level lock is preferred, since administrators monitor long transactions.
-    But a pooler shares sessions, and PostgreSQL 13 cannot time out an idle one. In
-    those cases an open transaction holds the lock. The two kinds of lock exclude each
-    other.
+    A session-level lock is preferred, because long transactions trigger administrators'
+    monitoring. But a connection pooler shares sessions, and PostgreSQL 13 cannot time
+    out an idle session. In those cases an open transaction holds the lock instead. The
+    two kinds of lock exclude each other.
     """
     in_session = (
         not connection.pooled

@@ -70,7 +70,9 @@ def lock(tables: Tables, command: AnyCommand) -> None:
     """Lock the rows that a command declares, so that conflicting commands wait."""
     if isinstance(command, InitGroup | RecordClockSkew):
         return  # The command runner locks the group's row before it reads it.
-    assert command.locks is not None, "this command only runs within another one"
+    assert command.locks is not None, (
+        "a command that declares no locks can only run as part of another command"
+    )
     for rows in command.locks:
         _lock_rows(tables, rows, command)
 

@@ -53,15 +53,19 @@ The counter numbers the catalogue's revisions, or the events of a shard's orders
 """
 
 _NOT_WRITTEN: Final = (ShardCountersRow, InventoryCountersRow)
-"""These rows would serialise all transactions, so sequences and counters replace them.
+"""The counter rows that are never written to PostgreSQL.
+
+Every transaction would wait for their locks, so sequences and the ``counters`` table
+replace them.
 """
 
 
 class TransactionObjects(Tables):
     """A group's objects, as read and changed by one transaction.
 
-    :param group: the group's own row. Its time must not be earlier than any command's
-        timestamp, or every command would update that row.
+    :param group: the row with the group's metadata and replicated clock. That clock
+        must not be behind any command's timestamp, or every command would update the
+        row.
     """
 
     cursor: GroupCursor
@@ -74,7 +78,7 @@ class TransactionObjects(Tables):
     def select_flushed(
         self, kind: type[S], condition: str, *parameters: Any
     ) -> list[S]:
-        """Search, and fetch the lines of all results in one round trip."""
+        """Select objects, then fetch all their child rows (lines) in one round trip."""
         layout = LAYOUTS[kind]
         if layout.lines is None or len(layout.table.key) > 1:
             return super().select_flushed(kind, condition, *parameters)
@@ -118,7 +122,7 @@ class TransactionObjects(Tables):
 
 @cache
 def _select_lines_sql(layout: Layout) -> str:
-    """Return the SQL that reads the lines of several objects by their keys."""
+    """Return the SQL that reads the child rows (lines) of several objects, by key."""
     assert layout.lines is not None
     (key,) = layout.table.key
     columns = layout.lines.columns

@@ -1,4 +1,4 @@
-"""The connection pool of a process, and the database's clock."""
+"""A process's pool of PostgreSQL connections, which also tracks the server's clock."""
 
 from __future__ import annotations
 
@@ -167,7 +167,10 @@ class ConnectionPool:
         return await self._set_up(DatabaseConnection(self._reactor, raw))
 
     async def _set_up(self, connection: DatabaseConnection) -> DatabaseConnection:
-        """Set up without a thread, since a pooler can stall a query for minutes."""
+        """Set up a new connection on the reactor, not in a thread.
+
+        A connection pooler can stall a query for minutes, which would block the thread.
+        """
         self._lent.add(connection)
         try:
             await connection.detect_pooler()

@@ -1,16 +1,17 @@
-"""Keeps a database that has gone back in time from handing out an id twice.
+"""Prevents ids from being issued twice after PostgreSQL loses recent commits.
 
 A restored backup or a promoted asynchronous standby lacks its last commits, but
-customers, payment providers and API clients remember them. The database cannot know
-what it has lost. So whenever the shop is found on a newly started server or in new
-files, its counters skip everything that a lost history may have used.
+customers, payment providers and API clients remember the ids from them. PostgreSQL
+cannot know what it has lost. So whenever the server has restarted or its table files
+have been replaced, the shop's counters skip every value that lost commits may have
+used.
 
-Two tables in the inventory's schema tell when that is needed:
+Two tables in the inventory group's schema show when that is needed:
 
 ``checked_server``
     The server start and the table file for which the counters are known to be safe. No
-    command draws an id unless both match. The table is unlogged, so PostgreSQL empties
-    it after a crash and leaves it out of base backups and standbys.
+    command gets an id unless both still match. The table is unlogged, so PostgreSQL
+    empties it after a crash and leaves it out of base backups and standbys.
 ``heartbeat``
     When the shop was last seen running, which bounds how much can be lost.
 """
@@ -34,12 +35,16 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Topology
 
 QUICK_RESTART_SECONDS: Final = 600
-"""A clean restart skips no order numbers if the shop ran until this recently."""
+"""After a clean PostgreSQL restart, no order numbers are skipped if the shop was down
+for less than this.
+"""
 
 _FEED_EPOCH: Final = 1_767_225_600
-"""The start of 2026, from which feed offsets are counted.
+"""2026-01-01 as a Unix time. After a restore, the order feed's offset is derived from
+the time since then.
 
-Counting from 1970 would exceed the 18 digits that release 0.5.0 reads.
+Counting from 1970 would give offsets longer than the 18 digits that release 0.5.0
+accepts.
 """
 
 _NOW: Final = "date_part('epoch', clock_timestamp())"
@@ -52,10 +57,10 @@ class UncheckedServer(Exception):
 
 
 def create_statements(inventory: str, *, new: bool) -> Iterator[str]:
-    """Yield the statements that create this module's tables.
+    """Yield the statements that create the tables used to detect a restore.
 
-    :param new: whether the shop is being created. An earlier release's shop may just
-        have been restored, so its server starts out unchecked.
+    :param new: whether the shop is being created. An existing shop from an earlier
+        release may just have been restored, so its server is not marked as checked.
     """
     schema = f'"{inventory}"'
     yield (
@@ -87,9 +92,9 @@ def queue_next_index(
 ) -> Callable[[], int]:
     """Queue a query for a group's next log index, and return a function to fetch it.
 
-    That function raises :class:`UncheckedServer` if the index may have been used
-    before. Each transaction checks for itself, because a connection can outlive a
-    restore or, through a pooler, the server.
+    That function raises :class:`UncheckedServer` if the index may have been used before
+    a restore. Every transaction makes this check, because a connection can stay open
+    across a restore or, behind a pooler, across a server restart.
     """
     rows = cursor.queue(
         f"""SELECT nextval('"{group}".log_index') FROM "{inventory}".checked_server"""
@@ -105,9 +110,9 @@ def queue_next_index(
 
 
 def check(topology: Topology, transaction: Transaction) -> int:
-    """Record a heartbeat, and advance the counters if the server is unchecked.
+    """Record a heartbeat. If commits may have been lost, advance the id counters.
 
-    :return: the count of order numbers that were skipped.
+    :return: how many order numbers were skipped.
     """
     name = topology.inventory.name
     inventory = GroupCursor(transaction, name)
@@ -134,10 +139,10 @@ def check(topology: Topology, transaction: Transaction) -> int:
 
 
 def _skip_indexes(cursor: GroupCursor, group: str, now: float) -> None:
-    """Move log indexes, which order ids end with, beyond those of any lost history.
+    """Advance a group's log index past any value that lost commits may have used.
 
-    They follow the clock, since a fixed gap would repeat if one backup is restored
-    twice.
+    Order ids contain the log index. The new index is derived from the current time,
+    because a fixed gap would repeat ids if the same backup were restored twice.
     """
     last = _fetch_value(cursor, "SELECT last_value FROM log_index")
     index = int(now * ENTRIES_PER_SECOND_MAX)
@@ -157,7 +162,8 @@ def _skip_revisions(inventory: GroupCursor, now: int) -> None:
 
 
 def _skip_feed_positions(inventory: GroupCursor, now: int) -> None:
-    """Advance the feed, so that a cursor into the lost events still gets all new ones.
+    """Advance the order feed's offset, so that a client whose cursor points at a lost
+    event still gets all new events.
 
     The gap is a multiple of ``ENTRIES_LOST_MAX``, as after ``cartnet recover``.
     """

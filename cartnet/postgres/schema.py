@@ -31,12 +31,12 @@ class ShardMismatch(Exception):
 def create(topology: groups.Topology, connection: Connection[Any]) -> None:
     """Create the tables of all groups, or migrate them to this release's version.
 
-    Every statement is idempotent, because not every compatible database rolls back DDL.
-    Processes of the previous release keep running meanwhile, since they name only the
-    columns that they know.
+    Every statement is idempotent, because some PostgreSQL-compatible databases do not
+    roll back DDL. Processes of the previous release can keep running during a
+    migration, since their queries name only the columns that they know.
 
-    :raises ShardMismatch: if the configuration has other shards than the database. Some
-        customers could then not be served, or not by every process.
+    :raises ShardMismatch: if the configuration and the database list different shards.
+        Some customers could then not be served, or only by some processes.
     """
     cursor = connection.cursor()
     if _version(connection, topology.inventory):
@@ -144,7 +144,7 @@ def _add_column_statements(schema: str, table: Table, version: int) -> Iterator[
 
 
 def _column_sql(column: Column) -> str:
-    """Return a column's definition. Newer columns get a default for older releases."""
+    """Return a column's SQL. New columns get a default, as old releases omit them."""
     parts = [column.name, _TYPES[column.type]]
     if column.required:
         parts.append("NOT NULL")

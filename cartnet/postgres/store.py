@@ -61,7 +61,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 DATABASE_TRIES_MAX: Final = 50
-"""The most attempts at a PostgreSQL transaction that conflicts with others."""
+"""The most times that a PostgreSQL transaction is tried if it conflicts with others."""
 
 
 T = TypeVar("T")
@@ -71,13 +71,15 @@ _CONFLICTS: Final = (
     errors.DeadlockDetected,
     errors.UniqueViolation,
 )
-"""Errors from losing a race with another transaction. A retry sees its changes."""
+"""The errors raised when a concurrent transaction wins a race. A retry sees the
+winner's changes.
+"""
 
 
 class DatabaseStore:
-    """One group's store. Every process can write to it, so each acts as a leader.
+    """One group's data in PostgreSQL. Every process can write, as if it were leader.
 
-    :ivar name: the name of this process, for the logs.
+    :ivar name: the name of this process, for log messages.
     """
 
     atomic_checkout = True

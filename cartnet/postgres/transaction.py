@@ -27,20 +27,24 @@ DATABASE_LOCK_SECONDS_MAX: Final = 2
 T = TypeVar("T")
 
 BEGIN_READ: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY"
-"""Begins a read, in which all statements see the same snapshot."""
+"""The SQL that begins a read transaction, whose statements all see one snapshot."""
 
 BEGIN_CLEANUP: Final = b"BEGIN ISOLATION LEVEL REPEATABLE READ"
-"""Begins a clean-up, which fails if another transaction changes the same rows."""
+"""The SQL that begins a transaction to delete expired data. The transaction fails if
+another one changes the same rows.
+"""
 
 BEGIN_WRITE: Final = b"BEGIN ISOLATION LEVEL READ COMMITTED"
-"""Begins a command. After waiting for a lock, it sees what the holder committed."""
+"""The SQL that begins a write transaction. A statement that waits for a lock then sees
+what the lock's holder committed.
+"""
 
 _COMMIT: Final = (b"COMMIT", ())
 _ROLLBACK: Final = (b"ROLLBACK", ())
 
 
 def set_timeouts(*, local: bool) -> bytes:
-    """Return the statement that keeps a vanished process from blocking the others.
+    """Return SQL that sets timeouts, so that a dead process cannot hold locks forever.
 
     :param local: whether the timeouts apply to the current transaction only, instead of
         the whole session.

@@ -1,4 +1,4 @@
-"""Checks that orders, payments, events and restocks are consistent (S8)."""
+"""Checks that orders, payments, events and restocks are consistent (guarantee S8)."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def check(
     inventory: ReplayedGroup | None,
     section: ReportSection,
 ) -> None:
-    """Check everything that can happen to an order after its stock is allocated."""
+    """Check the payments, status changes, restocks and feed events of all orders."""
     for shard in shards:
         with section.reading(f"{shard.name}: its order history"):
             _check_shard(shard, section)
@@ -104,7 +104,9 @@ def _check_shard(shard: ReplayedGroup, section: ReportSection) -> None:
 def _check_against_inventory(
     shard: ReplayedGroup, inventory: ReplayedGroup, section: ReportSection
 ) -> None:
-    """Check that only cancelled orders were restocked and all feed events exist."""
+    """Check that only cancelled orders were restocked, and that the shard has every
+    event that the order feed refers to.
+    """
     group = group_id(Tables(shard.cursor))
     messages = section.problems if shard.complete else section.notes
     returned = inventory.rows(

@@ -26,7 +26,8 @@ TITLES: Final = {
     "files": "readable",
     **{number: title for number, title in SAFETY.items() if number != "S10"},
 }
-"""The guarantees that an offline check lists. S10 concerns responses, which files lack.
+"""The titles of the guarantees in an offline check's report. Guarantee S10 is left out:
+it is about responses to clients, which database files do not record.
 """
 
 FINDING_CHARACTERS_MAX: Final = 400

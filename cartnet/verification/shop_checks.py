@@ -1,4 +1,7 @@
-"""Checks that the shards', inventory's and directory's tables agree (S6 to S9)."""
+"""Checks that the state tables of all groups agree (guarantees S6 to S9).
+
+It compares the shards, the inventory group and the username-to-shard directory.
+"""
 
 from __future__ import annotations
 
@@ -63,7 +66,7 @@ def check_idempotency(shards: Sequence[ReplayedGroup], section: ReportSection) -
 
 
 def _check_duplicate_orders(shard: ReplayedGroup, section: ReportSection) -> None:
-    """Check that a key placed a second order only after it had expired."""
+    """Check that no idempotency key placed a second order before the key expired."""
     for (user, key), rows in groupby(
         shard.rows(
             "SELECT username, key, log_index, order_id, placed_at FROM orders"
@@ -123,7 +126,7 @@ Line = tuple[Any, Any, Any, Any]
 
 @dataclass(frozen=True)
 class _OrderRecord:
-    """A shard's order or the inventory's allocation, in a comparable form.
+    """An order or its stock allocation, in a form that lets the two be compared.
 
     :ivar at: the time of the allocation; None while the order is pending.
     :ivar terms: the order number, shipping cost and tax.
@@ -143,7 +146,10 @@ def check_checkouts(
     *,
     all_shards: bool,
 ) -> tuple[int, int]:
-    """Compare orders with allocations. Return the placed and pending order counts."""
+    """Compare orders with their stock allocations.
+
+    :return: the number of placed orders and the number of pending orders.
+    """
     placed = pending = 0
     groups: list[str | None] = []
     for shard in shards:
@@ -235,7 +241,8 @@ def _check_carts(shard: ReplayedGroup, section: ReportSection) -> None:
         " WHERE log_index NOT IN (SELECT log_index FROM orders) ORDER BY log_index"
     ):
         section.problems.append(
-            f"{shard.name}: lines of order {index}, which does not exist"
+            f"{shard.name}: there are order lines for order {index}, which "
+            "does not exist"
         )
 
 
@@ -252,8 +259,8 @@ def _check_allocations(
         " AND t.order_index = l.order_index) ORDER BY group_id, order_index"
     ):
         section.problems.append(
-            f"{inventory.name}: lines of allocation {group}-{index}, which "
-            "does not exist"
+            f"{inventory.name}: there are lines for stock allocation "
+            f"{group}-{index}, which does not exist"
         )
     for group, allocations in inventory.rows(
         "SELECT group_id, COUNT(*) FROM takings GROUP BY group_id ORDER BY group_id"
@@ -272,7 +279,7 @@ def _check_allocations(
 def _pairs(
     shard: ReplayedGroup, group: str | None, inventory: ReplayedGroup | None
 ) -> Iterator[tuple[_OrderRecord | None, _OrderRecord | None]]:
-    """Yield each order with its allocation. Either one may be None."""
+    """Yield each order with its stock allocation. Either one may be None."""
     orders = _order_records(
         shard,
         "SELECT o.log_index, o.total, o.placed_at, o.number, o.shipping, o.tax,"
@@ -322,7 +329,10 @@ def check_usernames(
     directory: ReplayedGroup | None,
     section: ReportSection,
 ) -> tuple[int, int]:
-    """Compare accounts with the directory. Return the account and entry counts."""
+    """Compare the shards' accounts with the username-to-shard directory.
+
+    :return: the number of accounts and the number of directory entries.
+    """
     homes: Mapping[str, str] = {}
     if directory is not None:
         homes = dict(directory.rows("SELECT username, shard FROM homes"))

@@ -1,6 +1,7 @@
-"""Runs the end-state checks that ``cartnet check`` and the simulator share (S6 to S9).
+"""Checks the groups' final state, for both ``cartnet check`` and the simulator.
 
-They need only the tables of each group, at the newest format version.
+The checks cover guarantees S6 to S9. They need only each group's state tables, at the
+newest format version.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A stateless balancer, which serves all groups on one port."""
+"""The balancer for PostgreSQL: a stateless server for all groups, on one port."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ def _to_json(value: object) -> msgspec.Raw:
 
 @dataclass(frozen=True)
 class _LocalCaller:
-    """The caller of every local call: this process, which is trusted."""
+    """Identifies this process as the trusted caller of an in-process call."""
 
     trusted: bool = True
     address: str = ""
@@ -132,7 +132,7 @@ class LocalClient:
         return watch
 
     def resubscribe_all(self) -> None:
-        """Resubscribe all watches, since the database may have been replaced."""
+        """Renew all subscriptions, since the database may have been replaced."""
         for watch in list(self._watches):
             watch.fail_over()
 
@@ -142,9 +142,9 @@ class LocalClient:
 
 
 class _LocalWatch:
-    """A watch on a local feed. It is also the sink that the feed writes to.
+    """A subscription to a feed in this process, and the sink for that feed's events.
 
-    :ivar stopped: whether the watch has ended and will deliver no more events.
+    :ivar stopped: whether the subscription has ended and will deliver no more events.
     """
 
     writable = True

@@ -1,4 +1,4 @@
-"""Injects faults through the admin line, one replica at a time, and undoes each."""
+"""Injects faults into one replica at a time, using admin commands, and undoes them."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from cartnet.replication.cluster.topology import Group
 
 MEMBERS_MIN: Final = 3
-"""A smaller group would lose its majority with one replica down."""
+"""The smallest group to inject faults into. Smaller ones need every replica to work."""
 
 CALM_SECONDS: Final = (1.0, 3.0)
 FAULT_SECONDS: Final = (0.5, 4.0)
@@ -58,8 +58,8 @@ KINDS: Final = (
     FaultKind("transfer", None),
 )
 RESTART: Final = FaultKind("restart", None)
-"""Replaces a kill when the replica is alone in its process, so nothing could start it
-again.
+"""The fault used instead of a kill when a replica is alone in its process. Once killed,
+such a replica could not be started again by an admin command.
 """
 
 
@@ -79,7 +79,7 @@ class Chaos:
         leader: Callable[[str], str | None],
         observations: Observations,
     ) -> None:
-        """:param clients: a client with supervisor rights for each group.
+        """:param clients: for each group, a client that may send admin commands.
         :param leader: returns the last known leader of a group.
         :raises CannotCheck: the configuration does not allow faults.
         """
@@ -108,9 +108,9 @@ class Chaos:
             )
 
     async def check_admin_line(self) -> None:
-        """Check that the admin line is reachable and accepts fault commands.
+        """Check that the cluster's admin port is reachable and accepts fault commands.
 
-        :raises CannotCheck: it is unreachable, or faults are switched off.
+        :raises CannotCheck: the port is unreachable, or fault injection is disabled.
         """
         try:
             await self._command("heal")

@@ -1,4 +1,6 @@
-"""Checks the final orders and stock, and other observations, against the history."""
+"""Checks a live check's final orders, stock and replica states against the recorded
+calls.
+"""
 
 from __future__ import annotations
 
@@ -19,11 +21,13 @@ if TYPE_CHECKING:
 
 
 def check_orders(observations: Observations) -> list[TimedStep]:
-    """Check that the final orders are exactly the acknowledged ones (S1, S8, S10).
+    """Check that the final orders are exactly the acknowledged ones.
 
-    A checkout with an unknown outcome may account for one more order.
+    This covers guarantees S1, S8 and S10. Each checkout with an unknown outcome may
+    account for one more order.
 
-    :return: the sales and restocks that no response showed, as inventory steps.
+    :return: the sales and restocks that appeared in no response, as steps for the
+        inventory's linearizability check.
     """
     require = observations.findings.require
     acknowledged: dict[str, Operation] = {}
@@ -80,7 +84,10 @@ def check_orders(observations: Observations) -> list[TimedStep]:
 
 
 def _restock_step(order: Any, checkout: Operation | None) -> TimedStep:
-    """Return the restock of a cancelled order, at any time after its checkout began."""
+    """Return the linearizability step that restocks a cancelled order.
+
+    The step may take effect at any time after the order's checkout began.
+    """
     lines = [(line["item"], line["quantity"]) for line in order["lines"]]
     invoked = 0 if checkout is None else checkout.invoked
     return TimedStep(
@@ -92,7 +99,7 @@ def _restock_step(order: Any, checkout: Operation | None) -> TimedStep:
 
 
 def check_stock(observations: Observations) -> None:
-    """Check that all stock the operator supplied is either in stock or sold (S7)."""
+    """Check that every unit supplied is either in stock or sold (guarantee S7)."""
     if observations.stock is None or not _is_certain(observations):
         return
     supplied, sold = _supplied(observations), _sold(observations)
@@ -108,7 +115,7 @@ def check_stock(observations: Observations) -> None:
 
 
 def describe_stock(observations: Observations) -> str:
-    """Format the stock balance of each counted item."""
+    """Format "supplied = in stock + sold" for each item whose supply is tracked."""
     supplied, sold = _supplied(observations), _sold(observations)
     stock = observations.stock or {}
     return ", ".join(
@@ -151,7 +158,7 @@ def _sold(observations: Observations) -> Counter[str]:
 
 
 def check_usernames(observations: Observations) -> None:
-    """Check that all responses put each username on the same shard (S9)."""
+    """Check that all responses put each username on the same shard (guarantee S9)."""
     users = dict.fromkeys(each.user for each in observations.operations)
     for user in users:
         if user in ("", "operator"):
@@ -167,7 +174,10 @@ def check_usernames(observations: Observations) -> None:
 
 
 def check_sessions(observations: Observations) -> None:
-    """Check that the operator's session stayed valid (S1). Devices check their own."""
+    """Check that the operator account's login session stayed valid (guarantee S1).
+
+    Simulated shoppers check their own sessions.
+    """
     for each in observations.operations:
         if each.user != "operator" or each.call == "login" or each.outcome == "unknown":
             continue
@@ -180,7 +190,10 @@ def check_sessions(observations: Observations) -> None:
 
 
 def check_replicas(observations: Observations) -> None:
-    """Check for one leader per term (S2) and one digest per index (S4)."""
+    """Check that each term had one leader and each log index one state digest.
+
+    These are guarantees S2 and S4.
+    """
     for (group, term), leaders in observations.leaders.items():
         observations.findings.require(
             "S2 R1 a term has one leader",
@@ -199,7 +212,9 @@ def check_replicas(observations: Observations) -> None:
 
 
 def check_feeds(observations: Observations) -> None:
-    """Check that all reads and feeds agree on the items at each revision (F3)."""
+    """Check that reads and subscriptions show the same items at each inventory revision
+    (invariant F3).
+    """
     tables: dict[int, tuple[Any, object]] = {}
 
     def compare(revision: int, table: Any, source: object) -> None:
@@ -225,7 +240,7 @@ def check_feeds(observations: Observations) -> None:
 
 
 def check_revisions(observations: Observations) -> None:
-    """Check that a later inventory read never returns an older revision (S5)."""
+    """Check that a later inventory read never has an older revision (guarantee S5)."""
     timeline: list[tuple[int, int, Operation]] = []
     for each in _reads(observations):
         if each.stale:
@@ -250,7 +265,7 @@ def check_revisions(observations: Observations) -> None:
 
 
 def _reads(observations: Observations) -> list[Operation]:
-    """Return the operations whose response has the inventory and its revision."""
+    """Return the operations whose response has the inventory's items and revision."""
     parts = {"revision", "items"}
     return [
         e

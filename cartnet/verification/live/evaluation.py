@@ -27,7 +27,9 @@ TITLES: Final = {
     "L1": "available",
     "feeds": "complete, in order",
 }
-"""The guarantees that a live check covers. Log matching (S3) needs the files."""
+"""The titles of the guarantees that a live check covers. Log matching (guarantee S3) is
+left out, because checking it needs the replicas' database files.
+"""
 
 SECTION_BY_INVARIANT: Final = {
     "A": "S10",
@@ -38,7 +40,7 @@ SECTION_BY_INVARIANT: Final = {
     "O": "S8",
     "R": "S5",
 }
-"""The report section for checks that are named after an invariant, by its letter."""
+"""Maps the first letter of an invariant's id, such as K in K2, to a report section."""
 
 _SEARCH_GAVE_UP: Final = "histories too complex for the linearizability search"
 
@@ -220,6 +222,7 @@ def _report_liveness(observations: Observations, report: CheckReport) -> None:
         section.problems.append(f"a customer crashed: {lines[-1]}")
     if observations.unused:
         section.notes.append(
-            f"no account of this run is on {', '.join(observations.unused)}"
+            "these shards got none of the test accounts: "
+            f"{', '.join(observations.unused)}"
         )
     section.notes.extend(observations.leftovers)

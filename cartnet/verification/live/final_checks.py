@@ -23,10 +23,10 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.workload import Workload
 
 FINAL_PHASE_SECONDS_MAX: Final = 60.0
-"""The time allowed for all liveness checks, counted from when customers are stopped."""
+"""The time allowed for all liveness checks, counted from when the workload stops."""
 
 INTERRUPTED_SECONDS_MAX: Final = 5.0
-"""The shorter time allowed if the run was interrupted."""
+"""The time allowed for the liveness checks if a signal interrupted the workload."""
 
 CLEAN_UP_SECONDS_MAX: Final = 20.0
 POLL_SECONDS: Final = 0.05
@@ -104,7 +104,8 @@ class FinalPhase:
     async def _identify_failing_groups(self) -> None:
         """Find out exactly which groups reject writes.
 
-        The prober stops at the first failing group, so write to all the others now.
+        The first round of test writes stops at the first group that fails, so send a
+        write to each remaining group.
         """
         workload, item = self._workload, self._observations.scope.items[0]
         writes: dict[str, Coroutine[Any, Any, Operation]] = {}
@@ -223,7 +224,7 @@ class FinalPhase:
     # --- Clean-up --------------------------------------------------------------------
 
     async def clean_up(self) -> None:
-        """Remove this run's items, empty its carts and log out of its sessions."""
+        """Remove the items that the check created, empty its carts and log out."""
         operator, observations = self._workload.operator, self._observations
         end = self._clock.seconds() + CLEAN_UP_SECONDS_MAX
         for item in observations.scope.items if operator.session is not None else ():
@@ -232,7 +233,8 @@ class FinalPhase:
             known = gone is not None and gone.outcome in ("ok", "refused")
             if not known:
                 observations.leftovers.append(
-                    f"item {item} may still be in the inventory: remove it there"
+                    f"the test item {item} may still be in the inventory: "
+                    "remove it by hand"
                 )
         devices = [each for each in self._workload.devices if each.session is not None]
         for device in {each.user: each for each in devices}.values():
@@ -256,7 +258,7 @@ def _format_stock(stock: Mapping[str, int]) -> str:
 
 
 async def orders_of(device: Device) -> list[Any] | None:
-    """Return all orders of a device's user, newest first, or None on failure."""
+    """Return the orders of a simulated shopper, newest first, or None on failure."""
     orders: list[Any] = []
     args: dict[str, Any] = {"limit": 1000}
     while True:

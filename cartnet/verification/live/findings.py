@@ -32,7 +32,7 @@ class Violation:
 
 @dataclass
 class Findings(Tally):
-    """A tally that records failed checks instead of raising.
+    """Counts checks, and records the failed ones instead of raising an exception.
 
     :ivar violations: the first ``LIVE_VIOLATIONS_MAX`` violations.
     :ivar violation_count: the total number of violations.

@@ -22,8 +22,8 @@ def write(observations: Observations, file: TextIO) -> None:
 def record(observations: Observations, operation: Operation) -> dict[str, Any]:
     """Convert an operation to its JSON object.
 
-    ``invoked`` and ``returned`` are logical times. ``called`` and ``ended`` are seconds
-    since the workload started.
+    The fields ``invoked`` and ``returned`` are logical times (sequence numbers). The
+    fields ``called`` and ``ended`` are seconds since the workload started.
     """
     error = operation.error
     fields: dict[str, Any] = {

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class LocalHosts:
-    """A ``HostProvider`` whose hosts are separate clients in this process."""
+    """Gives each simulated customer its own connections, all from this process."""
 
     def __init__(
         self,

@@ -1,4 +1,4 @@
-"""Polls the replicas of a running cluster for their role, term and digest."""
+"""Polls the replicas of a running cluster for their role, term and state digest."""
 
 from __future__ import annotations
 
@@ -22,7 +22,9 @@ POLL_SECONDS: Final = 0.25
 RESPONSE_SECONDS_MAX: Final = 1.0
 
 SILENCE_SECONDS_MAX: Final = 1.5
-"""If a leader does not respond for longer than this, its period is split in two."""
+"""If a leader does not respond for longer than this, the timeline shows a gap in its
+leadership.
+"""
 
 
 class ReplicaObserver:
@@ -93,7 +95,7 @@ class ReplicaObserver:
             )
 
     async def collect_digests(self) -> None:
-        """Record the latest table digest of every replica."""
+        """Record the latest digest (hash) of each replica's state."""
         await gatherResults(
             [
                 Deferred.fromCoroutine(self._fetch_digest(client, name))

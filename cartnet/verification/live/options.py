@@ -11,10 +11,12 @@ from typing import Final
 from cartnet.ops.option_types import integer_between
 
 LIVE_SECONDS_MAX: Final = 3_600
-"""The longest live check. Its whole history has to be searched afterwards."""
+"""The maximum duration of a live check. It is limited because all recorded calls must
+be checked for linearizability afterwards.
+"""
 
 LIVE_USERS_MAX: Final = 10
-"""The most accounts in a live check. They remain in the shop afterwards."""
+"""The most accounts that a live check may create. They stay in the shop afterwards."""
 
 
 DESCRIPTION: Final = """\
@@ -34,7 +36,7 @@ customer must have a response within a minute after the workload stops.
 """
 
 SEED_MAX: Final = 9_999_999_999
-"""Large enough for a Unix timestamp to be used as a seed."""
+"""The largest value of ``--seed``. It is large enough to allow a Unix timestamp."""
 
 
 @dataclass(frozen=True)
@@ -77,23 +79,29 @@ def add_options(parser: argparse.ArgumentParser) -> None:
             "--seed",
             integer_between(0, SEED_MAX),
             "N",
-            "the seed for the customers' choices [default: 1]",
+            "the random seed for the simulated customers [default: 1]",
         ),
         ("--report", Path, "FILE.html", "write an HTML report with a timeline"),
-        ("--history", Path, "FILE.jsonl", "write every operation as a line of JSON"),
+        (
+            "--history",
+            Path,
+            "FILE.jsonl",
+            "write every simulated customer's API calls to this file, as JSON lines",
+        ),
         (
             "--password-file",
             Path,
             "FILE",
-            "a file with the operator's password [default: from the "
-            "configuration, or from DIR]",
+            "read the operator's password from FILE [default: from the "
+            "configuration, or from the data directory]",
         ),
     ):
         live.add_argument(name, type=kind, metavar=metavar, help=help_text)
     live.add_argument(
         "--chaos",
         action="store_true",
-        help="inject faults as well; needs [admin] chaos = yes",
+        help="also kill, pause and isolate replicas during the check; needs "
+        "[admin] chaos = yes in the configuration",
     )
 
 

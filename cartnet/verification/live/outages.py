@@ -15,7 +15,9 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.history import Operation
 
 MAY_NEED_INVENTORY: Final = frozenset({"add_to_cart", "set_quantity"})
-"""For these calls, a balancer consults the inventory if it does not know the item."""
+"""The calls that may wait for the inventory group, because a balancer asks that group
+about any item that it does not know.
+"""
 
 
 @dataclass(frozen=True)
@@ -34,7 +36,7 @@ class Wait:
 
 @dataclass(frozen=True)
 class Silence:
-    """A period from the first waiting operation to a group's next response."""
+    """A period in which operations waited for a group and got no response from it."""
 
     since: float
     until: float
@@ -131,13 +133,13 @@ def _silences(
 def _attributed_part(
     group: str, silence: Silence, silences: Mapping[str, list[Silence]]
 ) -> tuple[float, float]:
-    """Return the duration and start of the part of a silence that the group caused.
+    """Return the duration and start of the part of an outage that ``group`` caused.
 
     An operation that needs two groups is delayed by only one of them. While all waiting
-    operations also need another group, that group gets the blame if it went silent
-    earlier and stays silent for most of the period. If both went silent together, the
-    blame goes to the one that first delayed an operation on its own, or else to the one
-    that is silent for longer.
+    operations also need a second group, the second group is blamed if it stopped
+    responding earlier and stays silent for most of the period. If both stopped
+    together, the blame goes to the group that first delayed an operation on its own, or
+    else to the group that is silent for longer.
     """
     since = silence.since
     midpoint = (silence.since + silence.until) / 2

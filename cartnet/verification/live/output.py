@@ -12,7 +12,9 @@ from typing import Final, TextIO
 from cartnet.verification.offline.files import CannotCheck
 
 DEVICES: Final = (Path("/dev"), Path("/dev/fd"), Path("/proc/self/fd"))
-"""Paths in these directories may refer to a file that another process has open."""
+"""Directories whose files, such as ``/dev/stdout``, are written in place instead of
+replaced, because another process may have them open.
+"""
 
 
 @contextmanager

@@ -1,4 +1,4 @@
-"""Runs a live check, from the operator's first login to the final reads."""
+"""Runs a live check: logs in, runs the workload, and reads the final state."""
 
 from __future__ import annotations
 
@@ -36,13 +36,17 @@ if TYPE_CHECKING:
 THINK_SECONDS: Final = 0.2
 STOCK: Final = 200
 LOGIN_FRACTION: Final = 0.2
-"""The fraction of planned logins that are made. Password hashing is expensive."""
+"""The fraction of the workload's random logins that a live check really performs. The
+rest are skipped, because password hashing is expensive.
+"""
 
 LOGIN_SECONDS_MAX: Final = 10.0
-"""The time allowed for the operator's first login."""
+"""The time allowed for the first login to the operator (administrator) account."""
 
 CONNECTION_REFUSED_SECONDS_MAX: Final = 1.0
-"""How long all balancers may refuse connections, in case they are just starting."""
+"""How long to keep retrying while every balancer refuses connections, in case the
+cluster is still starting.
+"""
 
 PUT_ITEM_SECONDS_MAX: Final = 30.0
 PROGRESS_SECONDS: Final = 0.25
@@ -141,7 +145,7 @@ class LiveRun:
     async def _close(self) -> None:
         self._observer.stop()
         try:
-            self._progress("removing this run's items")
+            self._progress("removing the test items")
             await self._final_phase.clean_up()
         finally:
             self._hosts.stop()
@@ -151,7 +155,7 @@ class LiveRun:
     # --- Set-up ----------------------------------------------------------------------
 
     async def _set_up(self) -> None:
-        """Log in as the operator and create the run's items."""
+        """Log in to the operator account, and create the check's own items."""
         self._progress("looking for the cluster")
         await self._check_reachable()
         operator = self._workload.operator
@@ -176,11 +180,11 @@ class LiveRun:
                 put = await deferred.addTimeout(PUT_ITEM_SECONDS_MAX, self._clock)
             except DeferredTimeoutError:
                 raise CannotCheck(
-                    "the inventory did not accept a new item within "
-                    f"{PUT_ITEM_SECONDS_MAX:g} s"
+                    "cannot create a test item: the inventory group did not "
+                    f"respond within {PUT_ITEM_SECONDS_MAX:g} s"
                 ) from None
             if put.outcome != "ok":
-                raise CannotCheck(f"the inventory rejected a new item: {put.error}")
+                raise CannotCheck(f"cannot create a test item: {put.error}")
 
     async def _check_reachable(self) -> None:
         """Fail quickly if no cluster is running, instead of waiting for a timeout."""

@@ -15,7 +15,7 @@ OUTCOMES: Final = ("ok", "refused", "nothing", "unknown")
 
 @dataclass(frozen=True)
 class CallStatistics:
-    """The outcomes and latencies of one call name.
+    """The outcomes and latencies of all operations of one API call, such as ``login``.
 
     :ivar seconds: the latencies of the operations that got a final response, ascending.
     """

@@ -1,4 +1,4 @@
-"""Checks every guarantee that can be verified from the replicas' files."""
+"""Checks every guarantee that can be verified from the replicas' database files."""
 
 from __future__ import annotations
 
@@ -58,10 +58,10 @@ def run(configuration: Configuration, progress: Progress) -> CheckReport:
 def _lost_members(
     topology: Topology, group: Group, present: Collection[str]
 ) -> Iterator[str]:
-    """Yield the members whose file is lost rather than on another host.
+    """Yield the members whose database file is lost, not just stored on another host.
 
-    A missing file counts as lost if the files of its host's other groups are all
-    present.
+    A missing file counts as lost if the member's host also runs replicas of other
+    groups, and all of their files are present.
     """
     others = [one for each in topology.groups if each != group for one in each.members]
     for member in group.members:
@@ -74,7 +74,10 @@ def _lost_members(
 def _check_majority(
     group: Group, files: list[ReplicaFile], missing: set[str], section: ReportSection
 ) -> None:
-    """Report a lost majority as an error, and a merely absent majority as a note."""
+    """Report a group that lacks the database files of a majority of its members.
+
+    This is an error if the files are lost, and a note if they may be on other hosts.
+    """
     members = current_files(
         [one for one in files if one.group == group], ReportSection()
     )

@@ -1,8 +1,8 @@
-"""Checks that the replicas of one group have the same tables (S4).
+"""Checks that the replicas of one group have the same state (guarantee S4).
 
-The files of a stopped group rarely end at the same index. State machines are
-deterministic, so the copies that are behind are caught up from the logs and then
-compared.
+The replicas of a stopped group have rarely applied the log up to the same index. State
+machines are deterministic, so the missing entries are applied to copies of the lagging
+database files, and the digests (hashes) of the states are then compared.
 """
 
 from __future__ import annotations
@@ -22,13 +22,14 @@ from cartnet.verification.offline.files import ReplicaFile, voters
 from cartnet.verification.report import Progress, ReportSection
 
 Digests = dict[int, dict[str, list[str]]]
-"""The replicas that have each digest, by index and digest."""
+"""Maps a log index, then a state digest, to the replicas that have that digest there.
+"""
 
 
 def check(
     files: Sequence[ReplicaFile], section: ReportSection, progress: Progress
 ) -> int:
-    """Check a group's tables, and return the number of indexes that were compared."""
+    """Compare the replicas' states. Return the number of log indexes compared."""
     digests: Digests = defaultdict(lambda: defaultdict(list))
     for file in files:
         progress(f"verifying the tables of {file.replica}")
@@ -75,8 +76,8 @@ def _check_file(file: ReplicaFile, section: ReportSection, digests: Digests) -> 
     cursor.execute("SELECT 1 FROM sqlite_master WHERE name = 'digest'")
     if cursor.fetchone() is None:
         section.notes.append(
-            f"{file.replica}: it has no digests yet; this release adds them at "
-            "its next start"
+            f"{file.replica}: its database has no digests yet; this release "
+            "adds them when the replica next starts"
         )
         digests[file.applied_index][digest.recompute(cursor)].append(file.replica)
         return
@@ -108,7 +109,7 @@ def _digest_at(
     section: ReportSection,
     digests: Digests,
 ) -> None:
-    """Record the digest that a lagging file has at ``index``, then roll it back.
+    """Catch a lagging replica up to ``index``, record its digest, and roll back.
 
     Another replica must already have applied all entries up to ``index``.
     """
@@ -163,10 +164,11 @@ def replay(file: ReplicaFile, sources: Sequence[ReplicaFile], index: int) -> boo
 def latest_state(
     files: Sequence[ReplicaFile], section: ReportSection
 ) -> tuple[ReplicaFile, int]:
-    """Apply the group's most up-to-date log to one copy; return the copy and its index.
+    """Bring a copy of one replica's database up to date. Return it and its log index.
 
-    That log has every committed entry, and those that the next leader would commit. The
-    copy is also migrated to the newest format version.
+    The entries come from the group's most up-to-date log, which has every committed
+    entry and those that the next leader would commit. The copy is also migrated to the
+    newest format version.
     """
     best_log = max(files, key=lambda file: (file.last[1], file.last[0]))
     state = max(files, key=lambda file: (file.is_intact, file.applied_index))

@@ -1,6 +1,7 @@
-"""Copies the replicas' files while they are locked, and opens the copies.
+"""Locks and copies the replicas' database files, and opens the copies.
 
-The copies are in a temporary directory and may be modified. The originals never are.
+The copies are in a temporary directory and may be modified. The originals are never
+modified.
 """
 
 from __future__ import annotations
@@ -40,10 +41,11 @@ class CannotCheck(ToolError):
 
 @dataclass
 class ReplicaFile:
-    """An open copy of one replica's file, whose metadata at least is readable.
+    """An open copy of one replica's database file, with readable metadata.
 
     :ivar cursor: a cursor on the copy, outside any transaction.
-    :ivar is_intact: False once its tables are found to differ from their digest.
+    :ivar is_intact: False once the state tables are found not to match their stored
+        digest.
     """
 
     replica: str
@@ -79,8 +81,9 @@ class ReplicaFile:
 
     @contextmanager
     def transaction(self, *, commit: bool = False) -> Iterator[None]:
-        """Run a transaction that is rolled back, unless ``commit`` is set and it
-        succeeds.
+        """Run the block in a transaction, and roll it back unless ``commit`` is true.
+
+        An exception always rolls it back.
         """
         self.cursor.execute("BEGIN")
         try:
@@ -144,9 +147,10 @@ def open_copies(
     paths: dict[str, Path],
     section: ReportSection,
 ) -> Iterator[tuple[list[ReplicaFile], list[str]]]:
-    """Open the copies, and report those that are unreadable or of another replica.
+    """Open the copied database files, and report unreadable or misplaced ones.
 
-    Yields the opened files and the names of the replicas whose file is empty.
+    A file is misplaced if it belongs to another replica. Yields the opened files and
+    the names of the replicas whose file is empty.
     """
     dbapi = importlib.import_module(choose_library()[0])
     with ExitStack() as stack:
@@ -218,9 +222,9 @@ def voters(files: Sequence[ReplicaFile]) -> tuple[str, ...]:
 
 
 def admitted_files(files: Sequence[ReplicaFile]) -> list[ReplicaFile]:
-    """Return the voters' files that count towards a quorum.
+    """Return the voters' database files that count towards a quorum.
 
-    A file that replaced a lost one counts only after it has been admitted.
+    A file that replaced a lost one counts only once it is registered with the group.
     """
     newest = max(files, key=lambda file: file.applied_index, default=None)
     if newest is None:

@@ -1,4 +1,4 @@
-"""Checks that the logs of one group are intact and consistent (S1 to S3)."""
+"""Checks that one group's Raft logs are intact and consistent (guarantees S1 to S3)."""
 
 from __future__ import annotations
 
@@ -90,8 +90,8 @@ class LogMatcher:
             )
             if index <= committed and pair not in self._diverged:
                 problems.append(
-                    f"{one} and {other}: entry {index} is committed in both, in term"
-                    f" {row[1]} here and {row2[1]} there"
+                    f"{one} and {other}: entry {index} is committed in both, "
+                    f"but in different terms: {row[1]} and {row2[1]}"
                 )
             self._diverged.setdefault(pair, index)
             return

@@ -66,7 +66,9 @@ password = {OPERATOR_PASSWORD}
 """
 
 CALL_SECONDS_MAX = 30.0
-"""Every call has its own timeout, so a call that takes longer than this is a bug."""
+"""The longest that a test waits for an API call. Calls time out sooner by themselves,
+so reaching this limit indicates a bug.
+"""
 
 OLD_CLIENT_FRACTION: Final = 0.3
 """The fraction of customers that use the old release's client during an upgrade."""
@@ -242,11 +244,12 @@ class SimulatedCluster:
         return self.membership_views.get(host)
 
     def add_host(self, group_name: str, *, first: bool = False) -> Member:
-        """Create a host for a group's next replica.
+        """Create a host for a replica that will be added to a group.
 
         Only the new host's configuration lists the new replica.
 
-        :param first: give it an address that is preferred to the initial members'.
+        :param first: give the host a lower address than the initial members, which
+            makes it the preferred leader.
         """
         group = self.topology.group(group_name)
         number = self.topology.groups.index(group)
@@ -261,7 +264,7 @@ class SimulatedCluster:
         return member
 
     def retire(self, name: str) -> None:
-        """Stop a replica permanently and mark its slot vacant on every host."""
+        """Stop a replica permanently, and remove it from every host's configuration."""
         if name in self.replicas:
             self.kill(name)
         group = self.topology.group_of(name)
@@ -287,7 +290,7 @@ class SimulatedCluster:
     def call_as_operator(
         self, replica: str, call: str, /, **args: str
     ) -> Deferred[Any]:
-        """Deliver an operator's request to a replica at once, bypassing the network."""
+        """Deliver an admin request to a replica at once, bypassing the network."""
         request = Request(id=1, call=call, args=msgspec.Raw(msgspec.json.encode(args)))
         response = maybeDeferred(self.replicas[replica].call, request, _TrustedCaller())
         if self.on_step is not None:
@@ -295,16 +298,16 @@ class SimulatedCluster:
         return response
 
     def _on_start_error(self, reason: Failure, replica: Replica) -> Failure | None:
-        """Treat it as expected when the old release rejects an upgraded file."""
+        """Handle a failed start, which is expected if an old release finds a database
+        file that a newer release has upgraded.
+        """
         if replica.name not in self.old_hosts or reason.check(StartError) is None:
             return reason
         self.world.clock.callLater(0, self._end, replica)
         return None
 
     def _on_replica_failed(self, reason: Failure, replica: Replica) -> None:
-        """Handle a replica that stopped itself, rebuilding its file if it asks for
-        that.
-        """
+        """Handle a replica that stopped itself. Rebuild its database if it asks to."""
         if not (replica.must_quarantine or replica.restart_later):
             self.logs.failures.append(reason)
             return
@@ -325,7 +328,7 @@ class SimulatedCluster:
             self.start(replica.name)
 
     def _end(self, replica: Replica) -> None:
-        """End a replica's process. The nemesis restarts it later."""
+        """End a replica's process. The fault injector restarts it later."""
         if self.replicas.get(replica.name) is replica:
             self.kill(replica.name)
             if replica.must_quarantine:
@@ -339,10 +342,11 @@ class SimulatedCluster:
             self.world.hosts[name].crash(power_lost=power_lost)
 
     def is_fully_joined(self, group: str) -> bool:
-        """Return whether all members of a group run and count towards its quorum.
+        """Return whether all members of a group are running and count towards its
+        quorum.
 
-        Every member's view is checked, because a replica that started on an old copy of
-        a replaced file believes for a while that it counts.
+        Every member is asked, because a replica that started from an outdated copy of
+        its database file wrongly believes for a while that it counts.
         """
         configuration = self.committed_configuration(group)
         return all(
@@ -436,12 +440,12 @@ class SimulatedCluster:
         return {table: _rows(cursor, table) for table in found}
 
     def plain_cursor(self, name: str) -> sqlite3.Cursor:
-        """Return a cursor on a replica's file that bypasses fault hooks."""
+        """Return a cursor on a replica's database that bypasses injected faults."""
         file = self.world.hosts[name].disk.files[self._plan.database(name)]
         return file.plain_cursor()
 
     def cursor(self, name: str) -> Any:
-        """Return a cursor on a replica's file that triggers fault hooks."""
+        """Return a cursor on a replica's database, subject to injected faults."""
         file = self.world.hosts[name].disk.files[self._plan.database(name)]
         return file.connection.cursor()
 

@@ -28,11 +28,12 @@ Hook = Callable[[str], None]
 
 
 class Killed(BaseException):
-    """Raised by a hook to kill the process at the current SQL statement.
+    """Raised by a fault hook to kill the process at the current SQL statement.
 
-    The job's result is never delivered.
+    The result of the running database job is never delivered.
 
-    :ivar end: kills the process; it is called after the job has unwound.
+    :ivar end: a function that kills the process. It is called after the exception has
+        left the job.
     """
 
     def __init__(self, end: Callable[[], None]) -> None:
@@ -46,8 +47,8 @@ LEVEL_FULL: Final = 2
 
 @dataclass
 class DiskSpeed:
-    """The mean durations of a job and of a sync, in seconds (exponentially
-    distributed).
+    """The mean seconds that a database job and an fsync take. The actual durations are
+    exponentially distributed.
     """
 
     job: float = 0.000_2
@@ -134,7 +135,7 @@ class SimulatedDisk:
         return self.marks.get(path)
 
     def yield_to_threads(self) -> None:
-        """Do nothing: a simulated job uses no CPU time, so it need not yield."""
+        """Do nothing: simulated jobs use no CPU time, so other threads never wait."""
 
     def remove_worker(self, worker: SimulatedWorker) -> None:
         self._workers.pop(worker, None)
@@ -205,7 +206,7 @@ class HookedCursor(sqlite3.Cursor):
 
 
 class HookedConnection(sqlite3.Connection):
-    """A connection that reports every statement to its file's hooks."""
+    """An SQLite connection that calls the fault injection hooks for every statement."""
 
     file: SimulatedFile
 
@@ -228,8 +229,9 @@ class HookedConnection(sqlite3.Connection):
         return super().cursor(sqlite3.Cursor)
 
     def image(self) -> bytes:
-        """Serialise the committed database, even if corrupt. An empty one gives
-        ``b""``.
+        """Return the committed database as bytes, even if it is corrupt.
+
+        An empty database gives ``b""``.
         """
         try:
             return self.serialize()
@@ -245,10 +247,10 @@ class HookedConnection(sqlite3.Connection):
 
 
 class SimulatedFile:
-    """One SQLite file, whose workers take turns on a single connection.
+    """One in-memory SQLite database, whose simulated threads share one connection.
 
-    A job runs at one simulated instant, so no other job sees it half done, as in WAL
-    mode.
+    Each job runs at a single simulated instant, so no other job sees it half done. This
+    gives the same isolation as WAL mode.
     """
 
     def __init__(self, disk: SimulatedDisk, image: bytes | None = None) -> None:

@@ -49,9 +49,7 @@ class SimulatedNetwork(LinkLayer):
         self._ephemeral_port = 40_000
 
     def assign_address(self, host: str, address: str) -> None:
-        """Assign ``address`` to a host, so that it is reachable before anything
-        listens.
-        """
+        """Give a host an address, even before the host listens on it."""
         self._host_by_address[address] = host
         self._ips.setdefault(host, split(address)[0])
 
@@ -78,7 +76,7 @@ class SimulatedNetwork(LinkLayer):
         return address in self._ports
 
     def host_at(self, address: str) -> str:
-        """Return the host that has ``address``. An unknown address is its own host."""
+        """Return the host at ``address``, or the address itself if no host has it."""
         return self._host_by_address.get(address, address)
 
     def ip(self, host: str) -> str:

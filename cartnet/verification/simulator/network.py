@@ -13,8 +13,9 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.process import SimulatedProcess
 
 Cut = Literal["held", "lost"]
-"""The effect of a cut link on data. ``held`` delays it until the link is healed, as TCP
-retransmission would. ``lost`` drops each write, as an isolated replica does.
+"""What happens to data on a disconnected link. ``held`` delays the data until the link
+is healed, as TCP retransmission would. ``lost`` drops it, as the admin command
+``isolate`` does.
 """
 
 
@@ -134,8 +135,8 @@ class LinkLayer:
         )
 
     def is_holding(self, one: str, other: str) -> bool:
-        """Return whether a cut is holding traffic between two hosts, in either
-        direction.
+        """Return whether a disconnected link is delaying traffic between two hosts, in
+        either direction.
         """
         directions = self.link(one, other), self.link(other, one)
         return any(direction.cut == "held" for direction in directions)

@@ -71,15 +71,17 @@ FAULTS: Final = (
 """All fault kinds. Each run enables a random subset."""
 
 FAULT_FRACTIONS: Final = (0.1, 0.2, 0.45)
-"""The fraction of fault kinds that a run enables. With fewer kinds, each occurs more
-often.
+"""The possible fractions of fault kinds to enable. Each simulation picks one. With
+fewer kinds, each kind occurs more often.
 """
 
 MEMBER_CHANGE_PROBABILITY: Final = 0.4
-"""The probability that a run without an upgrade adds and removes members."""
+"""The probability that a simulation adds and removes replicas, unless it tests an
+upgrade.
+"""
 
 UPGRADE_PROBABILITY: Final = 1 / 3
-"""The probability that a run starts on an older release, if one is given."""
+"""The probability that a simulation starts on an older release, if one is available."""
 
 LABELS: Final = {
     "lexical": "preferred_leader",
@@ -91,7 +93,7 @@ LABELS: Final = {
     "roaming": "roaming_watcher",
     "following": "watch_carts",
 }
-"""The displayed names of the options that are not displayed under their own name."""
+"""Display names for the options whose field name is not used as their label."""
 
 
 @dataclass(frozen=True)
@@ -254,7 +256,10 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
 
 
 def _terms(seed: int, *, is_sale: bool) -> Terms | None:
-    """Generate payment, shipping and tax terms, or None to skip order handling."""
+    """Generate random payment, shipping and tax settings.
+
+    Return None if the simulation is not to pay, ship or cancel orders.
+    """
     random = Random(f"{seed} terms")
     if random.random() < 0.4:
         return None

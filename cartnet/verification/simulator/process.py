@@ -8,7 +8,7 @@ from typing import Any
 
 
 class SimulatedProcess:
-    """The gate through which every event of one process passes.
+    """Runs the callbacks of one simulated process, unless it is paused or dead.
 
     While the process is paused (as by SIGSTOP), events queue up in order. After it has
     ended, they are dropped.

@@ -1,7 +1,7 @@
-"""Counts rarely taken code paths by the messages that replicas log on them.
+"""Counts how often rare code paths are taken, by looking for their log messages.
 
-A long search should reach all of them. ``tests/verification/test_rare_paths.py`` fails
-if one of the messages is reworded.
+Simulating many seeds should reach every path. ``tests/verification/test_rare_paths.py``
+fails if one of the messages is reworded.
 """
 
 from __future__ import annotations
@@ -26,7 +26,9 @@ class RarePath(NamedTuple):
     old_text: str | None = None
 
     def is_in(self, line: str) -> bool:
-        """Return whether a log line of either release contains the message."""
+        """Return whether a log line contains this path's message, in new or old
+        wording.
+        """
         return self.text in line or (self.old_text or self.text) in line
 
 

@@ -32,7 +32,7 @@ _NUMBERS: Final = count()
 
 
 class UnsupportedRelease(ToolError):
-    """A source directory has a layout for which there is no adapter."""
+    """The simulator does not support the release in the given source directory."""
 
     status = 2
 

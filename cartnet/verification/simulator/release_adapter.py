@@ -50,7 +50,7 @@ EXCEPTIONS: Final = {
     ("errors", "Refused"): ApiError,
     ("storage.owner", "StartError"): StartError,
 }
-"""Old exception classes, and the current class as which each must be caught."""
+"""The old releases' exception classes, each with its equivalent in the current code."""
 
 CACHE_VIEW_CLASS: Final = "Memory"
 """The old name of :class:`cartnet.replication.objects.tables.CacheView`."""
@@ -121,7 +121,7 @@ class ReleaseAdapter:
         return self._module("topology.configuration").parse(configuration, "simulated")
 
     def _seams(self, environment: Environment) -> Any:
-        """Convert an environment to the old release's ``Seams``."""
+        """Convert an ``Environment`` to ``Seams``, its equivalent in old releases."""
         disk = environment.disk
         values = {
             "clock": environment.clock,
@@ -145,7 +145,9 @@ class ReleaseAdapter:
         return seams(**{each.name: values[each.name] for each in fields(seams)})
 
     def _accept_current_messages(self, replica: Replica) -> None:
-        """Convert replayed Raft messages, which are instances of current classes."""
+        """Make an old replica accept the current Raft message classes, which the
+        simulator uses when it replays messages.
+        """
         deliver = replica.on_peer_message
         decode = self._module("wire.messages").decode_message
 

@@ -38,7 +38,9 @@ if TYPE_CHECKING:
 BOOTSTRAP_SECONDS_MAX: Final = 10.0
 BOOTSTRAP_FAULTS_SECONDS: Final = 2.0
 BOOTSTRAP_PAUSE_SECONDS: Final = 0.05
-"""The mean time between faults during bootstrap, which is over quickly."""
+"""The mean time between faults while the groups first form. It is short because that
+phase is brief.
+"""
 
 SERVING_SECONDS_MAX: Final = 5.0
 CONVERGENCE_SECONDS_MAX: Final = 30.0
@@ -57,8 +59,8 @@ rejoined and run the new release.
 """
 
 EXPIRY_SECONDS_MAX: Final = 3.0
-"""How long an unpaid order may outlive its deadline: 2 s, plus up to 1 s because log
-time counts whole seconds.
+"""How long after its payment deadline an order may still be unpaid: 2 s, plus up to 1 s
+because the replicated clock counts whole seconds.
 """
 
 LAST_WRITE_SECONDS_MAX: Final = 1.0
@@ -68,8 +70,8 @@ SALE_SECONDS_MAX: Final = 60.0
 """Time allowed for customers to buy the remaining stock of a flash sale."""
 
 PREFERRED_SECONDS_MAX: Final = 90.0
-"""Time allowed for the preferred replicas to regain leadership. Repeated leadership
-transfers back off for up to a minute.
+"""Time allowed for each group's preferred replica to become leader again. It is long
+because repeated leadership transfers back off for up to a minute.
 """
 
 
@@ -356,7 +358,7 @@ class Simulation:
             preferred = min(group.members, key=lambda member: member.address).name
             leader = self.cluster.leader(group.name)
             if leader != preferred:
-                return f"{leader} leads, not {preferred}"
+                return f"the leader is {leader}, not the preferred replica {preferred}"
         return None
 
     def _silent_watcher(self) -> str | None:
@@ -376,7 +378,7 @@ class Simulation:
         return f"the reader is at offset {reader.offset}, but the feed ends at {length}"
 
     def _outdated_cart_page(self) -> str | None:
-        """Describe the first cart page that differs from the stored cart, if any."""
+        """Describe the first cart subscription that shows an outdated cart, if any."""
         for device in self.workload.devices:
             if device.page is None:
                 continue

@@ -25,10 +25,10 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.network import LinkLayer
 
 SOCKET_BUFFER_BYTES: Final = 64 * 1024
-"""The amount of a stream that kernel buffers hold. The rest waits in the sender."""
+"""The bytes that fit in a connection's kernel buffers. The sender buffers the rest."""
 
 PRODUCER_BUFFER_BYTES: Final = 64 * 1024
-"""A producer is paused once more than this waits in the sender, as in Twisted."""
+"""As in Twisted, a producer is paused once the sender has buffered more than this."""
 
 
 @implementer(ITCPTransport, IConsumer, IPushProducer)
@@ -163,7 +163,9 @@ class SimulatedTransport:
             self._lose(ConnectionLost)
 
     def close_silently(self) -> None:
-        """Reset the peer without notifying the protocol, whose process died."""
+        """Reset the connection without notifying the local protocol, whose process
+        died.
+        """
         if not self.disconnected:
             self._end()
             self._send_close(ConnectionLost)
@@ -225,8 +227,9 @@ class SimulatedTransport:
             self._wait_for_acknowledgement()
 
     def _acknowledgement_state(self) -> tuple[str, int] | None:
-        """Return a value that changes with each acknowledgement, or None if none is
-        due.
+        """Return a value that changes whenever a blocked connection makes progress.
+
+        Return None unless writes are blocked by a cut link or a full buffer.
         """
         heal_count = self._network.heal_count
         if self._heal_count_at_cut_write == heal_count:

@@ -59,7 +59,7 @@ class World:
         return self.hosts[name]
 
     def record(self, *event: object) -> None:
-        """Add an event to the digest. Its ``repr`` must be deterministic."""
+        """Add an event to the simulation's hash. Its ``repr`` must be deterministic."""
         self._history.update(f"{self.clock.seconds():.9f} {event!r}\n".encode())
 
     @property
@@ -100,7 +100,7 @@ class Host:
         self._clock_rate = self._clock.rate = rate
 
     def crash(self, *, power_lost: bool = False) -> None:
-        """Kill the process at once and set up the environment for its successor.
+        """Kill the host's process at once, and prepare the host to start a new one.
 
         Timers and callbacks are dropped and connections are reset. Files remain,
         although a power cut may lose unsynced writes.

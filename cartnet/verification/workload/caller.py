@@ -25,21 +25,22 @@ if TYPE_CHECKING:
 RETRYABLE_CODES: Final = frozenset(
     {"unavailable", "overloaded", "not_leader", "rate_limited"}
 )
-"""Error codes that mean this attempt was not executed but a retry may be."""
+"""Error codes that mean that the request was not executed, and may succeed if retried.
+"""
 
 ATTEMPTS_MAX: Final = 400
 """The most attempts for one operation, which take several minutes in total."""
 
 KEYS_REMEMBERED: Final = KEYS_PER_USER_MAX // 2
-"""Retry a key only while its user has used fewer keys than this since. It is half the
-number that the shop remembers.
+"""A call is retried only if its user has used fewer than this many idempotency keys
+since. This is half the number of keys that the shop remembers per user.
 """
 
 REPEAT_PROBABILITY: Final = 0.1
 """The fraction of calls that are repeated even though their outcome is known."""
 
 CHECKOUT_REPEAT_PROBABILITY: Final = 0.3
-"""The same fraction for checkouts."""
+"""The fraction of checkouts that are repeated even though their outcome is known."""
 
 KEY_MISUSE_PROBABILITY: Final = 0.05
 """The fraction of calls whose idempotency key is reused with different arguments."""
@@ -181,9 +182,7 @@ class WorkloadClient:
         ensureDeferred(response).addErrback(lambda f: f.trap(ApiError))
 
     async def repeat_call(self, operation: Operation) -> Operation:
-        """Repeat a finished call under the same key, and check that it ends the same
-        way.
-        """
+        """Repeat a call with its idempotency key, and expect the same outcome."""
         repeated = await self._send_with_same_key(operation, operation.args)
         if repeated.outcome in ("ok", "refused"):
             self.tally.require(
@@ -196,7 +195,7 @@ class WorkloadClient:
         return repeated
 
     async def misuse_key(self, operation: Operation) -> None:
-        """Reuse a finished call's key with other arguments, and expect a conflict."""
+        """Reuse an idempotency key with other arguments, and expect a conflict."""
         args = self._different_arguments(operation)
         other = await self._send_with_same_key(operation, args)
         if other.outcome in ("ok", "refused"):
@@ -305,7 +304,10 @@ class WorkloadClient:
                 )
 
     def _is_remembered(self, operation: Operation) -> bool:
-        """Return whether the shop still has the key, so that a retry is safe (S6)."""
+        """Return whether the shop still remembers the operation's idempotency key.
+
+        Only then is a retry safe (guarantee S6).
+        """
         keys = {
             each.key
             for each in self.history.operations

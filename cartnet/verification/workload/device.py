@@ -27,17 +27,21 @@ SALE_FRACTION: Final = 0.6
 """The fraction of operations that buy the sale item during a flash sale."""
 
 ORDERS_FRACTION: Final = 0.1
-"""The fraction of operations that look at orders, if the workload handles orders."""
+"""The fraction of operations that look at orders, if the workload includes paying,
+shipping and cancelling.
+"""
 
 SALE_TRIES_MAX: Final = 1_000
-"""The most purchases needed to sell out; it exceeds any sale's stock."""
+"""The most purchases that a shopper attempts in order to sell out a flash sale. No sale
+has this much stock.
+"""
 
 AWAY_SECONDS: Final = 8.0
 """How long a shopper stays away after a checkout with an unknown outcome."""
 
 
 class Device(WorkloadClient):
-    """One of the devices that share a user's account, cart and orders.
+    """A simulated shopper's phone or browser. A user's devices share one account.
 
     :ivar stopping: set this to stop after the current operation.
     :ivar page: the subscription to the cart, if any.
@@ -124,7 +128,7 @@ class Device(WorkloadClient):
             await self.close_session(self.user, old_session)
 
     async def _try_closed_session(self, item: str) -> None:
-        """Make a random call with a closed session."""
+        """Make a random call with a logged-out session, and expect a rejection."""
         client = self._clients[self.shard] if self.random.random() < 0.3 else None
         call = self.random.choice(("get_cart", "remove_from_cart"))
         args = {} if call == "get_cart" else {"item": item}
@@ -232,7 +236,7 @@ class Device(WorkloadClient):
             )
 
     def _shipping(self, total: int) -> int:
-        """Return the shipping cost that the shop's terms give for a cart total."""
+        """Return the expected shipping cost for a cart total."""
         terms = self._terms
         if terms is None or terms.shipping is None:
             return 0
@@ -339,7 +343,7 @@ class Device(WorkloadClient):
             bought = await self._call_with_retries("checkout", {}, self.new_key())
             if bought.error is not None and bought.error.code == "out_of_stock":
                 return
-        raise LivenessTimeout(f"W4 {item} is never sold out")
+        raise LivenessTimeout(f"W4 the flash sale item {item} did not sell out")
 
     async def empty_cart(self, keep: str = "") -> None:
         """Remove every line from the cart, except that of the item ``keep``."""

@@ -1,4 +1,4 @@
-"""The counters of a run, and the exceptions that report a failed check."""
+"""Counters for checks, faults and operations, and the exceptions for failed checks."""
 
 from __future__ import annotations
 

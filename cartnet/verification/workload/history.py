@@ -100,8 +100,10 @@ class OperationHistory:
         return operation
 
     def end(self, operation: Operation, outcome: OperationOutcome) -> None:
-        """Record an outcome. An unknown one gets no return time, as it may still
-        happen.
+        """Record an operation's outcome.
+
+        If the outcome is unknown, no return time is set, since the operation may still
+        take effect.
         """
         operation.outcome = outcome
         operation.ended = self.clock()

@@ -1,7 +1,7 @@
 """A linearizability checker: Wing and Gong's search (1993) with Lowe's cache (2017).
 
-Operations are tried in order of invocation. A combination of completed operations and
-state that was already explored is skipped.
+Operations are tried in order of invocation. The search backtracks if it has already
+reached the same state with the same set of operations.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from typing import Final
 
 State = Hashable
 Step = Callable[[State], State | None]
-"""Maps a state to the state after an operation, or to None if the operation is
-impossible there.
+"""A function that applies one operation to a model's state. It returns the new state,
+or None if the operation is impossible in that state.
 """
 
 TRIES_MAX: Final = 300_000

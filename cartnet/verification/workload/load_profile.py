@@ -14,16 +14,16 @@ class LoadProfile:
 
     :ivar users: the number of shoppers, each with one or two devices.
     :ivar think_seconds: the mean time between two operations of a device.
-    :ivar stock: the most stock that the operator gives an item.
-    :ivar operator_password: the password with which the operator logs in.
-    :ivar logins: the fraction of planned logins that are made. Each costs a password
-        hash.
+    :ivar stock: the highest stock level that the workload sets for an item.
+    :ivar operator_password: the password of the operator (administrator) account.
+    :ivar logins: the fraction of random logins that are really performed. Each costs a
+        password hash.
     :ivar scope: the accounts and items that the workload may use.
-    :ivar sale: the stock of the flash sale item (W4), or 0 for no flash sale.
-    :ivar roaming: whether one inventory watcher keeps disconnecting and resuming.
+    :ivar sale: the stock of the flash sale item, or 0 for no flash sale.
+    :ivar roaming: whether one inventory subscriber keeps disconnecting and resuming.
     :ivar following: whether shoppers subscribe to their carts.
-    :ivar terms: the shop's payment, shipping and tax terms. If None, the workload does
-        not pay, ship or cancel orders.
+    :ivar terms: the shop's payment, shipping and tax settings. If None, the workload
+        does not pay, ship or cancel orders.
     """
 
     users: int

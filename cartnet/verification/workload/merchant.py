@@ -19,7 +19,9 @@ PAYMENT_CALLS: Final = ("confirm_payment", "confirm_refund")
 """The only calls that the payment provider's API token permits."""
 
 FORBIDDEN_FRACTION: Final = 0.1
-"""The fraction of the other calls that the provider attempts without permission."""
+"""The fraction of non-payment calls that are sent with the payment provider's API
+token, to check that they are refused.
+"""
 
 KEYED_CALLS: Final = ("mark_order", "confirm_refund")
 """Calls that rely on an idempotency key. The others are naturally idempotent."""
@@ -134,7 +136,7 @@ class Merchant(WorkloadClient):
     async def _handle(
         self, call: str, order: dict[str, Any], args: dict[str, Any]
     ) -> Operation:
-        """Apply an action to an order, and sometimes repeat it under the same key."""
+        """Make a call on an order. Sometimes repeat it with its idempotency key."""
         user, session = NAME, self.session
         if self._provider is not None and (
             call in PAYMENT_CALLS or self.random.random() < FORBIDDEN_FRACTION

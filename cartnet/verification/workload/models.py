@@ -1,8 +1,8 @@
-"""Checks that carts, usernames and the inventory are linearizable (S5).
+"""Checks that carts, usernames and the inventory are linearizable (guarantee S5).
 
 The sequential models here follow ``docs/protocol.md`` and share no code with the shop.
-An operation that was definitely not executed is left out. One with an unknown outcome
-may take effect at any time after its invocation, or never.
+An operation that was definitely not executed is left out. An operation with an unknown
+outcome may take effect at any time after its invocation, or never.
 """
 
 from __future__ import annotations
@@ -187,7 +187,11 @@ def _apply_checkout(
 
 
 def _username_steps(operation: Operation) -> Iterator[TimedStep]:
-    """Yield a username's steps. Its state is ``()`` or (password, creation key)."""
+    """Yield the model steps of an operation on a username.
+
+    The model's state is ``()`` while the name is free, and then the account's password
+    and the idempotency key that created it.
+    """
     timed = partial(_timed, operation)
     password = operation.args["password"]
     error_code = operation.error.code if operation.error is not None else ""

@@ -20,11 +20,11 @@ NAME: Final = "operator"
 PRICES: Final = (100, 250, 999)
 
 THINK_TIME_FACTOR: Final = 3
-"""The operator's think time, as a multiple of a shopper's."""
+"""The mean pause between inventory changes, as a multiple of a shopper's think time."""
 
 
 class InventoryOperator(WorkloadClient):
-    """Logs in as the operator and makes random changes to the inventory.
+    """Logs in to the operator (administrator) account and changes items at random.
 
     :ivar stopping: set this to stop after the current operation.
     """
@@ -62,7 +62,11 @@ class InventoryOperator(WorkloadClient):
 
     @override
     def _is_remembered(self, operation: Operation) -> bool:
-        """Return False in a shared shop, where others may have evicted the key."""
+        """Return whether the shop is sure to remember the operation's idempotency key.
+
+        In a shared shop it is not: other users of the operator account may have evicted
+        the key.
+        """
         return self.scope.exclusive and super()._is_remembered(operation)
 
     async def log_in(self, *, keep_retrying: bool) -> Operation:

@@ -18,8 +18,10 @@ SUBSCRIPTION_SECONDS: Final = 3.0
 """The mean time that the reader stays subscribed before it disconnects."""
 
 VARYING_FIELDS: Final = frozenset({"pay_by", "currency", "decimals", "access_key"})
-"""Fields that may differ between two readings of an event. ``pay_by`` disappears once
-the order is paid or cancelled; the others appear with the upgrade to version 7."""
+"""Order fields that may differ when the same event is read twice. ``pay_by`` disappears
+once the order is paid or cancelled. The other fields appear with the upgrade to format
+version 7.
+"""
 
 
 class OrderFeedReader(WorkloadClient):

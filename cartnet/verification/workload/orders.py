@@ -1,4 +1,7 @@
-"""Checks order totals (O3), and that order lists are complete and sorted (O1, O5)."""
+"""Checks order totals, and that order lists are complete and sorted.
+
+These are invariants O1, O3 and O5.
+"""
 
 from __future__ import annotations
 
@@ -89,7 +92,7 @@ def _check_user(operations: list[Operation], tally: Tally) -> None:
 
 
 def _newer(order: dict[str, Any], known: dict[str, Any] | None) -> dict[str, Any]:
-    """Return whichever of two views of an order has more changes."""
+    """Return whichever of two copies of an order has the longer change history."""
     if known is None or len(order.get("changes", [])) > len(known.get("changes", [])):
         return order
     return known

@@ -17,7 +17,9 @@ COMMITTED_ERROR_CODES: Final = frozenset({"conflict", "not_found"})
 
 
 class Prober(WorkloadClient):
-    """Creates accounts until one has landed on every shard, then changes stock.
+    """Tests that every group accepts writes.
+
+    It creates accounts until every shard has one, and then changes an item's stock.
 
     :ivar unproven: the groups that have not accepted a write yet.
     :ivar done: whether probing has finished.

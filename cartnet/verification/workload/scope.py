@@ -17,12 +17,14 @@ class Scope:
     """The accounts and items that only this workload uses.
 
     :ivar prefix: the prefix of their names.
-    :ivar secret: a suffix for passwords, because the accounts outlive the workload.
+    :ivar secret: a suffix that makes passwords unguessable, because the accounts
+        outlive the workload.
     :ivar items: the items to buy. The last one is repeatedly removed and added again.
-    :ivar counted: the items whose stock the operator only changes by relative amounts,
-        so that the total supply can be computed from the history (S7).
-    :ivar names: the number of usernames that devices race to register.
-    :ivar probes: the most accounts that the prober may create.
+    :ivar counted: the items whose stock is only changed by relative amounts, so that
+        their total supply can be computed from the recorded calls (guarantee S7).
+    :ivar names: the number of usernames that shoppers race to register.
+    :ivar probes: the most accounts that may be created to test that shards accept
+        writes.
     :ivar exclusive: whether the workload has the shop to itself and may reset it.
     :ivar initial: the initial price and stock of the items.
     """

@@ -26,7 +26,9 @@ def check(history: OperationHistory, tally: Tally) -> None:
 
 
 def _subject(operation: Operation) -> str | None:
-    """Return the user whose cart a response shows, "" for the inventory, or None."""
+    """Return what a response shows: a username for that user's cart, ``""`` for the
+    inventory, or None for anything else.
+    """
     if "items" not in operation.response:
         return None
     if "revision" in operation.response:

@@ -21,10 +21,14 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.scope import Scope
 
 SILENCE_SECONDS_MAX = 2 * WATCH_KEEPALIVE_SECONDS + 2
-"""The longest silence on a healthy feed, including a switch to another replica."""
+"""The longest gap between events on a healthy subscription, including failover to
+another replica.
+"""
 
 SUBSCRIPTION_SECONDS = 3.0
-"""The mean time that a roaming watcher stays subscribed, and stays away."""
+"""The mean time between unsubscribing and resubscribing, and the reverse, in
+:meth:`InventoryWatcher.roam`.
+"""
 
 Table = dict[str, tuple[int, int]]
 """The price and stock of each item."""
@@ -62,7 +66,7 @@ class InventoryWatcher:
         )
 
     async def roam(self, random: Random) -> None:
-        """Keep unsubscribing and resuming, sometimes from a revision in the future."""
+        """Keep unsubscribing and resuming, sometimes from a future revision."""
         assert self._client is not None
         while not self.stopping:
             await deferLater(self._clock, random.expovariate(1 / SUBSCRIPTION_SECONDS))

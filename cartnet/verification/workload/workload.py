@@ -41,9 +41,11 @@ class HostProvider(Protocol):
 
 
 class Workload:
-    """Shoppers' devices, an operator, a prober and watchers, each on its own host.
+    """All simulated clients, each on its own host.
 
-    If the profile has ``terms``, there are also a merchant and an order feed reader.
+    They are the shoppers' devices, an administrator who changes stock, inventory
+    subscribers and a client that sends test writes. If the profile has ``terms``, a
+    merchant and an order feed reader are added.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -144,7 +146,7 @@ class Workload:
             caller.stopping = True
 
     def probe(self, shards: Sequence[str]) -> None:
-        """Start sending a write to each group."""
+        """Start sending a test write to each group, to check that it is available."""
         self._spawn(self.prober.probe(shards, self.operator))
 
     def unproven(self) -> str | None:

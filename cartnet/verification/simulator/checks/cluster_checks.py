@@ -73,7 +73,9 @@ class ClusterChecks:
                 self._watch_disk(group, name)
 
     def track_history(self, history: OperationHistory) -> None:
-        """Record when inventory entries take effect relative to ``history``."""
+        """Start recording when the inventory group's log entries take effect, on the
+        logical clock of ``history``.
+        """
         self._effect_times = EffectTimes(self._committed_logs["it"], history)
 
     def on_start(self, replica: Replica) -> None:
@@ -81,7 +83,7 @@ class ClusterChecks:
         self._requests[replica.group.name].instrument(replica)
 
     def on_disk_failure(self, replica: Replica) -> None:
-        """Check a replica that has stopped itself because of its disk."""
+        """Check that a replica that reported a disk error really had a disk fault."""
         self._files[replica.group.name].on_disk_failure(
             replica.name,
             self._cluster.world.hosts[replica.name].disk,
@@ -89,7 +91,7 @@ class ClusterChecks:
         )
 
     def on_step(self, replica: Replica) -> None:
-        """Check a replica after one of its steps."""
+        """Check the invariants after a replica has handled an event."""
         raft = replica.raft
         if raft is not None and not replica.failed.called:
             self._consensus[replica.group.name].on_step(replica.name, raft)
@@ -104,7 +106,7 @@ class ClusterChecks:
                 self._check_old_release(replica.name, raft)
 
     def _check_old_release(self, name: str, raft: Raft) -> None:
-        """Check that an old release never commits an unsupported upgrade."""
+        """Check that an old release never commits an upgrade that it cannot read."""
         committed_log = self._committed_logs[self._cluster.topology.group_of(name).name]
         assert self._cluster.old_release is not None
         newest = self._cluster.old_release.adapter.newest_version
@@ -168,8 +170,8 @@ class ClusterChecks:
     def _applied_index(self, group: Group) -> int:
         """Return the highest index that any replica of a group has applied.
 
-        A network delivery is not a step, so the checkers learn of an entry that it
-        committed only at the replica's next timer or disk event.
+        The checkers do not run after network deliveries. If a message commits an entry,
+        they only learn of it at the replica's next timer or disk event.
         """
         running = [
             replica.raft.applied_index
@@ -259,8 +261,9 @@ class ClusterChecks:
         return replay(committed_log, self._tally, applied)
 
     def _check_tables(self, group: Group, replayed: Any) -> None:
-        """Compare rows with the replay, since digests could all be wrong in the same
-        way.
+        """Compare each replica's rows with those from a full replay of the log.
+
+        Comparing digests is not enough, since they could all be wrong in the same way.
         """
         names = [
             row[0]

@@ -20,11 +20,12 @@ if TYPE_CHECKING:
 
 @dataclass
 class CommittedLog:
-    """The committed entries and table digests observed on any replica of a group.
+    """The committed entries and state digests observed on any replica of a group.
 
     :ivar committed: the term and command of each committed entry, by index.
-    :ivar admitted: the id of each replica's most recently admitted file. A file counts
-        as soon as its admission is committed, even before its replica knows.
+    :ivar admitted: the database id that each replica last registered with the group. An
+        id counts as soon as its registration is committed, even before the replica
+        knows.
     :ivar upgrades: the new format version of each upgrade entry, by index.
     :ivar applied_index: the highest index that any replica has applied.
     :ivar configuration: the last committed cluster configuration, if any.
@@ -80,7 +81,7 @@ class CommittedLog:
         return known is None
 
     def record_digest(self, name: str, index: int, value: str) -> None:
-        """Record the digest of the tables of replica ``name`` after ``index``.
+        """Record the state digest that replica ``name`` has after applying ``index``.
 
         :raises GuaranteeViolation: another replica had a different digest there.
         """

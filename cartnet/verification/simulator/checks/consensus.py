@@ -33,7 +33,7 @@ class ConsensusChecker:
         self._observed: dict[str, _ObservedState] = {}
 
     def on_step(self, name: str, raft: Raft) -> None:
-        """Check a replica's Raft state after one of its steps.
+        """Check a replica's Raft state after it has handled an event.
 
         :raises GuaranteeViolation: an invariant does not hold.
         """
@@ -135,10 +135,10 @@ class ConsensusChecker:
     def _check_durable(
         self, name: str, index: int, term: int, *configurations: ClusterConfiguration
     ) -> None:
-        """Check that a majority has an entry on disk when it is first committed (S1).
+        """Check that a majority has a newly committed entry on disk (guarantee S1).
 
-        :param configurations: the replica's latest configuration before and after the
-            step.
+        :param configurations: the replica's latest cluster configuration before and
+            after the event that committed the entry.
         """
         holders = [
             member
@@ -162,7 +162,7 @@ class ConsensusChecker:
         )
 
     def _has_admitted_file(self, member: str) -> bool:
-        """Return whether a member's file was admitted, at bootstrap or later."""
+        """Return whether a member's database file is registered with the group."""
         counted = self._files.admitted_file_id(member)
         return counted is not None and self._files.has_file(member, counted)
 
@@ -274,7 +274,7 @@ def _last_entry(raft: Raft) -> _LastEntry | None:
 
 
 def _has_entry(raft: Raft, last: _LastEntry) -> bool:
-    """Return whether the log still has the entry, as far as its memory shows."""
+    """Return whether the log still has an entry, judging only by what is in memory."""
     index, term, command = last
     if index < raft.log.base_index:
         # Only committed entries are compacted, and those are checked elsewhere.
@@ -288,9 +288,9 @@ def _has_entry(raft: Raft, last: _LastEntry) -> bool:
 
 
 class _ObservedState:
-    """The Raft state of one incarnation of a replica after its previous step.
+    """A replica's Raft state at the previous check. A restart begins a new record.
 
-    :ivar led_term: the term in which it was leader, or 0 if it was not.
+    :ivar led_term: the term in which the replica was leader, or 0 if it was not.
     :ivar last: its last log entry, if it was leader.
     :ivar configuration: the latest cluster configuration in its log.
     :ivar end: the index and term of its last entry when ``configuration`` was

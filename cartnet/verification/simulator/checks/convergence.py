@@ -39,7 +39,7 @@ def stock_holds(cluster: SimulatedCluster) -> str | None:
 
 
 def hold_seconds(cluster: SimulatedCluster) -> float:
-    """Return the seconds until log time passes the deadline of the last stock hold."""
+    """Return the seconds until the last stock hold expires, by the replicated clock."""
     longest = 0.0
     for group, cursor in _shards(cluster):
         last, ahead = cursor.execute(

@@ -6,7 +6,7 @@ from cartnet.verification.simulator.checks.log_model import LogModel
 
 
 class DirectoryModel(LogModel):
-    """The directory's expected state after the entries applied so far.
+    """The expected username-to-shard directory after the entries applied so far.
 
     :ivar homes: the shard of each username. The first assignment is permanent.
     """

@@ -1,4 +1,4 @@
-"""Records when log entries took effect, on the history's logical clock."""
+"""Records when log entries took effect, in the logical time of client calls."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ if TYPE_CHECKING:
 class EffectTimes:
     """Records when each of a group's entries was first committed and first applied.
 
-    An entry takes effect between these two times. No client sees it before it is
-    committed, and every request made after it was applied sees it (R12).
+    An entry takes effect between these two times. No client sees the entry before it is
+    committed, and every request made after it was applied sees it (invariant R12).
     """
 
     def __init__(self, committed_log: CommittedLog, history: OperationHistory) -> None:

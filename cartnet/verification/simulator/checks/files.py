@@ -1,4 +1,4 @@
-"""Checks each replica's file after every write transaction."""
+"""Checks each replica's database file after every write transaction."""
 
 from __future__ import annotations
 
@@ -23,13 +23,15 @@ IN_FLIGHT_SECONDS_MAX: Final = 3.0
 class DurableState:
     """The state that one replica's disk holds durably.
 
-    :ivar generation: the disk's generation. A wipe or restore starts a new record.
-    :ivar commit_index: the commit index in the file. Later entries may be overwritten.
+    :ivar generation: how often the disk was wiped, restored or corrupted. Each
+        generation gets a new ``DurableState``.
+    :ivar commit_index: the commit index on disk. Later entries may be overwritten.
     :ivar since: the simulated time at which this generation was first seen.
-    :ivar is_complete: whether the file has everything ever synced to it. That is true
-        of a new file, and of one whose flipped bit hit something else.
+    :ivar is_complete: whether the database file has everything ever synced to it. That
+        is true of a new file, and of a corrupted file if the flipped bit missed that
+        data.
     :ivar previous: the state of the disk before it was replaced.
-    :ivar file_id: the id stored in the file.
+    :ivar file_id: the random id of the database file.
     """
 
     generation: int
@@ -46,9 +48,9 @@ class DurableState:
 
 
 class FileChecker:
-    """Checks the files of one group's replicas.
+    """Checks the database files of one group's replicas.
 
-    :ivar bootstrap_file_ids: the id of each initial member's first file.
+    :ivar bootstrap_file_ids: the id of each initial member's first database file.
     """
 
     def __init__(
@@ -81,17 +83,15 @@ class FileChecker:
             durable = durable.previous if replaced_recently else None
 
     def admitted_file_id(self, name: str) -> str | None:
-        """Return the id of the file with which ``name`` bootstrapped or was last
-        admitted.
-        """
+        """Return the database id that a replica last registered with the group."""
         return self._committed_log.admitted.get(name, self.bootstrap_file_ids.get(name))
 
     def was_replaced(self, name: str) -> bool:
         """Return whether replica ``name`` may have lost entries that it acknowledged.
 
-        That is so if its file is not the admitted one, is an old copy, or lost data to
-        corruption. Its acknowledgements are then not checked until a new file is
-        admitted.
+        That is the case if its database file is not the one registered with the group,
+        is an old copy, or lost data to corruption. The replica's acknowledgements are
+        then not checked until a new file is registered.
         """
         durable = self.durable.get(name)
         return durable is None or not (
@@ -99,10 +99,11 @@ class FileChecker:
         )
 
     def has_durable_vote(self, name: str, term: int, candidate: str) -> bool:
-        """Return whether any file of ``name`` has durably held this vote or a later
-        term.
+        """Return whether replica ``name`` ever synced this vote, or a later term, to
+        disk.
 
-        After that, only an old copy of a file could vote again in ``term``.
+        After that, the replica could only vote again in ``term`` if it were restored
+        from an old copy.
         """
         return (
             term < self._terms.get(name, 0)
@@ -110,7 +111,7 @@ class FileChecker:
         )
 
     def has_file(self, name: str, file_id: str) -> bool:
-        """Return whether ``name`` has the given file, or lost it only moments ago."""
+        """Return whether a replica has this database file, or lost it moments ago."""
         return any(each.file_id == file_id for each in self._recent_states(name))
 
     def on_disk_failure(
@@ -135,7 +136,8 @@ class FileChecker:
             )
 
     def on_written(self, name: str, generation: int, file: SimulatedFile) -> None:
-        """Check a file after a transaction, before its replica gets the result.
+        """Check a database file after a transaction, before the replica gets the
+        result.
 
         :raises GuaranteeViolation: the file breaks an invariant.
         """
@@ -182,7 +184,7 @@ class FileChecker:
     def _start_generation(
         self, name: str, generation: int, file: SimulatedFile
     ) -> DurableState:
-        """Start a new record for a replica's first disk or for a replacement disk."""
+        """Start tracking the durable state of a replica's new or replaced disk."""
         file_id = owner.read(file.plain_cursor())["file_id"]
         if name in self._committed_log.group.names:
             self.bootstrap_file_ids.setdefault(name, file_id)
@@ -312,9 +314,9 @@ def _has_entry(cursor: sqlite3.Cursor, index: int, term: int) -> bool:
 
 
 def _is_intact(previous: DurableState, file: SimulatedFile, file_id: str) -> bool:
-    """Return whether a corrupted file still has everything that it held durably.
+    """Return whether a corrupted database file still has all the data synced to it.
 
-    Its replica has just verified the checksum of each remaining entry.
+    The replica has just verified the checksum of each remaining log entry.
     """
     cursor = file.plain_cursor()
     kept = journal.state(cursor).hard_state

@@ -1,4 +1,4 @@
-"""A reference model of the inventory, written without SQL or production code."""
+"""A reference model of the inventory group, written without SQL or production code."""
 
 from __future__ import annotations
 

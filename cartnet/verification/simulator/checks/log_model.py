@@ -1,4 +1,4 @@
-"""The base class of the reference models, which tracks log time."""
+"""The base class of the reference models, which tracks the replicated clock."""
 
 from __future__ import annotations
 
@@ -10,9 +10,10 @@ from cartnet.base import versions
 
 
 class LogModel:
-    """Decodes a log's commands in order and tracks log time.
+    """Decodes a log's commands in order and tracks the replicated clock.
 
-    :ivar time: the log time: the latest timestamp plus the recorded clock skew.
+    :ivar time: the replicated clock: the latest timestamp in the log, plus the recorded
+        clock skew.
     :ivar version: the group's format version, which the caller keeps up to date.
     """
 
@@ -23,11 +24,11 @@ class LogModel:
 
     @property
     def date(self) -> int:
-        """The wall clock time that corresponds to the current log time."""
+        """The wall clock time: the replicated clock minus the recorded clock skew."""
         return self.time - self._clock_skew
 
     def read(self, payload: bytes) -> dict[str, Any]:
-        """Decode the next entry's command into a dict, and advance log time."""
+        """Decode the next entry's command into a dict; advance the replicated clock."""
         stamp, command = msgspec.json.decode(payload)
         self.time = max(self.time, stamp + self._clock_skew)
         if command["do"] == "note_ahead":

@@ -1,4 +1,4 @@
-"""Checks each replica's voters against the configurations in its log (R9)."""
+"""Checks each replica's voters against the configurations in its log (invariant R9)."""
 
 from __future__ import annotations
 

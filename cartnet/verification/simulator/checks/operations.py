@@ -27,8 +27,8 @@ def check(
 ) -> list[TimedStep]:
     """Check that acknowledged operations are in the logs and rejected ones are not.
 
-    :return: steps for the inventory's history, one for each order that was placed
-        without its customer getting a response.
+    :return: a step for the inventory's linearizability check for each order that was
+        placed without its customer getting a response.
     :raises GuaranteeViolation: a check failed.
     """
     used = {key for model in shards.values() for key in model.keys}

@@ -42,7 +42,7 @@ def check_transitions(model: ShardModel, tally: Tally) -> None:
 
 
 def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -> None:
-    """Check that exactly the cancelled orders were restocked, and no hold is left."""
+    """Check that exactly the cancelled orders were restocked, and none holds stock."""
     for name, order in model.orders.known.items():
         group_id, _, index = name.rpartition("-")
         returned = (group_id, int(index)) in inventory.returned
@@ -60,7 +60,7 @@ def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -
 def restock_steps(
     inventory: InventoryModel, effect_times: EffectTimes
 ) -> Iterator[TimedStep]:
-    """Yield a step of the inventory's history for each restock."""
+    """Yield a step for the inventory's linearizability check for each restock."""
     for order, at in inventory.returned.items():
         lines = [(item, count) for item, count, _ in inventory.allocations[order].lines]
         began, ended = effect_times.interval(at)

@@ -25,7 +25,7 @@ class Purchase(NamedTuple):
 
     @classmethod
     def from_decision(cls, decision: dict[str, Any]) -> Purchase:
-        """Build a purchase from the inventory's decision."""
+        """Build a purchase from the inventory group's stock allocation."""
         lines = [(ln["item"], ln["quantity"], ln["price"]) for ln in decision["lines"]]
         terms = [decision.get(name) for name in ("number", "shipping", "tax")]
         return cls(decision["total"], lines, *terms)
@@ -47,12 +47,12 @@ class PaymentModel:
 
 @dataclass
 class OrderModel:
-    """One order.
+    """The expected state of one order.
 
     :ivar purchase: the allocated lines and amounts; None while the order is pending.
     :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
-    :ivar held_until: the log time until which stock is held for payment; 0 if a restock
-        is due; None if there is no hold.
+    :ivar held_until: the time, by the replicated clock, until which stock is held for
+        payment; 0 if a restock is due; None if no stock is held.
     :ivar should_restock: whether the order was cancelled with restocking.
     """
 
@@ -154,7 +154,7 @@ class ShardOrdersModel:
         return True
 
     def expire(self, name: str, time: int, date: int) -> None:
-        """Cancel an unpaid order if log time has reached its deadline."""
+        """Cancel an unpaid order if ``time`` has reached its payment deadline."""
         order = self.known.get(name)
         if order is None or order.status != "unpaid":
             return
@@ -163,7 +163,7 @@ class ShardOrdersModel:
             self._cancel(name, order, date, None, "not paid in time", restock=True)
 
     def finish_restock(self, name: str) -> None:
-        """Drop a cancelled order's hold, because the inventory has restocked it."""
+        """Clear a cancelled order's stock hold, once its items are back in stock."""
         order = self.known.get(name)
         if order is not None and order.status == "cancelled":
             order.held_until = None

@@ -24,13 +24,14 @@ def replay(
     tally: Tally,
     on_applied: Callable[[Any, int, bytes], None] = lambda *_: None,
 ) -> Any:
-    """Replay the log, compare every observed digest with it, and return a cursor.
+    """Replay the log, checking the replicas' state digests along the way.
 
     Replicas that went through snapshots, restarts or batching must have the same
-    digests as one that applied each entry individually (R10).
+    digests as this replay, which applies each entry individually (invariant R10).
 
     :param on_applied: called with the cursor, index and command after each entry that
         reaches the state machine.
+    :return: a cursor on the resulting state tables.
     :raises GuaranteeViolation: a digest differs, or a committed entry was never
         observed.
     """

@@ -40,7 +40,7 @@ class RequestChecker:
         replica.propose = self._wrap_propose(replica)  # type: ignore[method-assign]
 
     def on_step(self, replica: Replica) -> None:
-        """Raise any violation found so far, and probe a leader that is behind.
+        """Raise any violation found so far, and send a test read to a lagging leader.
 
         :raises GuaranteeViolation: a read returned stale data.
         """

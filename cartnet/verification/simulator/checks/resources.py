@@ -35,7 +35,8 @@ def find_leak(cluster: SimulatedCluster) -> str | None:
 def _connections_max(cluster: SimulatedCluster, name: str, other: str) -> int:
     """Return how many connections a replica may have with another host.
 
-    A client opens one, and two members each open one to the other.
+    A client opens one connection. Two members of a group have two, one in each
+    direction.
     """
     group = cluster.topology.group_of(name)
     if other not in group.names:

@@ -89,7 +89,9 @@ class ShardModel(LogModel):
     def _apply_cart_command(
         self, index: int, user: str, key: str | None, kind: str, command: dict[str, Any]
     ) -> bool:
-        """Apply a cart or checkout command. Return whether it consumed its key."""
+        """Apply a cart or checkout command. Return whether its idempotency key is now
+        used.
+        """
         cart = self.carts.get(user, CartModel())
         if command.get("unknown_item") and (
             kind == "add_to_cart" or command.get("quantity")
@@ -141,7 +143,7 @@ class ShardModel(LogModel):
         )
 
     def _apply_order_command(self, kind: str, command: dict[str, Any]) -> None:
-        """Apply an order command. Those that are not naturally idempotent use a key."""
+        """Apply an order command, checking its idempotency key if it needs one."""
         session, key, staff = command["session"], command["key"], command.get("by")
         by = staff or self._sessions.get(session)
         keyed = kind in ("mark_order", "confirm_refund")

@@ -17,7 +17,10 @@ GroupModel = DirectoryModel | InventoryModel | ShardModel
 
 
 def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> None:
-    """Compare the small tables with the model after the entry at ``index``."""
+    """Compare the state tables with the model after the log entry at ``index``.
+
+    Large tables, such as the orders, are skipped here and checked at the end.
+    """
     time = cursor.execute("SELECT log_time FROM machine").fetchone()[0]
     tally.require(
         "S6 log time never goes back, at every index",
@@ -64,7 +67,7 @@ def _check_homes(model: DirectoryModel, cursor: Any, index: int, tally: Tally) -
 def _check_accounts(
     model: InventoryModel | ShardModel, cursor: Any, index: int, tally: Tally
 ) -> None:
-    """Check that accounts have the password hash and key they were created with."""
+    """Check that each account keeps its original password hash and idempotency key."""
     found = {
         user: (password_hash, key)
         for user, password_hash, key in cursor.execute(

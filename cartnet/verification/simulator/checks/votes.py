@@ -1,4 +1,4 @@
-"""Checks votes on the network: one per term, and on disk before it is sent."""
+"""Checks that each replica votes once per term, and syncs a vote before sending it."""
 
 from __future__ import annotations
 
@@ -25,9 +25,12 @@ class VoteChecker:
         self._votes: dict[tuple[str, int], str] = {}
 
     def on_delivery(self, source: str, target: str, data: bytes) -> None:
-        """Check the votes in delivered data. Lines split across deliveries are skipped.
+        """Check the Raft votes in data that the network delivers.
 
-        :raises GuaranteeViolation: a vote is a second vote or is not on disk.
+        A message that is split across two deliveries is skipped.
+
+        :raises GuaranteeViolation: the replica voted twice in a term, or before
+            syncing.
         """
         if _MARK not in data or not (
             self._is_member(source) and self._is_member(target)

@@ -1,4 +1,7 @@
-"""Wall clock faults. Monotonic clock drift is an option of the whole run instead."""
+"""Faults that make wall clocks jump.
+
+Drift of the monotonic clocks is not injected here: it is set once per simulation.
+"""
 
 from __future__ import annotations
 

@@ -18,7 +18,8 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 SYNC_SECONDS_MAX: Final = 1.0
-"""How long to wait for a sync to fail. Under write load, one occurs within this time.
+"""How long to wait for the next fsync, in order to make it fail. Under write load, an
+fsync occurs within this time.
 """
 
 WRITES: Final = ("INSERT", "UPDATE", "DELETE", "COMMIT")
@@ -76,9 +77,10 @@ class DiskFaults:
         return True
 
     def sync_error(self) -> bool:
-        """Fail a sync after its data has become readable.
+        """Make an fsync fail, although the written data can already be read back.
 
-        The process must not write anything afterwards, and the file counts as lost.
+        The process must not write anything afterwards, and its database file counts as
+        lost.
         """
         name = self._victims.expendable()
         if name is None:
@@ -120,8 +122,8 @@ class DiskFaults:
     def tear(self) -> bool:
         """Schedule a power cut that loses all or the last part of the unsynced writes.
 
-        Sometimes it interrupts a stalled sync, and sometimes it hits a whole group at
-        once.
+        The power cut sometimes interrupts a stalled sync, and sometimes hits a whole
+        group at once.
         """
         name = self._victims.running()
         if name is None:
@@ -149,7 +151,9 @@ class DiskFaults:
         self._cluster.world.clock.callLater(seconds, cut)
 
     def wipe(self) -> bool:
-        """Cut the power to up to a minority of a group and erase their disks."""
+        """Power off some replicas of a group, at most a minority, and erase their
+        disks.
+        """
         names = self._victims.expendable_minority()
         self._cluster.kill(*names, power_lost=True)
         for name in names:
@@ -157,8 +161,9 @@ class DiskFaults:
         return bool(names)
 
     def old_copy(self) -> bool:
-        """Roll a replica's disk back to a copy from seconds ago or from an earlier
-        fault.
+        """Replace a replica's files with an outdated copy.
+
+        The copy was taken a few seconds ago, or during an earlier fault.
         """
         name = self._victims.expendable()
         if name is None:
@@ -179,7 +184,7 @@ class DiskFaults:
         return True
 
     def flip(self) -> bool:
-        """Flip one random bit in the files of up to a minority of a group."""
+        """Flip a random bit in the database files of at most a minority of a group."""
         names = self._victims.expendable_minority()
         self._cluster.kill(*names)
         flipped = [self._flip(self._cluster.world.hosts[name].disk) for name in names]
@@ -210,7 +215,10 @@ class DiskFaults:
 
 
 def _storage_row_ranges(image: bytes) -> list[range]:
-    """Return the byte range of the rows of each of the storage layer's own tables."""
+    """Return the byte ranges of a database file that hold the storage layer's rows.
+
+    There is one range for the root page of each of that layer's non-empty tables.
+    """
     connection = sqlite3.connect(":memory:")
     try:
         connection.deserialize(image)

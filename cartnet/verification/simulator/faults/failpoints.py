@@ -82,12 +82,13 @@ LINES: Final = {
     "a cart": rb'\{"id":\d+,"ok":\{"version":',
     "an inventory event": rb'\{"id":\d+,"event":\{"revision":',
 }
-"""A pattern for the start of the line that identifies each kind of message."""
+"""For each kind of network message, a pattern that matches how the message starts."""
 
 
 @dataclass(frozen=True)
 class Failpoint:
-    """A point just before or just after an action.
+    """A point at which to kill a process: just before or after an SQL statement or a
+    message.
 
     :ivar action: a key of :data:`STATEMENTS` or of :data:`LINES`.
     """
@@ -190,7 +191,9 @@ class Failpoints:
         return True
 
     def _has_new_term(self, name: str) -> bool:
-        """Return whether a replica's current term or vote is not yet in its file."""
+        """Return whether a replica's current term or vote has yet to be written to
+        disk.
+        """
         replica = self._cluster.replicas.get(name)
         raft = replica.raft if replica is not None else None
         if raft is None:

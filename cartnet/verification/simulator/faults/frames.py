@@ -25,7 +25,7 @@ INVALID_JSON_BYTES: Final = tuple(
 
 
 class FrameFaults:
-    """Damages single writes. Each fault method returns whether it was applied."""
+    """Corrupts network writes. Each fault method returns whether it was applied."""
 
     def __init__(self, victims: Victims, tally: Tally) -> None:
         self._victims = victims
@@ -63,7 +63,7 @@ class FrameFaults:
         return self._arm(tamper)
 
     def too_long(self) -> bool:
-        """Insert a line that exceeds the length limit before a write."""
+        """Insert an overlong line into a connection, ahead of the next write."""
 
         def tamper(end: SimulatedTransport, data: bytes) -> bytes:
             self._tally.reached["a line arrived too long"] += 1
@@ -87,6 +87,6 @@ class FrameFaults:
         return bool(ends)
 
     def disarm(self) -> None:
-        """Cancel the damage on connections that have not been written to yet."""
+        """Cancel any scheduled corruption that has not happened yet."""
         for end in self._network.transports():
             end.tamper = None

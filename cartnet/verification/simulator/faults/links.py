@@ -13,7 +13,7 @@ AFFECTED_FRACTION: Final = 0.6
 """The fraction of links that a single fault affects."""
 
 RAFT_MESSAGE_PREFIX: Final = b'{"type":'
-"""The prefix of Raft messages between members. No other line starts with it."""
+"""The bytes with which every Raft message starts, and no other message does."""
 
 
 class NetworkFaults:
@@ -119,7 +119,7 @@ class NetworkFaults:
     def late_connection(self) -> bool:
         """Close a replica's connections on its side only.
 
-        The peer notices late, possibly after the replica has already reconnected.
+        The other side notices late, possibly after the replica has already reconnected.
         """
         name = self._victims.any()
         ends = self._network.transports(name)
@@ -133,8 +133,8 @@ class NetworkFaults:
     def slow_link(self) -> bool:
         """Add long, random delays to some of a replica's links.
 
-        Leaders are preferred: one that learns late about its successor is the most
-        likely to give a stale response.
+        Leaders are picked more often, because a leader that learns late about its
+        successor is the most likely to give a stale response.
         """
         name = self._victims.any()
         if self._random.random() < 0.5:

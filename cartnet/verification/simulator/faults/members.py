@@ -1,4 +1,4 @@
-"""Adds and removes replicas at the most awkward moments."""
+"""Adds and removes replicas during elections and other faults."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ MEMBERS_MAX: Final = 5
 SLOTS_MAX: Final = 12
 
 CHANGE_PROBABILITY: Final = 0.7
-"""The probability that a nemesis step also changes a group's members."""
+"""The probability that a round of fault injection also adds or removes a replica."""
 
 ELECTION_SECONDS_MAX: Final = 2.0
-"""How long a change waits for a new leader to be elected."""
+"""How long a membership change waits for a new leader to be elected."""
 
 
 class MemberChanges:
@@ -38,7 +38,7 @@ class MemberChanges:
         self._record = record
 
     def inject(self) -> None:
-        """Change a random group's members, with ``CHANGE_PROBABILITY``."""
+        """Add or remove a replica of a random group, with ``CHANGE_PROBABILITY``."""
         if self._random.random() >= CHANGE_PROBABILITY:
             return
         group = self._random.choice(self._victims.groups).name
@@ -122,7 +122,9 @@ class MemberChanges:
         response.addCallbacks(done, lambda failure: failure.trap(ApiError))
 
     def _retire(self, group: str) -> None:
-        """Stop removed replicas, once no process needs them to discover the others."""
+        """Stop removed replicas, once no process needs them to find the current
+        members.
+        """
         for name in self._cluster.topology.group(group).names:
             if all(
                 view.is_removed(name)
@@ -132,9 +134,10 @@ class MemberChanges:
                 self._cluster.retire(name)
 
     def unfinished(self) -> str | None:
-        """Push the pending changes forward, and describe the first unfinished one.
+        """Advance pending membership changes, and describe the first unfinished one.
 
-        :return: None once every remaining replica is a voter that has fully joined.
+        :return: None once every remaining replica is a voter and counts towards the
+            quorum.
         """
         cluster = self._cluster
         for group in cluster.topology.groups:

@@ -23,8 +23,8 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 REPAIR_PROBABILITY: Final = 0.4
-"""The probability of a repair instead of a fault. Without repairs, everything would
-soon be down.
+"""The probability of undoing a fault instead of injecting one. Without this, every
+replica would soon be down.
 """
 
 

@@ -116,7 +116,7 @@ class ProcessFaults:
         return True
 
     def crash_at_message(self) -> bool:
-        """Crash a replica just before or after its n-th next network write."""
+        """Crash a replica just before or after one of its next few network writes."""
         name = self._victims.running()
         if name is None:
             return False
@@ -158,7 +158,7 @@ class ProcessFaults:
         self._hooks.add(hooks, before)
 
     def disarm(self) -> None:
-        """Remove the crash points that have not been reached."""
+        """Cancel the scheduled crashes that have not happened yet."""
         self._hooks.clear()
 
     # --- Pauses ----------------------------------------------------------------------
@@ -198,9 +198,7 @@ class ProcessFaults:
                 self._cluster.world.hosts[name].resume()
 
     def _pick_favouring_leader(self) -> str | None:
-        """Pick a replica, favouring leaders, which may not notice that they were
-        replaced.
-        """
+        """Pick a replica, preferably a leader, which may miss that it gets replaced."""
         leader = self._victims.leader() if self._random.random() < 0.5 else None
         return leader or self._victims.running()
 
@@ -211,7 +209,7 @@ class ProcessFaults:
         return self._inject_admin_fault("isolate", "heal")
 
     def _inject_admin_fault(self, begin: Fault, end: Fault) -> bool:
-        """Inject a fault as the admin line would, and undo it within seconds."""
+        """Inject a fault as an admin command would, and undo it within seconds."""
         name = self._pick_favouring_leader()
         if name is None:
             return False

@@ -1,8 +1,9 @@
 """Delivers old Raft messages again, late and out of order.
 
 A single TCP connection never does this, but proxies and overlapping connections come
-close. A message is replayed only between the two incarnations that first exchanged it,
-because a restarted process cannot receive data from its predecessor's connections.
+close. A message is replayed only if neither its sender nor its receiver has restarted
+since, because a restarted process cannot receive data from its predecessor's
+connections.
 """
 
 from __future__ import annotations
@@ -28,13 +29,15 @@ REPLAYED_MAX: Final = 40
 ECHO_SECONDS_MAX: Final = 4.0
 ECHO_MEAN: Final = 0.03
 ECHO_FRACTION: Final = 0.3
-"""Duplication lasts up to ``ECHO_SECONDS_MAX``. It repeats this fraction of messages,
-after a mean delay of ``ECHO_MEAN`` seconds.
+"""The fraction of Raft messages that are sent twice during a duplication fault.
+
+The fault lasts up to ``ECHO_SECONDS_MAX``. Duplicates arrive after a mean delay of
+``ECHO_MEAN`` seconds.
 """
 
 
 _RecordedMessage = tuple[str, str, int, int, "PeerMessage"]
-"""The sender, the receiver, the incarnation of each, and the message."""
+"""A message's sender and receiver, how often each had restarted, and the message."""
 
 
 class ReplayFaults:

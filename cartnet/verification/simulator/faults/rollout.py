@@ -14,11 +14,14 @@ if TYPE_CHECKING:
     from cartnet.verification.workload.findings import Tally
 
 INITIALLY_NEW_FRACTIONS: Final = (0.0, 0.0, 0.0, 0.5)
-"""The fraction of hosts that start with the new release. Each run picks one value."""
+"""The possible fractions of hosts that start on the new release. Each simulation picks
+one.
+"""
 
 DURATIONS: Final = (0.2, 0.7, 1.3)
-"""The length of the rollout, as a fraction of the fault phase. Hosts that are still old
-when the phase ends are upgraded then.
+"""The possible lengths of the rolling upgrade, as fractions of the time during which
+faults are injected. Hosts that still run the old release after that time are upgraded
+at once.
 """
 
 STATEMENTS_MAX: Final = 150
@@ -167,7 +170,7 @@ class Rollout:
         self._processes.hang(name, self._random.choice(HANG_SECONDS))
 
     def _with_old_copy(self, name: str) -> None:
-        """Upgrade, then restore the file as the old release left it."""
+        """Upgrade a host, then restore its database file as the old release left it."""
         if self._victims.expendable(name) is None:
             self._crash(name)
             return
@@ -193,8 +196,8 @@ class Rollout:
     def downgrade(self, name: str) -> None:
         """Restart the old release on an upgraded host.
 
-        It must first reject the file that the new release has opened. The disk is then
-        wiped, so that it can rejoin.
+        The old release must refuse the database file that the new release has opened.
+        The disk is then wiped, so that the replica can rejoin its group.
         """
         if name in self._cluster.old_hosts or self._victims.expendable(name) is None:
             return

@@ -11,7 +11,8 @@ if TYPE_CHECKING:
     from cartnet.verification.simulator.cluster import SimulatedCluster
 
 GROUP_MIN: Final = 3
-"""The smallest group that can survive losing a disk. A smaller one stops and logs why.
+"""The smallest group that can survive losing a disk. A smaller group stops serving, and
+logs the reason.
 """
 
 RECONNECT_SECONDS: Final = 1.0
@@ -39,10 +40,10 @@ class Victims:
         return [name for group in self.groups for name in group.names]
 
     def has_all_files(self, group: str) -> bool:
-        """Return whether no member of ``group`` has a lost or damaged file.
+        """Return whether no member of ``group`` has a lost or damaged database file.
 
-        Removing a voter is unsafe otherwise: the bad files might no longer be a
-        minority.
+        Otherwise it is unsafe to remove a voter: the members with bad files might no
+        longer be a minority.
         """
         hosts, members = (
             self.cluster.world.hosts,
@@ -98,7 +99,10 @@ class Victims:
         return name
 
     def expendable_minority(self) -> list[str]:
-        """Like :meth:`expendable`, but pick up to a minority, such as two of five."""
+        """Pick up to a minority of a group whose disks can safely be lost together.
+
+        See :meth:`expendable` for the conditions.
+        """
         name = self.expendable()
         if name is None:
             return []
