@@ -343,7 +343,7 @@ class Device(WorkloadClient):
             bought = await self._call_with_retries("checkout", {}, self.new_key())
             if bought.error is not None and bought.error.code == "out_of_stock":
                 return
-        raise LivenessTimeout(f"W4 the flash sale item {item} did not sell out")
+        raise LivenessTimeout(f"W4 {item} did not sell out in the flash sale")
 
     async def empty_cart(self, keep: str = "") -> None:
         """Remove every line from the cart, except that of the item ``keep``."""

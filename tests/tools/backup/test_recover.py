@@ -117,7 +117,7 @@ class ChoiceTests(FilesCase):
         done(new.close())
         with self.assertRaisesRegex(ToolError, "s1r0: name an intact file"):
             self.recover("s1r0")
-        self.assertIn("the file of s1r0 is new", self.recover())
+        self.assertIn("s1r0: its database is new", self.recover())
 
     def test_set_aside(self) -> None:
         (self.data / "s1r2.db").rename(self.data / "s1r2.db.set-aside-1")
