@@ -56,7 +56,9 @@ class IterativeSemaphore(DeferredSemaphore):
     @override
     def release(self) -> None:
         """Return a token, and resume waiters in a loop while tokens are free."""
-        assert self.tokens < self.limit, "released more often than acquired"
+        assert self.tokens < self.limit, (
+            "the semaphore was released more often than it was acquired"
+        )
         self.tokens += 1
         if self._is_releasing:
             return

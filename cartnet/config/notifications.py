@@ -137,5 +137,7 @@ def parse_mail(section: Section) -> Mail | None:
     if (mail.user is None) != (mail.password is None):
         section.reject("password", "expected both user and password, or neither")
     if mail.password and mail.tls == "none" and not is_loopback(mail.server):
-        section.warn("password", "it is sent unencrypted, because tls = none")
+        section.warn(
+            "password", "the SMTP password is sent unencrypted, because tls = none"
+        )
     return mail if section.has("port") else replace(mail, port=_PORTS[mail.tls])

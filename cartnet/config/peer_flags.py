@@ -71,7 +71,9 @@ def _own_address(host: str | None, port: int, peers: tuple[str, ...]) -> str:
     if host is None:
         if len(hosts) > 1:
             reject_option(
-                "--port", str(port), "needs --host, since the peers' hosts differ"
+                "--port",
+                str(port),
+                "needs --host, because the addresses in --peers are on different hosts",
             )
         host = hosts.pop() if hosts else "127.0.0.1"
     address = join(host.strip("[]"), port)
@@ -94,7 +96,7 @@ def _group(
         )
         reject_option("--peers", ",".join(peers), reason)
     if kind == "shard":
-        assert shard is not None, "the caller has checked this"
+        assert shard is not None, "the caller has checked that --shard is given"
         return group_of_addresses(shard, kind, tuple(lexical(addresses)))
     name = BALANCERS if kind == "balancer" else INVENTORY
     return group_of_addresses(name, kind, tuple(lexical(addresses)))

@@ -127,8 +127,8 @@ def make_plan(
             reject_option(
                 "--role",
                 options.roles[0],
-                "has no replicas, because [cluster] engine stores its data in "
-                "PostgreSQL",
+                "this role has no replicas, because its data is in PostgreSQL "
+                "([cluster] engine is set)",
             )
         kinds = tuple([kind for kind in kinds if kind == "balancer"])
     console = _console(options, configuration)
@@ -247,7 +247,7 @@ def _shard(
         reject_option(
             "--shard",
             options.shard,
-            f"{configuration.source} has {', '.join(known)}",
+            f"no such shard; {configuration.source} has {', '.join(known)}",
         )
     return name
 
@@ -310,8 +310,9 @@ def _explain_unknown_replica(name: str, configuration: Configuration) -> str:
     for group in configuration.topology.groups:
         if name in group.vacant:
             return (
-                f"{expected}; this replica is marked as removed by a -, and names "
-                "are never reused"
+                f"{expected}; the configuration marks this replica as removed "
+                "(with a - in place of its address), and names are never "
+                "reused"
             )
         if group.is_replica_name(name) and configuration.engine is None:
             return (

@@ -222,7 +222,9 @@ def parse_shop(section: Section) -> ShopConfig:
     """
     shop = ShopConfig(**parse_fields(ShopConfig, section))
     if shop.accept is not None and shop.accept not in dict(shop.pages):
-        section.reject("accept", "expected the name of one of the pages")
+        section.reject(
+            "accept", "expected the name of one of the shop's configured pages"
+        )
     _warn_about_payment(section, shop)
     if section.has("decimals"):
         return shop
@@ -236,7 +238,8 @@ def _warn_about_payment(section: Section, shop: ShopConfig) -> None:
     ways = [key for key in ("payment_text", "payment_url") if section.has(key)]
     if ways and not shop.terms.payment_seconds:
         section.warn(
-            ways[0], "customers never see it, because payment = outside is not set"
+            ways[0],
+            "customers never see this setting, because payment = outside is not set",
         )
     elif ways == ["payment_text"] and not section.has("payment_minutes"):
         section.warn(

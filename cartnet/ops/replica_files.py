@@ -19,8 +19,8 @@ def find_replica_files(configuration: Configuration) -> dict[str, Path]:
     """
     if configuration.engine is not None:
         raise ToolError(
-            f"{configuration.source}: [cluster] engine stores the shop in "
-            "PostgreSQL, so there are no replica files"
+            f"{configuration.source}: this shop keeps its data in PostgreSQL "
+            "([cluster] engine is set), so there are no replica files"
         )
     files: dict[str, Path] = {}
     for name in configuration.topology.names:

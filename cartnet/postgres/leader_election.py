@@ -101,7 +101,9 @@ class LeaderElection:
         if reason != self._last_error:
             self._last_error = reason
             self._logger.warn(
-                "this process cannot run mail, webhooks and backups: {why}", why=reason
+                "this process cannot run the background jobs (mail, webhooks "
+                "and backups): {why}",
+                why=reason,
             )
 
     async def _lead(self, connection: DatabaseConnection) -> None:

@@ -132,7 +132,7 @@ class Process(Service):
         configuration = self._plan.configuration
         if unknown := unknown_calls(configuration.shop):
             raise StartError(
-                f"{configuration.source}: [shop] has a limit for "
+                f"{configuration.source}: [shop] sets a rate limit for "
                 f"{', '.join(unknown)}: expected 'all' or the name of a call, "
                 "such as checkout"
             )
@@ -331,8 +331,9 @@ class Process(Service):
             )
             return
         self._logger.info(
-            "{source} was reloaded: the admin password, the chaos setting and "
-            "the metrics token now apply; all other settings need a restart",
+            "{source} was reloaded: changes to the admin password, [admin] "
+            "chaos and the metrics token now apply; all other settings need a "
+            "restart",
             source=source,
         )
         self._plan = replace(self._plan, configuration=configuration)

@@ -226,10 +226,10 @@ class DescriptorMonitor:
         if not self._warned:
             self._warned = True
             self._logger.warn(
-                "{used} of {most} descriptors are in use, and the rest are "
-                "reserved for the cluster: new clients now replace the oldest "
-                "ones. Raise the limit with `ulimit -n` or systemd's "
-                "LimitNOFILE=",
+                "{used} of {most} file descriptors are in use, and the rest "
+                "are reserved for the cluster: each new client connection now "
+                "closes the oldest one. Raise the limit with `ulimit -n` or "
+                "systemd's LimitNOFILE=",
                 used=limit - reserved,
                 most=limit,
             )

@@ -230,7 +230,7 @@ class ChildProcessSupervisor:
         if slot.starting:
             raise ApiError("conflict", f"{name} is being started already")
         if slot.child is not None:
-            raise ApiError("conflict", f"{name} is alive")
+            raise ApiError("conflict", f"{name} is already running")
         slot.starting, slot.start_cancelled = True, False
         try:
             await observe(slot.ended)

@@ -230,7 +230,11 @@ class Cluster:
         is_alive = await self._try_status(name) is not None
         via = name if is_alive else await self._find_sibling(name)
         if via is None:
-            raise ApiError("unavailable", f"no process that runs {name} answers")
+            raise ApiError(
+                "unavailable",
+                f"cannot read the log of {name}: the process that runs this "
+                "replica does not respond",
+            )
         response = await self._supervise(
             via, "log", name, SUPERVISE_SECONDS_MAX, {"lines": lines}
         )
@@ -279,7 +283,7 @@ class Cluster:
         elif (response := await self._try_status(name)) is None:
             raise self._no_host_error(name)
         elif response.waits is None:
-            raise ApiError("conflict", f"{name} is alive")
+            raise ApiError("conflict", f"{name} is already running")
         else:
             await self._send_deferred_command("start", name)
             await self._wait_for_state(name, alive=True)
@@ -479,8 +483,8 @@ class Cluster:
         address = self._membership.address_of(name)
         return ApiError(
             "unavailable",
-            f"no process that runs {name} answers; on the host of {address} run: "
-            + self._run_command(name),
+            f"the process that runs {name} does not respond; to start it, run "
+            f"this on the host of {address}: " + self._run_command(name),
         )
 
 

@@ -222,7 +222,7 @@ class InProcessSupervisor:
             # An explicit start replaces a pending delayed start.
             self._crash(slot)
         if slot.replica is not None:
-            raise ApiError("conflict", f"{name} is alive")
+            raise ApiError("conflict", f"{name} is already running")
         if slot.starting:
             raise ApiError("conflict", f"{name} is being started already")
         if self._stopping:
@@ -412,7 +412,9 @@ class InProcessSupervisor:
         return seconds
 
     def _crash(
-        self, slot: _ReplicaSlot, reason: str = "it was killed before it had started"
+        self,
+        slot: _ReplicaSlot,
+        reason: str = "the replica was killed before it had finished starting",
     ) -> None:
         """Crash the running replica. ``slot.ended`` fires once its resources are freed.
 

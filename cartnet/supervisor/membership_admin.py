@@ -119,7 +119,9 @@ class MembershipAdmin:
         ):
             if text is not None and parse_endpoint(text).occupies(host, port):
                 raise ApiError(
-                    "conflict", f"{join(host, port)} is taken by [{section}] listen"
+                    "conflict",
+                    f"{join(host, port)} is already used by the setting "
+                    f"[{section}] listen",
                 )
 
     def _name_for(self, group_name: str, address: str) -> str:
@@ -135,13 +137,16 @@ class MembershipAdmin:
             if name == next_name and not is_same:
                 raise ApiError(
                     "conflict",
-                    f"{next_name} is next to be added, and {source} listed it at"
-                    f" {listed_address} when this process started: add that address"
-                    " first, or correct the file and restart",
+                    f"the next new replica will be named {next_name}, and "
+                    f"{source} listed it at {listed_address} when this process "
+                    "started: add that address first, or correct the file and "
+                    "restart",
                 )
             if is_same and not membership.is_removed(name):
                 if name not in (*group.names, next_name):
-                    raise ApiError("conflict", f"{address} is the address of {name}")
+                    raise ApiError(
+                        "conflict", f"{address} is already the address of {name}"
+                    )
                 return name
         return next_name
 

@@ -133,8 +133,10 @@ def _check_against_inventory(
         found = bisect_right(numbers, event) - bisect_right(numbers, last)
         if last < event <= events and found != published:
             messages.append(
-                f"{shard.name}: the feed has {count(published, 'event')} of its orders"
-                f" from {last + 1} to {event}, but {found} are there"
+                f"{shard.name}: the order feed lists "
+                f"{count(published, 'event')} of this shard, numbered "
+                f"{last + 1} to {event}, but the shard has {found} in that "
+                "range"
             )
         last = event
     for (published,) in inventory.rows(

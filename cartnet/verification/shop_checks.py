@@ -182,7 +182,8 @@ def _check_pair(
         name = f"order {allocation.index} of {shard.name}"
         if allocation.index > shard.index and not shard.complete:
             section.notes.append(
-                f"{name} has stock allocated; the files of {shard.name} end before it"
+                f"{name} has stock allocated, but is newer than anything in "
+                f"the files of {shard.name}"
             )
         else:
             problems.append(
@@ -358,7 +359,9 @@ def check_usernames(
                         f"directory assigns it to {home}"
                     )
                 elif user == OPERATOR:
-                    section.problems.append(f"{shard.name} has an account {OPERATOR}")
+                    section.problems.append(
+                        f"{shard.name} has an account with the reserved name {OPERATOR}"
+                    )
                 elif directory is not None and home is None:
                     messages = section.problems if directory.complete else section.notes
                     messages.append(

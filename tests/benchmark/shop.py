@@ -99,7 +99,9 @@ def wait_until_scrubbed(cluster: ProcessCluster) -> None:
 
     def is_checked(name: str) -> bool:
         log = (cluster.folder / "logs" / f"{name}.log").read_text()
-        return log.rfind("checked, and sound") >= log.rfind("the tables are large")
+        # Earlier releases end the message with "and sound".
+        finished_at = max(log.rfind("and are intact"), log.rfind("and sound"))
+        return finished_at >= log.rfind("tables are large")
 
     for name in cluster.addresses:
         eventually(partial(is_checked, name), f"{name} has checked its tables", 0.2)

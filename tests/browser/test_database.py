@@ -126,7 +126,10 @@ def test_overview_shows_database_health(
     assert violations(overview) == []
     run_command(overview, "Restart", "lb0")
     reply = shop.cluster.admin_command("leader s1")
-    assert reply == "error: s1 has no leader, because it is stored in a database\n"
+    assert reply == (
+        "error: group s1 has no leader, because its data is in PostgreSQL,"
+        " not on replicas\n"
+    )
 
     server.control("stop", "-m", "immediate")
     try:

@@ -153,7 +153,9 @@ def test_setup_card_completes_a_bank_transfer(chromium, tmp_path):
     with temporary_cluster(
         tmp_path / "c", UNREPLICATED, console=True, extra=extra
     ) as cluster:
-        cluster.warnings.append(r"warning  .*payment_text: customers never see it.*\n")
+        cluster.warnings.append(
+            r"warning  .*payment_text: customers never see this.*\n"
+        )
         cluster.start_all()
         with (
             cluster.operator() as operator,

@@ -83,7 +83,7 @@ class ShopTests(SynchronousTestCase):
         for text, expected in (
             ("currency = Franken", "such as CHF"),
             ("pages = Imprint", "lines such as"),
-            ("accept = Terms", "one of the pages"),
+            ("accept = Terms", "configured pages"),
             ("decimals = 5", "from 0 to 4"),
         ):
             with self.assertRaises(ConfigurationError) as raised:

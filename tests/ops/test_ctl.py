@@ -75,7 +75,7 @@ class CtlTests(TestCase):
     async def test_error(self) -> None:
         """An error reply counts as a failure, both as text and as JSON."""
         self.assertEqual(
-            await self.ctl("start", "s1r0"), ("error: s1r0 is alive\n", False)
+            await self.ctl("start", "s1r0"), ("error: s1r0 is already running\n", False)
         )
         reply, succeeded = await self.ctl("json", "nonsense")
         self.assertIn("bad_request", reply)

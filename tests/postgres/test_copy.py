@@ -278,9 +278,7 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
           EXECUTE FUNCTION arm()
     """)
 
-    with pytest.raises(
-        ToolError, match="s2: cart_lines has not arrived as it was sent"
-    ):
+    with pytest.raises(ToolError, match="s2: cart_lines was not copied correctly"):
         shop.copy()
 
     assert not shop.sql("SELECT 1 FROM pg_tables WHERE schemaname = 's1'")
@@ -292,14 +290,14 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
 @pytest.mark.parametrize(
     ("spoil", "says"),
     [
-        (lambda shop: shop.copy(), "has a shop already, and nothing is overwritten"),
+        (lambda shop: shop.copy(), "already holds a shop, which will not be"),
         (
             lambda shop: shutil.rmtree(shop.source.data),
             "has the cluster ever run here?",
         ),
         (
             lambda shop: [shop.file(name).unlink() for name in ("s2r0", "s2r1")],
-            "s2: 1 of 3 files are in .*here, and a majority is needed: collect them",
+            "s2: only 1 of 3 replica files are in .*here, but a majority is needed",
         ),
         (
             lambda shop: shop.configure("other", "lb", "s1", "s2", "it"),
@@ -307,13 +305,13 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
         ),
         (
             lambda shop: shop.configure("demo", "lb", "s1", "it"),
-            "users live on s2, which the configuration does not name",
+            "the configuration lacks shards that have user accounts: s2",
         ),
         (
             lambda shop: shop.edit(
                 "lb", "UPDATE machine SET group_id = NULL", "DROP TABLE digest"
             ),
-            "lb has never served",
+            "lb has never been initialised",
         ),
         (
             lambda shop: shop.edit("it", "UPDATE items SET stock = 5 WHERE item = 'A'"),
@@ -325,7 +323,7 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
                 "UPDATE items SET stock = stock - 2 WHERE item = 'A'",
                 "DROP TABLE digest",  # The digest is then recomputed.
             ),
-            "stock is not conserved .*\nitem A: .* 16 are gone, but 14 are sold",
+            "stock does not add up .*\nitem A: .* 16 are gone, but 14 are sold",
         ),
     ],
 )

@@ -86,7 +86,7 @@ def test_refused_functions_are_logged(
     limited = engine.replace("postgres@", "limited@")
     with process(tmp_path, limited, "[backup]\nfolder = backups\n") as cluster:
         for text in (
-            "cannot run mail, webhooks and backups: permission denied",
+            "(mail, webhooks and backups): permission denied",
             "changes later: permission denied",
         ):
             eventually(lambda: text in cluster.logs(), text)  # noqa: B023 (called at once)

@@ -43,7 +43,7 @@ def test_restore_and_shop(tmp_path: Path, engine: str) -> None:
         done = cluster.tool("restore", backup)
         assert (done.returncode, done.stderr) == (0, "")
         assert done.stdout.startswith("restored: 1 user, 3 items, 1 order\n")
-        assert "has a shop already" in cluster.tool("restore", backup).stderr
+        assert "already holds a shop" in cluster.tool("restore", backup).stderr
         cluster.start("all")
         with (
             RetryingClient("ada", cluster.balancers) as ada,

@@ -70,7 +70,7 @@ class BootstrapScenario:
 
     def founder_set_count(self) -> int:
         """Return the number of distinct sets of founders on the members' disks."""
-        if any("is admitted" in line for line in self._cluster.logs.lines):
+        if any("the new file of" in line for line in self._cluster.logs.lines):
             return 1  # Admissions reach the disks at different times.
         founders = [tuple(self._founders(name).items()) for name in self._names]
         return len({each for each in founders if each})

@@ -51,7 +51,7 @@ class DisputeCase(SynchronousTestCase):
     def assert_refused(self, ask: Callable[[], Any]) -> None:
         refused = self.assertRaises(ApiError, self.cluster.run_until_complete, ask())
         self.assertEqual(refused.code, "unavailable")
-        self.assertIn("different tables", refused.message)
+        self.assertIn("different data", refused.message)
 
     def get(self, **more: Any) -> Any:
         return self.client.call("get_inventory", {}, resend=True, **more)
@@ -64,7 +64,7 @@ class DisputeCase(SynchronousTestCase):
             with self.assertRaises(ApiError) as caught:
                 replica.read(lambda cursor: None, stale=True)
             self.assertEqual(caught.exception.code, "unavailable")
-            self.assertIn("different tables", caught.exception.message)
+            self.assertIn("different data", caught.exception.message)
 
 
 class DisputeTests(DisputeCase):
@@ -114,7 +114,7 @@ class DisputeTests(DisputeCase):
         self.cluster.run_until(lambda: bool(self.logged_by(REBUILDS)), seconds_max=5)
         self.assertEqual(self.logged_by(REBUILDS), ["it0"])
         self.cluster.run_until(
-            lambda: self.logged_by("the new file of it0 is admitted") == [*self.names],
+            lambda: self.logged_by("registered the new file of it0") == [*self.names],
             seconds_max=10,
         )
         self.cluster.run_until_serving()

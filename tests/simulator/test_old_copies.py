@@ -38,7 +38,7 @@ class OldCopyTests(SynchronousTestCase):
     def assert_rebuilt(self) -> None:
         """Assert that s1r2 detects the old copy, is rebuilt, and is admitted again."""
         self.cluster.run_until(
-            lambda: bool(self.log_lines("s1r2", "the new file of s1r2 is admitted")),
+            lambda: bool(self.log_lines("s1r2", "registered the new file of s1r2")),
             seconds_max=10,
         )
         (line,) = self.log_lines("s1r2", REBUILDS)
@@ -92,7 +92,7 @@ class OldCopyTests(SynchronousTestCase):
         self.cluster.run_for(10)
 
         (line,) = self.log_lines("s1r2", REBUILDS)
-        self.assertIn("another file has taken its place", line)
+        self.assertIn("registered another database file", line)
         self.assertEqual(self.log_lines("s1r1", "has stopped"), [])
         self.assertIsNotNone(self.cluster.leader("s1"))
 

@@ -62,10 +62,10 @@ class UncheckedTests(SynchronousTestCase):
         """Unchecked replicas elect a leader within a second, then scrub in turn."""
         self.restart(*NAMES)
 
-        self.assertEqual((self.elected(), self.logged_by("and sound")), ("it0", []))
+        self.assertEqual((self.elected(), self.logged_by("are intact")), ("it0", []))
         term = self.cluster.replicas["it0"].term
         self.cluster.run_for(CHECKED_SECONDS)
-        self.assertEqual(self.logged_by("and sound"), list(NAMES))
+        self.assertEqual(self.logged_by("are intact"), list(NAMES))
         self.assertEqual(self.cluster.replicas["it0"].term, term)
 
     def test_refused_start(self) -> None:
@@ -87,7 +87,7 @@ class UncheckedTests(SynchronousTestCase):
 
         self.assertEqual(self.elected(), "it1")
         self.assertEqual(self.elected(after="it1", seconds=25), "it0")
-        self.assertEqual(self.logged_by("and sound"), ["it0"])
+        self.assertEqual(self.logged_by("are intact"), ["it0"])
 
     def test_a_checked_one_wins(self) -> None:
         self.restart("it1")

@@ -116,7 +116,7 @@ class UpgradeTests(SynchronousTestCase):
         self.cluster.run_for(3)
         self.assertFalse(self.cluster.is_fully_joined("s1"))
         self.assertTrue(self.was_logged("start s1r1 with cartnet"))
-        self.assertFalse(self.was_logged("other members"))
+        self.assertFalse(self.was_logged("members of group"))
 
         self.change("s1r1")
         self.until(lambda: self.cluster.is_fully_joined("s1"))

@@ -87,7 +87,8 @@ class ChildProcessesTests(TestCase):
         refused = self.error_of
 
         self.assertEqual(
-            await refused(self.children.start("s1r0")), ("conflict", "s1r0 is alive")
+            await refused(self.children.start("s1r0")),
+            ("conflict", "s1r0 is already running"),
         )
         self.assertEqual(
             await refused(self.children.kill("s1r1")),

@@ -109,7 +109,8 @@ class ClusterTests(SynchronousTestCase):
         self.done(self.cluster.start("s1r1"))
         self.assertEqual(self.states()["s1r1"], "alive")
         self.assertEqual(
-            self.refused(self.cluster.start("s1r1")), ("conflict", "s1r1 is alive")
+            self.refused(self.cluster.start("s1r1")),
+            ("conflict", "s1r1 is already running"),
         )
 
         self.done(self.cluster.restart("s1r1"))
@@ -139,7 +140,8 @@ class ClusterTests(SynchronousTestCase):
         """If no running process hosts a replica, the error gives the command to run."""
         self.ports.processes = (self.here, self.there)
         message = (
-            "no process that runs it0 answers; on the host of 127.0.0.1:7105 run:"
+            "the process that runs it0 does not respond; to start it,"
+            " run this on the host of 127.0.0.1:7105:"
             " twistd cartnet --replica it0"
         )
 
@@ -149,7 +151,8 @@ class ClusterTests(SynchronousTestCase):
     def test_start_of_live_lone_replica(self) -> None:
         """Starting a live replica fails even if it is alone in its process."""
         self.assertEqual(
-            self.refused(self.cluster.start("it0")), ("conflict", "it0 is alive")
+            self.refused(self.cluster.start("it0")),
+            ("conflict", "it0 is already running"),
         )
 
     def test_start_after_disk_error(self) -> None:
@@ -181,7 +184,11 @@ class ClusterTests(SynchronousTestCase):
 
         self.assertEqual(
             self.refused(read("it0", 1)),
-            ("unavailable", "no process that runs it0 answers"),
+            (
+                "unavailable",
+                "cannot read the log of it0:"
+                " the process that runs this replica does not respond",
+            ),
         )
         self.assertEqual(
             self.refused(read("../it0", 1)),

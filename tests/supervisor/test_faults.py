@@ -115,7 +115,8 @@ class FaultTests(SynchronousTestCase):
             self.inject("pause", name)
             self.inject("isolate", name)
             self.assertEqual(
-                self.refused(self.cluster.start(name)), ("conflict", f"{name} is alive")
+                self.refused(self.cluster.start(name)),
+                ("conflict", f"{name} is already running"),
             )
             self.do(self.cluster.restart(name))
             self.assertEqual(self.state(name), "alive")

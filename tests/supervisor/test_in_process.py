@@ -98,7 +98,8 @@ class InProcessTests(SynchronousTestCase):
         self.run_all()
 
         self.assertEqual(
-            self.refused(self.supervisor.start("s1r0")), ("conflict", "s1r0 is alive")
+            self.refused(self.supervisor.start("s1r0")),
+            ("conflict", "s1r0 is already running"),
         )
         self.assertEqual(self.refused(self.supervisor.start("it0"))[0], "not_found")
         self.assertEqual(self.refused(self.supervisor.restart("x"))[0], "not_found")

@@ -74,7 +74,7 @@ class MembershipAdminTests(SynchronousTestCase):
             (self.make_admin().add("s1", "c"), "has no port"),
             (self.make_admin().add("s1", "localhost:7"), "the address of it0"),
             (self.make_admin(secret=b"").add("s1", "c:1"), "[cluster] secret"),
-            (self.make_admin("a:1 b:1 c:1 d:1").add("s1", "d:1"), "s1r2 is next"),
+            (self.make_admin("a:1 b:1 c:1 d:1").add("s1", "d:1"), "be named s1r2"),
             (self.make_admin(regrouped="s1").add("s1", "c:1"), "--peers"),
             (self.make_admin(engine="postgresql://x").remove("lb0"), "PostgreSQL"),
             (self.make_admin().remove("s1r01"), "no replica is called"),

@@ -151,7 +151,7 @@ class Hosts:
         assert (
             self.on_fourth("-c", MEMBER_CALL, "cartnet.ini", "nothing") == "refused\n"
         )
-        assert "it presented no certificate" in self.cluster.logs()
+        assert "peer presented no certificate" in self.cluster.logs()
         print("by TLS without a certificate: refused")
         shutil.copytree(self.folder / "certs", self.folder / "old")
         (self.folder / "old" / "s1r2.pem").unlink()

@@ -49,7 +49,7 @@ class StandaloneConsoleTests(SynchronousTestCase):
 
             for words, message in (
                 (("kill", "s9r9"), "error: no replica is called s9r9\n"),
-                (("start", "s1r0"), "error: s1r0 is alive\n"),
+                (("start", "s1r0"), "error: s1r0 is already running\n"),
                 (("exit",), "error: exit is only available on the admin port\n"),
             ):
                 run = self.run_tool(cluster, "ctl", *words)

@@ -32,7 +32,7 @@ class DescriptorTests(SynchronousTestCase):
                 self.assertEqual(len(api(cluster, "GET", "/inventory")["items"]), 3)
             cluster.stop()
             log_text = (cluster.folder / "logs" / "cartnet.log").read_text()
-            self.assertEqual(log_text.count(f"of {DESCRIPTORS} descriptors"), 1)
+            self.assertEqual(log_text.count(f"of {DESCRIPTORS} file descriptors"), 1)
 
     def test_soft_limit(self) -> None:
         """The process raises a low soft limit, so no idle client is dropped."""

@@ -107,7 +107,9 @@ class FaultTests(SynchronousTestCase):
         self._transfers(cluster)
         for fault in ("pause", "isolate"):
             cluster.admin_command(f"{fault} s1r1")
-            self.assertIn("error: s1r1 is alive", cluster.admin_command("start s1r1"))
+            self.assertIn(
+                "error: s1r1 is already running", cluster.admin_command("start s1r1")
+            )
             self.assertEqual(cluster.admin_command("kill s1r1"), "killed s1r1\n")
             self.assertEqual(
                 cluster.admin_command(f"{fault} s1r1"), "error: s1r1 is dead\n"

@@ -102,7 +102,7 @@ class FullDiskTests(SynchronousTestCase):
                 self.assertIn("this replica stops: a sync has failed: ", log)
                 self.assertEqual(admin.run("start it2"), "started it2\n")
             cluster.wait_until_caught_up("it")
-            admitted = "the new file of it2 is admitted"
+            admitted = "registered the new file of it2"
             eventually(lambda: admitted in cluster.logs(), admitted)
             cluster.stop()
 

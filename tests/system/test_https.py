@@ -108,7 +108,7 @@ def test_failures_are_logged(cluster: ProcessCluster) -> None:
             connection.sendall(b"GET / HTTP/1.1\r\n\r\n")
             while connection.recv(1024):
                 pass
-    wait_for_log(cluster, "the others are left out")
+    wait_for_log(cluster, "such lines are left out")
     # The rate limit's one-minute window may have rolled over once.
     logged = cluster.logs().count("failed on the console port")
     assert logged <= 2 * UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX

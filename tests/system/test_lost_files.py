@@ -231,7 +231,7 @@ class RepairTests(SynchronousTestCase):
             cluster.start_replica("it2")
             log = cluster.folder / "logs" / "it2.log"
             eventually(lambda: "older copies" in log.read_text(), "it2 is set aside")
-            self.assertRegex(log.read_text(), r"the entries \d+ to \d+ of its log were")
+            self.assertRegex(log.read_text(), r"the entries \d+ to \d+ of this replica")
             cluster.wait_until_caught_up("it")
             cluster.stop()
 

@@ -251,7 +251,7 @@ def test_hosts_of_the_first_release(hosts: Hosts) -> None:
     hosts.cluster.environment = released
     hosts.start_again("bc")
 
-    wait_until_rejected(hosts, "a", "has other members")
+    wait_until_rejected(hosts, "a", "members of group")
     check_orders(hosts, orders)
 
 
@@ -305,7 +305,7 @@ def test_same_backup_twice(hosts: Hosts, first: int) -> None:
     if first < 0:
         wait_until_fenced(hosts, "bc")
     else:
-        wait_until_rejected(hosts, "a", "belongs to another restore")
+        wait_until_rejected(hosts, "a", "different, later restore")
     check_orders(hosts, orders)
 
 

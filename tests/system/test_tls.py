@@ -45,7 +45,7 @@ class TlsTests(SynchronousTestCase):
                     own = cluster.folder / "certs" / f"s1r2{end}"
                     own.write_bytes((own.parent / f"s1r1{end}").read_bytes())
                 cluster.start_replica("s1r2")
-                rejection = "its certificate is for s1r1"
+                rejection = "peer's certificate is for s1r1"
                 eventually(lambda: rejection in cluster.logs(), rejection)
                 ada.call("add_to_cart", {"item": "A", "quantity": 1})
                 self.assertEqual(ada.call("checkout")["total"], 100)

@@ -90,8 +90,9 @@ class MainTests(SynchronousTestCase):
         status, text = self.run_until_exit("check", "--help")
         self.assertEqual(status, 0)
         self.assertIn("cartnet check --live --seconds 60 --chaos", text)
-        self.assertIn("how long to shop, 1 to 3600 [default: 30]", text)
-        self.assertIn("how many accounts, 1 to 10 [default: 3]", text)
+        unwrapped = " ".join(text.split())
+        self.assertIn("customers shop for, 1 to 3600 [default: 30]", unwrapped)
+        self.assertIn("accounts to shop with, 1 to 10 [default: 3]", unwrapped)
 
     def test_check_live_one_file(self) -> None:
         """--report and --history cannot be the same file, even through a symlink."""

@@ -370,7 +370,7 @@ class WatchTests(ConsoleTestCase):
         self.assertEqual(self.watch.ended.code, "internal")
         self.assertEqual(
             [e["log_format"] for e in self.events],
-            ["checking the session of a watch failed unexpectedly"],
+            ["unexpected error while checking that a subscriber's session is valid"],
         )
 
 

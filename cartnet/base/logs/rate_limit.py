@@ -31,8 +31,9 @@ class LogRateLimit:
         self._count += 1
         if self._count == UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX + 1:
             self._logger.warn(
-                "more than {count} log lines in a minute about requests that "
-                "had no effect: the others are left out",
+                "more than {count} log lines in a minute were about requests "
+                "that had no effect: further such lines are left out for the "
+                "rest of the minute",
                 count=UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX,
             )
         return self._count <= UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX

@@ -181,7 +181,8 @@ class AdminCommandRunner:
             if not self._cluster.topology.group(group).members:
                 raise ApiError(
                     "conflict",
-                    f"{group} has no leader, because it is stored in a database",
+                    f"group {group} has no leader, because its data is in "
+                    "PostgreSQL, not on replicas",
                 )
             raise ApiError("unavailable", f"{group} has no leader at the moment")
         return _text_reply(leader)

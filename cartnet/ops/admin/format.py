@@ -108,7 +108,10 @@ def format_status(status: Status) -> list[str]:
         f"database={status.database_bytes} bytes"
         f" connections={status.connections} queue={status.queue_depth}",
         *(
-            [f"log time is {status.ahead_seconds} s ahead of the clocks"]
+            [
+                f"the replicated clock is {status.ahead_seconds} s ahead of the "
+                "machines' clocks"
+            ]
             if status.ahead_seconds
             else ()
         ),

@@ -181,7 +181,10 @@ class Gateway:
                 return succeed(status if request.call == "status" else heartbeat)
             case "supervise":
                 if not caller.trusted:
-                    raise ApiError("forbidden", "only for members of the cluster")
+                    raise ApiError(
+                        "forbidden",
+                        "only the cluster's own processes may make this call",
+                    )
                 command = decode_arguments("supervise", request.args, trusted=True)
                 return self._supervise(cast("Supervise", command))
             case _:

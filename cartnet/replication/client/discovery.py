@@ -46,8 +46,8 @@ def log_membership_changes(
             if group.replicas_setting != logged_lines[group.name]:
                 logged_lines[group.name] = group.replicas_setting
                 logger.info(
-                    "the members of {group} are now {names}; the matching "
-                    "line in {source} is [{section}] replicas = {line}",
+                    "the members of {group} are now {names}; to match, "
+                    "{source} should have [{section}] replicas = {line}",
                     group=group.name,
                     names=" ".join(group.names),
                     source=source,

@@ -42,7 +42,10 @@ def make_dialer(
         def check(remote: Identity) -> str | None:
             if (remote.group, remote.replica) == (group.name, member.name):
                 return None
-            return f"{remote.replica} answers at the address of {member.name}"
+            return (
+                f"expected replica {member.name} at this address, but found "
+                f"{remote.replica}"
+            )
 
         challenge = environment.token_bytes(CHALLENGE_BYTES).hex()
         handshake = Handshake("dialer", lambda: local, challenge, secrets, check)

@@ -87,7 +87,7 @@ class CallOutcome:
     def error(self) -> ApiError:
         """Return the error to report when no further attempt will be made."""
         if self.unknown:
-            advice = "; retry with the same key" if self._keyed else ""
+            advice = "; retry with the same idempotency key" if self._keyed else ""
             return ApiError(
                 "timeout",
                 f"{self._group} did not reply in time: the request may or may "

@@ -199,8 +199,8 @@ class Bootstrap:
         )
         return (
             f"the database {files} of {' and '.join(sorted(lost))} {are} new "
-            f"or outdated, and without {them} there is no majority that could "
-            f"admit {them}"
+            "or outdated, and the other members are too few to form the "
+            f"majority that must register {them} with the group"
         )
 
     def unadmitted_file(self, member: str) -> str | None:
@@ -240,9 +240,10 @@ class Bootstrap:
         """A description of what bootstrap is still waiting for."""
         if self._join_epoch is not None:
             return (
-                "the group's membership has changed (according to a `-` in "
-                f"`replicas`, the file {self._name}.joined or another member), "
-                "so this replica waits for a member that has the group's data"
+                "this replica waits for a member that has the group's data, "
+                "because the group's membership has changed (as shown by a "
+                f"`-` in `replicas`, by the file {self._name}.joined or by "
+                "another member)"
             )
         silent = [name for name in self._others if name not in self._bootstrap_replies]
         if silent:
@@ -250,8 +251,8 @@ class Bootstrap:
         replies = self._bootstrap_replies.items()
         disagreeing = [name for name, reply in replies if self._disagrees(reply)]
         return (
-            f"waiting for {' and '.join(disagreeing)} to see the same database "
-            "files as this replica"
+            f"waiting for {' and '.join(disagreeing)} to agree with this "
+            "replica on which database file each member has"
         )
 
     def decide_founders(self) -> dict[str, str] | None:

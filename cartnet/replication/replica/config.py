@@ -71,9 +71,10 @@ class ReplicaConfig:
                 line = " ".join(membership.members.get(name, VACANT) for name in names)
                 raise StartError(
                     f"{logged} is the address of {self.name}, but the "
-                    f"configuration gives it to {earlier.name}: keep a "
-                    f"{VACANT} in the position of each removed replica, as in "
-                    f"[{group.section}] replicas = {line}"
+                    f"configuration gives it to {earlier.name}. Replicas are "
+                    f"named by position, so keep a {VACANT} in the position of "
+                    f"each removed replica, as in [{group.section}] replicas = "
+                    f"{line}"
                 )
 
     def initial_membership(self, founders: Collection[str]) -> ClusterConfiguration:

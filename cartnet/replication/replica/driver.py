@@ -332,11 +332,11 @@ class Driver:
             )
         if (first := self.raft.contradicted_at) is not None:
             raise OutdatedDatabase(
-                f"the entries {first} to {self.raft.commit_index} of its log "
-                "were committed, but the other replicas run on older copies "
-                "that lack them. The group continues without these entries; "
-                "to continue from this file instead, see `Copying replica "
-                "files` in docs/backups.md"
+                f"the entries {first} to {self.raft.commit_index} of this "
+                "replica's log were committed, but the other replicas run on "
+                "older copies of their database files that lack them. The "
+                "group continues without these entries; to continue from this "
+                "file instead, see `Copying replica files` in docs/backups.md"
             )
         if self.raft.has_diverged:
             raise OutdatedDatabase(
@@ -539,6 +539,6 @@ class Driver:
 def _dispute_error() -> ApiError:
     return ApiError(
         "unavailable",
-        "the replicas of this group have different tables, and no majority "
+        "the replicas of this group hold different data, and no majority "
         "agrees: an operator must repair the group",
     )

@@ -97,7 +97,7 @@ class FaultGate:
             case "resume":
                 if not self.frozen:
                     raise ApiError("conflict", f"{name} is not paused")
-                self._resume("is resumed")
+                self._resume("this replica is resumed after a pause")
             case "isolate":
                 if self.isolated:
                     raise ApiError("conflict", f"{name} is already isolated")
@@ -105,7 +105,7 @@ class FaultGate:
             case "heal":
                 if not self.isolated:
                     raise ApiError("conflict", f"{name} is not isolated")
-                self._heal("is reachable again")
+                self._heal("this replica is reachable again: its isolation has ended")
 
     def open(self) -> None:
         """End all faults synchronously, so that they cannot delay a shutdown."""
@@ -154,7 +154,7 @@ class FaultGate:
             self._replay_timer.cancel()
             self._replay_timer = None
         self.frozen = self.paused = self.is_closed = True
-        self._logger.warn("is paused, on purpose")
+        self._logger.warn("this replica is paused, on purpose, by an admin command")
         self._expire_later("pause", self._resume)
 
     def _resume(self, message: str) -> None:
@@ -179,14 +179,15 @@ class FaultGate:
                 action(*args)
             except Exception:
                 self._logger.failure(
-                    "an event that was delayed by the pause has failed"
+                    "error while handling an event that was queued while this "
+                    "replica was paused"
                 )
         self.paused = False
         self.is_closed = self.isolated
 
     def _isolate(self) -> None:
         self.isolated = self.is_closed = True
-        self._logger.warn("is isolated, on purpose")
+        self._logger.warn("this replica is isolated, on purpose, by an admin command")
         self._expire_later("isolate", self._heal)
 
     def _heal(self, message: str) -> None:

@@ -138,7 +138,9 @@ class GatedClock:
         return _GatedTimer(self, delay, callable)
 
     def getDelayedCalls(self) -> Sequence[IDelayedCall]:
-        raise NotImplementedError("a gated clock does not list its timers")
+        raise NotImplementedError(
+            "this clock wrapper does not support getDelayedCalls()"
+        )
 
     def _rearm(self) -> None:
         overdue, self.overdue = self.overdue, []

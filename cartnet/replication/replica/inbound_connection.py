@@ -523,10 +523,12 @@ class InboundConnection(protocol.Protocol):
         if names is None:
             return None
         if not names:
-            return "it presented no certificate, or one without a DNS subjectAltName"
+            return (
+                "the peer presented no certificate, or one without a DNS subjectAltName"
+            )
         as_replica = identity.purpose == "peer" or is_replica_name(identity.replica)
         if as_replica and identity.replica not in names:
-            return f"its certificate is for {', '.join(sorted(names))}"
+            return f"the peer's certificate is for {', '.join(sorted(names))}"
         return None
 
     def _on_authenticated(self, identity: Identity) -> None:

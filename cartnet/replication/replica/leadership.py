@@ -67,8 +67,13 @@ class LeadershipControl:
         if target not in raft.connected:
             raise ApiError("unavailable", f"{self._name} has no connection to {target}")
         if target not in raft.voters:
-            raise ApiError("unavailable", f"{target} does not vote")
-        self._logger.info("transfers leadership to {target} on request", target=target)
+            raise ApiError(
+                "unavailable",
+                f"{target} cannot become the leader, because it does not vote",
+            )
+        self._logger.info(
+            "transferring leadership to {target}, as requested", target=target
+        )
         self._driver.with_raft(lambda raft: raft.transfer_leadership(target))
 
     async def resign(self) -> None:

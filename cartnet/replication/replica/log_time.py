@@ -96,12 +96,12 @@ class LogTime:
     def _adopt(self, offset: float) -> None:
         self._agreed = True
         self._offset = offset
-        self._warn_if_skewed("the group's clocks")
+        self._warn_if_skewed("the other replicas' clocks")
 
     def _seconds(self) -> float:
         if not self._agreed:
             self._offset = self._plausible_offset
-            self._warn_if_skewed("its earlier time")
+            self._warn_if_skewed("the time expected from its earlier readings")
         return self._clock.seconds() + self._offset
 
     def _warn_if_skewed(self, reference: str) -> None:
@@ -110,8 +110,8 @@ class LogTime:
         is_skewed = abs(skew) > SKEW_SECONDS_MAX
         if is_skewed and not self._is_skewed:
             self._logger.warn(
-                "this machine's clock is {seconds} s {direction} {reference}, and is"
-                " ignored",
+                "this machine's clock is {seconds} s {direction} {reference}, "
+                "and is ignored for log timestamps",
                 seconds=round(abs(skew)),
                 direction="ahead of" if skew > 0 else "behind",
                 reference=reference,

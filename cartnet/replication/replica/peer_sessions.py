@@ -175,9 +175,9 @@ class PeerSessions:
         difference = peer_mismatch(local, identity, name)
         if name not in (None, identity.replica) and identity.group == local.group:
             return (
-                f"{difference}: names depend on the position in `replicas`, so "
-                "check that every host's line has a `-` for each removed "
-                "replica"
+                f"{difference}: a replica's name depends on its position in "
+                "the `replicas` setting, so check that every host's "
+                "configuration has a `-` for each removed replica"
             )
         if (
             local.epoch
@@ -207,8 +207,8 @@ class PeerSessions:
         if name is not None and identity.file_incarnation is None:
             return None  # A brief hello lists no files. The full one is checked next.
         return (
-            f"{identity.replica} belongs to another restore or recovery of group"
-            f" {identity.group}, with a later date: stop the outdated cluster"
+            f"{identity.replica} comes from a different, later restore or "
+            f"recovery of group {identity.group}: stop the outdated cluster"
         )
 
     def on_inbound_peer(self, identity: Identity) -> None:
@@ -361,7 +361,7 @@ class PeerSessions:
             self._logger.warn(
                 "this replica has a new database in an existing group: it "
                 "does not vote or count towards a majority until it has "
-                "caught up and is admitted"
+                "caught up and the group has registered the new database"
             )
 
     # --- admission of new files -----------------------------------------------------
@@ -382,7 +382,10 @@ class PeerSessions:
         bootstrap.mark_persisted(
             {**bootstrap.founders, admitted.name: admitted.file_id}
         )
-        self._logger.info("the new file of {name} is admitted", name=admitted.name)
+        self._logger.info(
+            "the group has registered the new file of {name}, so that replica can vote",
+            name=admitted.name,
+        )
         self._update_quorum()
         if admitted.name == self._config.name and bootstrap.admitted:
             self._driver.with_raft(lambda raft: raft.admit(admitted.term))
@@ -390,7 +393,7 @@ class PeerSessions:
     def on_snapshot_installed(self, last_index: int, founders: dict[str, str]) -> None:
         """Adopt the registered database ids that came with an installed snapshot."""
         bootstrap = self._bootstrap
-        self._logger.info("installed a snapshot at {index}", index=last_index)
+        self._logger.info("installed a snapshot at log index {index}", index=last_index)
         if founders:
             was_admitted = bootstrap.admitted
             bootstrap.mark_persisted(founders)

@@ -127,7 +127,8 @@ class PendingProposals:
     def _outcome_unknown(self) -> ApiError:
         return ApiError(
             "timeout",
-            "the write may or may not have taken effect; retry with the same key",
+            "the write may or may not have taken effect; retry with the same "
+            "idempotency key",
         )
 
     def fail_queued(self, make_error: Callable[[], ApiError]) -> None:

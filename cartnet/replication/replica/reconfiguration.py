@@ -70,7 +70,11 @@ class Reconfiguration:
             view may be out of date.
         """
         if not self._raft.admitted:
-            raise ApiError("unavailable", f"{self._raft.name} is not admitted yet")
+            raise ApiError(
+                "unavailable",
+                f"{self._raft.name} cannot list the members yet, because its "
+                "database is not registered with the group",
+            )
         membership = self._raft.applied_configuration
         return MembershipReport(
             members=self._with_addresses(membership.members),
@@ -104,12 +108,15 @@ class Reconfiguration:
             )
         for other, other_address in members.items():
             if other_address and normalise_address(*split(other_address)) == socket:
-                raise ApiError("conflict", f"{address} is the address of {other}")
+                raise ApiError(
+                    "conflict", f"{address} is already the address of {other}"
+                )
         known = self._address_of(name)
         if name in self._config.group.names and known != address:
             raise ApiError(
                 "conflict",
-                f"{name} is at {known} in the configuration of {self._raft.name}",
+                f"{name} has a different address, {known}, in the "
+                f"configuration of {self._raft.name}",
             )
         members[name] = address
         return self._change(
@@ -129,13 +136,16 @@ class Reconfiguration:
             raise ApiError("not_found", f"{name} is not a member of group {group}")
         remaining = [voter for voter in membership.voters if voter != name]
         if not remaining:
-            raise ApiError("conflict", f"{name} is the last voter of its group")
+            raise ApiError(
+                "conflict", f"cannot remove {name}: it is the last voter of its group"
+            )
         unavailable = [voter for voter in remaining if not self._is_available(voter)]
         if len(remaining) - len(unavailable) < majority(len(remaining)):
             raise ApiError(
                 "conflict",
-                f"without {name} there would be no majority: first bring back or"
-                f" remove {' and '.join(unavailable)}",
+                f"removing {name} would leave the group without a working "
+                "majority: first bring back or remove "
+                f"{' and '.join(unavailable)}",
             )
         members = self._with_addresses(_without(name, membership.members))
         return self._change(
@@ -173,8 +183,8 @@ class Reconfiguration:
                 raise ApiError(
                     "conflict",
                     f"{name} is a member, but has no address in the "
-                    f"configuration of {self._raft.name}: put it back, or "
-                    f"remove {name} first",
+                    f"configuration of {self._raft.name}: add the address "
+                    f"there again, or remove {name} first",
                 )
         membership = ClusterConfiguration(
             members, learners, places, self._raft.log.last_index + 1
@@ -239,7 +249,10 @@ class Reconfiguration:
         )
 
     def _admit(self, name: str, file_id: str) -> None:
-        self._logger.info("{name} has caught up: admitting its new file", name=name)
+        self._logger.info(
+            "{name} has caught up: registering its new database file with the group",
+            name=name,
+        )
         self._driver.with_raft(
             lambda raft: raft.propose_change(Admission(name, file_id))
         )

@@ -472,7 +472,7 @@ class Replica:
         if identity.purpose != "peer":
             return None
         if self._components is None:
-            raise PeerNotReady(f"{self.name} is still reading its file")
+            raise PeerNotReady(f"{self.name} is still reading its database file")
         return self._components.sessions.rejection_reason(identity)
 
     def on_inbound_peer(self, identity: Identity) -> None:
@@ -502,14 +502,20 @@ class Replica:
                 return succeed(build_response())
             case "supervise":
                 if not caller.trusted:
-                    raise ApiError("forbidden", "only for members of the cluster")
+                    raise ApiError(
+                        "forbidden",
+                        "only the cluster's own processes may make this call",
+                    )
                 arguments = self._decode_arguments(
                     "supervise", request.args, trusted=True
                 )
                 return self._supervise(cast("Supervise", arguments))
             case "take_copy" | "read_copy":
                 if not caller.trusted:
-                    raise ApiError("forbidden", "only for members of the cluster")
+                    raise ApiError(
+                        "forbidden",
+                        "only the cluster's own processes may make this call",
+                    )
                 decoded = self._decode_arguments(
                     request.call, request.args, trusted=True
                 )

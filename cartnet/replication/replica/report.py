@@ -163,10 +163,11 @@ class StatusReporter:
         match self._raft.role:
             case PreCandidate():
                 self._logger.info(
-                    "has no contact with a leader; starting a pre-vote for an election"
+                    "this replica has no contact with a leader; starting a "
+                    "pre-vote for an election"
                 )
             case Candidate():
-                self._logger.info("is a candidate in a leader election")
+                self._logger.info("this replica is a candidate in a leader election")
             case Follower(leader=str(leader)):
                 self._logger.info("follows {leader}", leader=leader)
             case _:
@@ -180,7 +181,9 @@ class StatusReporter:
         elif not self._raft.is_leader:
             leader = self._raft.leader
             successor = f"{leader} leads" if leader else "no new leader is known yet"
-            self._logger.info("leads no longer; {successor}", successor=successor)
+            self._logger.info(
+                "this replica is no longer the leader; {successor}", successor=successor
+            )
 
     def log_dispute(self, dispute: Dispute | None) -> None:
         """Log the start or end of a digest mismatch that no majority resolves.
@@ -190,7 +193,8 @@ class StatusReporter:
         differing = frozenset(dispute.digests) if dispute is not None else frozenset()
         if dispute is None:
             self._logger.info(
-                "a majority has identical tables again; the group resumes"
+                "a majority of the replicas holds identical data again, so "
+                "the group resumes serving"
             )
         elif not differing <= self._differing:
             # Log it only once, although every new term detects it again.

@@ -216,7 +216,11 @@ class RequestDispatcher:
         try:
             if request.id in self.in_flight or request.id in self.watches:
                 id_shown = quote_value(request.id)
-                raise ApiError("bad_request", f"id {id_shown} is still in flight")
+                raise ApiError(
+                    "bad_request",
+                    f"a request with the id {id_shown} is still in flight on this "
+                    "connection",
+                )
             if request.call == "ping":
                 self._calls.decode_arguments(
                     "ping", request.args, trusted=self._connection.trusted
@@ -353,7 +357,8 @@ class RequestDispatcher:
     def _start_watch(self, result: WatchResult, pending: _InFlight) -> None:
         if len(self.watches) >= self._limits.watches:
             too_many = (
-                f"this connection already has {self._limits.watches} active watches"
+                f"this connection already has {self._limits.watches} active "
+                "subscriptions"
             )
             raise ApiError("overloaded", too_many)
         request = pending.request
@@ -381,6 +386,7 @@ class RequestDispatcher:
         else:
             id_shown = quote_value(arguments.id)
             raise ApiError(
-                "not_found", f"this connection has no watch with the id {id_shown}"
+                "not_found",
+                f"this connection has no subscription with the id {id_shown}",
             )
         self._connection.write(encode_ok(request.id, {}))

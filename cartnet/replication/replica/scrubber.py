@@ -172,7 +172,8 @@ class Scrubber:
             self._schedule_scrub(SCRUB_INTERVAL_SECONDS)
         else:
             self._logger.info(
-                "the tables are large: they are checked in the background"
+                "the state tables are large, so they are checked for "
+                "corruption in the background"
             )
             self._schedule_scrub(self._schedule.first_seconds)
         self._marker_loop.start(DIGEST_MARKER_SECONDS, now=False).addErrback(
@@ -224,7 +225,8 @@ class Scrubber:
             self._on_failure(reason)
         elif self._scrub_timer is not None:
             self._logger.warn(
-                "could not scrub the tables, and will try again later: {why}",
+                "could not check the state tables for corruption, and will "
+                "try again later: {why}",
                 why=reason.value,
             )
 
@@ -234,7 +236,9 @@ class Scrubber:
             self._on_failure(Failure(OutdatedDatabase(comparison.difference)))
         elif not preference.is_verified:
             preference.is_verified = True
-            self._logger.info("the tables are checked, and sound")
+            self._logger.info(
+                "the state tables were checked for corruption and are intact"
+            )
 
     def _append_marker(self) -> None:
         """Append an entry at which digests are compared, if the log has grown."""

@@ -301,8 +301,9 @@ class SnapshotTransfers:
             # Send no reply. The leader resends the last part, which may be the only
             # one, and makes a new snapshot after its timeout.
             self._logger.warn(
-                "the snapshot of {leader} at {index} was dropped: its rows differ from"
-                " their digest, so the tables of {leader} may be damaged",
+                "discarded the snapshot that {leader} sent for log index "
+                "{index}: its rows differ from their digest, so the tables of "
+                "{leader} may be damaged",
                 leader=incoming.leader,
                 index=incoming.last_index,
             )

@@ -341,14 +341,15 @@ def peer_mismatch(local: Identity, remote: Identity, name: str | None) -> str | 
             f"replica is in {quote_value(local.group)}"
         )
     if name is not None and remote.replica != name:
-        return f"{remote_name} answers at the address of {name}"
+        return f"expected replica {name} at this address, but found {remote_name}"
     if remote.replica == local.replica:
         return f"another replica named {local.replica} is already running"
     if remote.members != local.members:
         return (
-            f"{remote_name} has other members of group {local.group} "
-            f"configured: its hash is {quote_value(remote.members)}, but the "
-            f"local one is {quote_value(local.members)}"
+            f"{remote_name} is configured with different members of group "
+            f"{local.group}: the hash of its member list is "
+            f"{quote_value(remote.members)}, but the local one is "
+            f"{quote_value(local.members)}"
         )
     if local.group_id and remote.group_id and remote.group_id != local.group_id:
         return (

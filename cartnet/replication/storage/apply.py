@@ -36,7 +36,9 @@ def migrate(tables: Tables, version: int) -> None:
     current = group.version(tables)
     if version <= current:
         return
-    assert version <= versions.NEWEST, "an upgrade needs every member's support"
+    assert version <= versions.NEWEST, (
+        "an upgrade is only committed if every member supports the new format version"
+    )
     tables.flush()
     names = schema.machine_tables(tables.cursor)
     add_columns(tables.cursor, names, current, version)

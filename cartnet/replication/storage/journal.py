@@ -61,7 +61,9 @@ class Damaged(Exception):
 
     @classmethod
     def bad_definition(cls, table: str) -> Damaged:
-        return cls(f"the table {table} is not defined as it was; {_CAUSE}")
+        return cls(
+            f"the schema of the table {table} has changed unexpectedly; {_CAUSE}"
+        )
 
 
 def checksum(*values: object) -> int:

@@ -159,7 +159,8 @@ def save_founders(cursor: Cursor, admitted: dict[str, str]) -> None:
     own = meta["file_id"]
     if own in founders(meta).values() and own not in admitted.values():
         raise StorageReplacedError(
-            "the database is an old copy: another file has taken its place in the group"
+            "the database is an old copy: the group has since registered "
+            "another database file for this replica"
         )
     save(cursor, "founders", json.dumps(admitted, sort_keys=True))
 
@@ -309,8 +310,9 @@ def _unsupported_format(path: str, file_format: str, release: str | None) -> Sta
     """
     maker = "the release that made it" if release is None else f"cartnet {release}"
     return StartError(
-        f"{path} has format {file_format}, this release ({__version__}) reads formats"
-        f" {versions.FIRST} to {versions.NEWEST}: start it with {maker}"
+        f"{path} has format {file_format}, but this release ({__version__}) "
+        f"reads formats {versions.FIRST} to {versions.NEWEST}: start the "
+        f"replica with {maker}"
     )
 
 

@@ -101,8 +101,8 @@ def force_single_voter(
     tables.flush()
     if name not in latest.members or founders.get(name) != meta["file_id"]:
         raise StartError(
-            f"the database of {name} has not been admitted to its group: "
-            "recover from another member"
+            f"the database of {name} is new and was never registered with its "
+            "group: recover from another member"
         )
     all_members = {**latest.members, **(members or {})}
     index = index_after_gap(max(last, journal.last(cursor)[0]), now_ms // 1000)

@@ -285,7 +285,8 @@ def _require_no_rights(rights: tuple[str, ...]) -> None:
     if rights:
         raise ApiError(
             "conflict",
-            "this account has staff rights: the operator must remove them first",
+            "this account has staff rights: the operator must remove those "
+            "rights first",
         )
 
 

@@ -35,7 +35,9 @@ class StaffHandlers:
     async def _manage(self, context: RequestContext) -> object:
         if context.request.call == "create_token" and context.args.token is None:
             raise ApiError(
-                "bad_request", "send this call to a balancer, which generates the token"
+                "bad_request",
+                "send this call to a balancer, not to a shard: only balancers "
+                "generate API tokens",
             )
         command = self._dispatcher.build_command(
             context, self._dispatcher.session_hash(context)

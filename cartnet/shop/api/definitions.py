@@ -46,7 +46,7 @@ _GENERAL: Final = by_name(
         "cancel",
         Cancel,
         "anyone",
-        "End the watch with this `id`. No further events are sent for it",
+        "End the subscription with this `id`. No further events are sent for it",
         errors=("not_found",),
     ),
     Call("ping", NoArguments, "anyone", "Do nothing"),

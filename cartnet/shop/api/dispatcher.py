@@ -250,5 +250,5 @@ def _outcome_unknown() -> ApiError:
     return ApiError(
         "timeout",
         "the write timed out and may still be applied: retry with the same "
-        "key to get the result",
+        "idempotency key to get the result",
     )

@@ -283,7 +283,11 @@ LinkSecret = Annotated[
     ),
 ]
 GroupId = Annotated[
-    str, Meta(pattern=r"\A[!-~]{1,128}\Z", description="a group's random id")
+    str,
+    Meta(
+        pattern=r"\A[!-~]{1,128}\Z",
+        description="the id that a replica group generated when it was created",
+    ),
 ]
 Host = Annotated[str, Meta(min_length=1, max_length=255, description="a host")]
 GroupName = Annotated[

@@ -168,9 +168,10 @@ class LeaderTasks:
         )
         if is_skewed and self._store.version > versions.FIRST:
             self._logger.warn(
-                "log time is {by} s ahead of the clocks, because most of them "
-                "were once wrong: sessions and idempotency keys expire by log "
-                "time, and displayed dates are corrected",
+                "the replicated clock (the latest timestamp in the log) is "
+                "{by} s ahead of the machines' clocks, because most of those "
+                "were once set too far ahead. Sessions and idempotency keys "
+                "expire by the replicated clock; displayed dates are corrected",
                 by=new_skew,
             )
             await with_timeout(

@@ -79,7 +79,8 @@ class SessionCheckedSubscription:
         error = failure.value
         if not isinstance(error, ApiError):
             self._logger.failure(
-                "checking the session of a watch failed unexpectedly", failure
+                "unexpected error while checking that a subscriber's session is valid",
+                failure,
             )
             error = ApiError(
                 "internal", "an internal error occurred: see the server's log"

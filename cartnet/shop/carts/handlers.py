@@ -272,5 +272,6 @@ def _still_frozen() -> ApiError:
 def _cannot_check_item(item: str) -> ApiError:
     return ApiError(
         "unavailable",
-        f"the inventory cannot be reached to check item {item}: try again later",
+        f"cannot reach the inventory group to check that item {item} exists: "
+        "try again later",
     )

@@ -96,7 +96,8 @@ CALLS: Final = by_name(
         "watch_inventory",
         WatchInventoryArgs,
         "anyone",
-        "Subscribe to changes of the inventory. More than 32 watches are `overloaded`",
+        "Subscribe to changes of the inventory. More than 32 subscriptions "
+        "fail with `overloaded`",
         errors=("overloaded",),
     ),
     Call(

@@ -186,7 +186,7 @@ class CatalogueHandlers:
 
     async def _set_stock(self, context: RequestContext) -> object:
         if context.request.session is not None:
-            raise ApiError("forbidden", "set_stock is only available on the admin line")
+            raise ApiError("forbidden", "set_stock is only available on the admin port")
         return await self._dispatcher.propose(
             SetStock(item=context.args.item, stock=context.args.stock), context.deadline
         )

@@ -236,5 +236,5 @@ def _undecided() -> ApiError:
     return ApiError(
         "timeout",
         "the checkout is still pending and will finish automatically: retry "
-        "with the same key to get the result",
+        "with the same idempotency key to get the result",
     )

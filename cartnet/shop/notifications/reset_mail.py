@@ -78,7 +78,7 @@ class ResetMailer:
     async def _send(self, message: MailMessage, message_id: str) -> None:
         clock, delay = self._environment.clock, DELIVERY_RETRY_SECONDS_MIN
         deadline = clock.seconds() + RESET_MAIL_SECONDS_MAX
-        why = "too many others were being sent"
+        why = "too many other mails were being sent"
         while True:
             try:
                 async with self._connections:

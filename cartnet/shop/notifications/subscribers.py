@@ -81,7 +81,8 @@ def make_suspension_alert(
             )
         except (MailRejected, Undelivered, TimedOut) as error:
             logger.warn(
-                "{receiver} is suspended, and mailing the owner failed: {why}",
+                "deliveries to {receiver} are suspended, and the mail that "
+                "tells the shop's owner could not be sent: {why}",
                 receiver=subscriber,
                 why=describe_error(error),
             )

@@ -161,6 +161,6 @@ class OrderHandlers:
 def _restock_pending() -> ApiError:
     return ApiError(
         "timeout",
-        "the order is cancelled and will be restocked automatically: retry to "
-        "get the result",
+        "the order is cancelled, and its items will be restocked "
+        "automatically: retry to get the result",
     )

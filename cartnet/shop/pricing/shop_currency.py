@@ -122,9 +122,10 @@ class CurrencyRecorder:
         if old and old != Currency(None, new.decimals) and self._logger is not None:
             warn(
                 self._logger,
-                "the currency has changed, and prices are not converted: what cost"
-                f" {old.format(_EXAMPLE_PRICE)} now costs {new.format(_EXAMPLE_PRICE)}."
-                " Check all prices and shipping. Existing orders keep their currency",
+                "the currency has changed, and prices are not converted: an "
+                f"item that cost {old.format(_EXAMPLE_PRICE)} now costs "
+                f"{new.format(_EXAMPLE_PRICE)}. Check all prices and shipping. "
+                "Existing orders keep their currency",
             )
         proposed = store.propose(RecordCurrency(new.code, new.decimals))
         await with_timeout(clock, timeout, proposed, timed_out)

@@ -154,7 +154,10 @@ def create_archive(path: Path) -> Iterator[zipfile.ZipFile]:
     part = path.with_name(f".{path.name}.part")
     try:
         if path.exists():
-            raise ToolError(f"{path} already exists, and nothing is overwritten")
+            raise ToolError(
+                f"{path} already exists and will not be overwritten: choose "
+                "another name for the backup"
+            )
         flags = os.O_RDWR | os.O_CREAT | os.O_TRUNC
         with open(os.open(part, flags, 0o600), "w+b") as file:
             with zipfile.ZipFile(file, "w", zipfile.ZIP_DEFLATED, True, 1) as archive:

@@ -147,9 +147,9 @@ async def _copy_cluster(
     try:
         if not await _is_any_replica_up(clients.values()):
             raise ToolError(
-                f"no replica of {configuration.source} answers: is the cluster "
-                "running, and does it use this secret? To back up a stopped "
-                "cluster's files, use --data DIR"
+                f"no replica listed in {configuration.source} responds: is the "
+                "cluster running, and does it use the same [cluster] secret? "
+                "To back up a stopped cluster's files, use --data DIR"
             )
         for group in groups_in_copy_order(configuration.topology):
             await _copy_group(

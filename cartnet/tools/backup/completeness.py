@@ -41,12 +41,15 @@ class Coverage:
         """
         for name, group_id in self._group_ids.items():
             if group_id is None:
-                raise ToolError(f"{name} has never served, so it holds no shop yet")
+                raise ToolError(
+                    f"group {name} has never been initialised, so it holds no shop "
+                    "data yet"
+                )
         missing = sorted(self.home_shards - self._group_ids.keys())
         if missing:
             raise ToolError(
-                f"the backup cannot be restored: users live on {', '.join(missing)},"
-                " which it does not contain"
+                "the backup cannot be restored: it lacks shards that have "
+                f"user accounts: {', '.join(missing)}"
             )
         return [
             f"warning: no shard in the backup has the orders whose ids begin with"

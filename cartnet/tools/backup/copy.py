@@ -35,7 +35,7 @@ def into_database(configuration: Configuration, url: str, progress: Progress) ->
     """
 
     def settle(shop: ShopCopy) -> None:
-        progress("settling orders")
+        progress("resolving pending orders")
         settle_orders(shop, configuration.shop.terms)
 
     topology = _replica_topology(configuration)

@@ -108,8 +108,9 @@ def _require_no_shop(database: bulk.BulkDatabase, topology: Topology) -> None:
     existing = [group.name for group in topology.groups if group.name in schemas]
     if existing:
         raise ToolError(
-            "the database has a shop already, and nothing is overwritten: name an empty"
-            f" one, or drop its schemas {', '.join(existing)}"
+            "the PostgreSQL database already holds a shop, which will not be "
+            "overwritten: name an empty database, or drop the schemas "
+            f"{', '.join(existing)}"
         )
 
 
@@ -177,7 +178,7 @@ def _copy_tables(
                 pass
         if arrived != sent:
             raise ToolError(
-                f"{name} has not arrived as it was sent: sent "
+                f"{name} was not copied correctly: sent "
                 f"{count(sent.rows, 'row')}, read back {arrived.rows:,}, and "
                 "their digests differ"
             )

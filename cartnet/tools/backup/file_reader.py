@@ -97,9 +97,10 @@ def _copy_newest_file(
         size = len(voters(files) if files else group.names)
         if len(admitted) < majority(size):
             raise ToolError(
-                f"{group.name}: {len(admitted)} of {size} files are in "
-                f"{configuration.data}, and a majority is needed: collect them "
-                "in one folder, and name it with --data" + _format_findings(findings)
+                f"{group.name}: only {len(admitted)} of {size} replica files "
+                f"are in {configuration.data}, but a majority is needed: "
+                "collect them in one folder, and name it with --data"
+                + _format_findings(findings)
             )
         progress(f"applying the log of {group.name}")
         _find_intact_file(admitted, findings)

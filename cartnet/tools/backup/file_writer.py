@@ -139,7 +139,7 @@ def _reserve_replica_files(configuration: Configuration) -> Iterator[None]:
             for part in PARTS:
                 if (existing := path.with_name(path.name + part)).exists():
                     raise ToolError(
-                        f"{existing} already exists, and nothing is "
+                        f"{existing} already exists and will not be "
                         "overwritten: name another folder with --data"
                     )
             file_owner = Owner.of(topology.cluster, topology.group_of(name), name)

@@ -45,9 +45,10 @@ def refuse_if_running(configuration: Configuration) -> None:
     """Raise ToolError if the shop is running at the configured addresses."""
     if is_running(configuration):
         raise ToolError(
-            f"{RUNNING}, and a restored host would replace it with the backup. A host"
-            " that has lost its disk needs no backup: start it empty. To go back to the"
-            " backup, stop all hosts first"
+            f"{RUNNING}, and starting a restored replica would replace that "
+            "shop's data with the backup. A host that has lost its disk needs "
+            "no backup: start it empty. To go back to the backup, stop all "
+            "hosts first"
         )
 
 

@@ -206,7 +206,7 @@ def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
         )
         catalogue.write(objects, stored_item, updated_item)
         if shortfall:
-            shortfall_notes += f"; {shortfall} x {line.item} too few"
+            shortfall_notes += f"; the stock was short by {shortfall} x {line.item}"
     if cancelled:
         objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
         return f"{_describe(allocation)} is cancelled: its items stay in stock"

@@ -51,8 +51,8 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
     """
     if configuration.engine is not None:
         raise ToolError(
-            "[cluster] engine stores the shop in PostgreSQL, so there are no "
-            "replica files"
+            "this shop keeps its data in PostgreSQL ([cluster] engine is "
+            "set), so there are no replica files"
         )
     groups = {group.name: group for group in configuration.topology.groups}
     if name not in groups:
@@ -63,8 +63,9 @@ def require_leaderless_group(configuration: Configuration, name: str) -> Group:
         lambda reactor: _leader(reactor, configuration, name)
     ):
         raise ToolError(
-            f"{leader} leads {name}, which needs no recovery: replace lost members with"
-            " cartnet ctl add-replica and remove-replica"
+            f"group {name} needs no recovery, because it has a leader "
+            f"({leader}): replace lost members with cartnet ctl add-replica "
+            "and remove-replica"
         )
     return groups[name]
 
@@ -216,8 +217,8 @@ def _describe_losses(
         )
     if len(available & {*chosen.voters}) >= majority(len(chosen.voters)):
         yield (
-            "A majority of the files is intact: start them instead, and nothing "
-            "is lost."
+            "A majority of the files is intact: start their replicas instead "
+            "of recovering, and nothing is lost."
         )
     yield (
         "The other members quarantine their files when they connect to a "

@@ -82,7 +82,7 @@ def restore(
         _require_same_groups(backup, configuration)
 
         def reconcile(shop: ShopCopy) -> list[str]:
-            progress("settling orders")
+            progress("resolving pending orders")
             return after_restore(
                 shop,
                 configuration.shop.terms,

@@ -144,14 +144,16 @@ class ShopCopy(ExitStack):
         """Raise ToolError if a group is uninitialised or a user's shard is missing."""
         for name, copy in self.groups.items():
             if group_id(copy.objects) is None:
-                raise ToolError(f"{name} has never served: it holds no shop")
+                raise ToolError(
+                    f"group {name} has never been initialised, so it holds no shop data"
+                )
         cursor = self.directory.cursor
         cursor.execute("SELECT DISTINCT shard FROM homes ORDER BY shard")
         missing = [shard for (shard,) in cursor.fetchall() if shard not in self.groups]
         if missing:
             raise ToolError(
-                f"users live on {', '.join(missing)}, which the configuration does not"
-                " name"
+                "the configuration lacks shards that have user accounts: "
+                f"{', '.join(missing)}"
             )
 
     def require_stock_conserved(self) -> None:
@@ -160,7 +162,7 @@ class ShopCopy(ExitStack):
         name, cursor = inventory.group.name, inventory.cursor
         check_stock(ReplayedGroup(name, cursor, inventory.index, True), findings)
         if findings.problems:
-            lines = ["stock is not conserved (S7):", *findings.problems]
+            lines = ["the stock does not add up (guarantee S7):", *findings.problems]
             raise ToolError("\n".join(lines))
 
     def summary(self) -> str:

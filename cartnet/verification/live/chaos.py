@@ -174,8 +174,9 @@ class Chaos:
                 undo_result = await self._undo(kind.end, victim)
                 if undo_result == "failed":
                     self._observations.leftovers.append(
-                        f"{victim} could not be made to {kind.end}; do it "
-                        f"yourself: cartnet ctl {kind.end} {victim}"
+                        f"could not {kind.end} {victim} after the injected "
+                        f"fault; do it yourself: cartnet ctl {kind.end} "
+                        f"{victim}"
                     )
                 if undo_result == "done" and not is_certain:
                     self._record(fault)

@@ -67,13 +67,14 @@ def add_options(parser: argparse.ArgumentParser) -> None:
             "--seconds",
             _seconds,
             "S",
-            f"how long to shop, 1 to {LIVE_SECONDS_MAX} [default: 30]",
+            "how many seconds the simulated customers shop for, 1 to "
+            f"{LIVE_SECONDS_MAX} [default: 30]",
         ),
         (
             "--users",
             integer_between(1, LIVE_USERS_MAX),
             "N",
-            f"how many accounts, 1 to {LIVE_USERS_MAX} [default: 3]",
+            f"how many test accounts to shop with, 1 to {LIVE_USERS_MAX} [default: 3]",
         ),
         (
             "--seed",

@@ -95,8 +95,9 @@ def _check_majority(
         )
     elif len(admitted) < majority(len(names)):
         section.notes.append(
-            f"{group.name}: no majority of its files is here; unless the others are"
-            " elsewhere, it cannot serve and may have lost writes"
+            f"{group.name}: no majority of its files is in this folder; unless "
+            "the missing files are elsewhere, the group cannot serve and may "
+            "have lost writes"
         )
 
 
@@ -131,8 +132,8 @@ def _check(
         if not members:
             continue
         report["files"].notes += [
-            f"{name}: a member that {configuration.source} does not list, so "
-            "it is not checked"
+            f"{name} is a group member that {configuration.source} does not "
+            "list, so its file is not checked"
             for name in voters(members)
             if name not in group.names
         ]

@@ -34,7 +34,8 @@ def _check_terms(file: ReplicaFile, section: ReportSection) -> None:
     term, vote = file.state.hard_state.term, file.state.hard_state.vote
     if term < file.last[1]:
         section.problems.append(
-            f"{file.replica}: its term is {term}, its log reaches term {file.last[1]}"
+            f"{file.replica}: its current term is {term}, but its log reaches "
+            f"term {file.last[1]}"
         )
     # A vote may be for a member that was added while this replica was away.
     if vote not in (None, NOBODY) and not file.group.is_replica_name(vote):
@@ -133,8 +134,8 @@ def _check_durable(files: Sequence[ReplicaFile], section: ReportSection) -> None
     for file in files:
         if file.last[0] < file.state.commit_index:
             section.problems.append(
-                f"{file.replica}: entries are committed up to"
-                f" {file.state.commit_index}, its log ends at {file.last[0]}"
+                f"{file.replica}: entries are committed up to "
+                f"{file.state.commit_index}, but its log ends at {file.last[0]}"
             )
     newest = max(files, key=lambda file: file.state.commit_index)
     index = min(newest.state.commit_index, newest.last[0])

@@ -40,7 +40,7 @@ RARE_PATHS: Final = (
     RarePath("tables differed from a digest", "tables differ"),
     RarePath("a disk error stopped a replica", "stops: disk error", "its disk says"),
     RarePath("a replica had a new file", "the new file of"),
-    RarePath("a leader stepped down", "leads no longer"),
+    RarePath("a leader stepped down", "is no longer the leader", "leads no longer"),
     RarePath("an order stayed pending", "stays pending for now"),
     RarePath("a wrong clock was ignored", "this machine's clock is"),
     RarePath("an invalid message was rejected", "a bad message: "),

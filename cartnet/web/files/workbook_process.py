@@ -78,8 +78,9 @@ def _run_child(request: bytes) -> bytes:
         return child.stdout
     if any(sign in child.stderr for sign in _OUT_OF_MEMORY):
         raise UnreadableFile(
-            f"reading it needs more than {WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of"
-            " memory: delete the cells outside the table, or save the table as CSV"
+            "reading the workbook needs more than "
+            f"{WORKBOOK_MEMORY_BYTES_MAX // 1024**2} MiB of memory: delete the "
+            "cells outside the table, or save the table as CSV"
         )
     lines = child.stderr.decode(errors="replace").strip().splitlines()
     cause = lines[-1] if lines else f"exit status {child.returncode}"

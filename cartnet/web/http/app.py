@@ -196,7 +196,8 @@ class HttpApp:
             allowed = ", ".join(sorted(methods))
             api_error = HttpStatusError(
                 405,
-                f"{path} takes {allowed}, not {quote_value(request.method)}",
+                f"{path} accepts the methods {allowed}, not "
+                f"{quote_value(request.method)}",
                 {"Allow": allowed},
             )
         elif not request.path.startswith(b"/api/"):

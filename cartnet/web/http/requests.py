@@ -92,7 +92,11 @@ def reject_cross_origin(request: HttpRequest) -> None:
     if is_cross_origin(
         header(request, "Origin"), header(request, "Host"), secure=request.isSecure()
     ):
-        raise ApiError("forbidden", "this request comes from another site's page")
+        raise ApiError(
+            "forbidden",
+            "cross-site requests are not allowed: this request comes from another "
+            "site's page",
+        )
 
 
 def read_call(

@@ -252,9 +252,15 @@ class _UpgradeResource(WebSocketResource):
         secure = request.isSecure()
         origin, host = header(request, "Origin"), header(request, "Host")
         if is_cross_origin(origin, host, secure=secure):
-            return ApiError("forbidden", "this request comes from another site's page")
+            return ApiError(
+                "forbidden",
+                "cross-site requests are not allowed: this request comes from "
+                "another site's page",
+            )
         if request.postpath:
-            return ApiError("not_found", "there is nothing below /ws")
+            return ApiError(
+                "not_found", "there is no such path; the WebSocket endpoint is /ws"
+            )
         if request.method != b"GET":
             message = f"/ws takes GET, not {quote_value(request.method)}"
             return HttpStatusError(405, message, {"Allow": "GET"})

@@ -45,7 +45,8 @@ class ClockSkewTests(SynchronousTestCase):
             *("it0", "10.0.0.1:7105", "it", "alive", "leader", 1), ahead_seconds=90_000
         )
         self.assertIn(
-            "  log time is 90000 s ahead of the clocks", format_status(leader)
+            "  the replicated clock is 90000 s ahead of the machines' clocks",
+            format_status(leader),
         )
 
 

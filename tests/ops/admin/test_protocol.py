@@ -120,7 +120,7 @@ class ReplicaCommands(AdminTests):
         self.assertEqual(self.type("kill s1r0"), "killed s1r0\n")
         self.assertEqual(self.type("kill s1r0"), "error: s1r0 is dead already\n")
         self.assertEqual(self.type("start s1r0"), "started s1r0\n")
-        self.assertEqual(self.type("start s1r0"), "error: s1r0 is alive\n")
+        self.assertEqual(self.type("start s1r0"), "error: s1r0 is already running\n")
         self.assertEqual(self.type("restart s1r0"), "restarted s1r0\n")
         self.assertEqual(self.type("kill s9r9"), "error: no replica is called s9r9\n")
 
@@ -350,7 +350,7 @@ class OtherCommands(AdminTests):
 
         lines = [formatEvent(event) for event in events]
         self.assertEqual(len(lines), UNAUTHENTICATED_LOG_LINES_PER_MINUTE_MAX + 3)
-        self.assertIn("the others are left out", lines[-3])
+        self.assertIn("such lines are left out", lines[-3])
         self.assertEqual(lines[-1], "admin 127.0.0.1:40000: kill s1r0: ok")
 
         self.clock.advance(60)

@@ -37,7 +37,7 @@ class OutcomeTests(SynchronousTestCase):
         for keyed in (True, False):
             outcome = CallOutcome("s1", resend=keyed, keyed=keyed)
             outcome.record_no_reply()
-            self.assertEqual("the same key" in outcome.error().message, keyed)
+            self.assertEqual("idempotency key" in outcome.error().message, keyed)
 
     def test_unknown_then_refused_for_now(self) -> None:
         """A temporary error does not resolve an earlier unknown outcome."""

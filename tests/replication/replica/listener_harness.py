@@ -116,7 +116,7 @@ class FakeResponder:
         if remote.purpose == "client":
             return None
         if not self.is_ready:
-            raise PeerNotReady("s1r0 is still reading its file")
+            raise PeerNotReady("s1r0 is still reading its database file")
         return self.rejection or peer_mismatch(self.identity(), remote, None)
 
     def on_inbound_peer(self, remote: Identity) -> None:

@@ -132,7 +132,8 @@ class BootstrapTests(SynchronousTestCase):
         )
         self.assertEqual(
             bootstrap.waiting_for,
-            "waiting for a to see the same database files as this replica",
+            "waiting for a to agree with this replica on which database file"
+            " each member has",
         )
 
     def test_new_file_is_not_admitted(self) -> None:

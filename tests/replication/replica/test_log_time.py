@@ -45,7 +45,7 @@ class LogTimeTests(SynchronousTestCase):
 
             self.assertLess(abs(leader.time.now() - NOW - 100), 2)
             (line,) = leader.log_lines()
-            self.assertIn("is 86400 s ahead of the group's clocks", line)
+            self.assertIn("is 86400 s ahead of the other replicas' clocks", line)
 
     def test_wrong_follower_clock(self) -> None:
         """One follower's wrong clock, fast or slow, does not move the group's time."""
@@ -86,6 +86,6 @@ class LogTimeTests(SynchronousTestCase):
         self.assertEqual(alone.time.now(), before)
         alone.time.now()
         (line,) = alone.log_lines()
-        self.assertIn("ahead of its earlier time, and is ignored", line)
+        self.assertIn("from its earlier readings, and is ignored", line)
         alone.wrong_by -= DAY
         self.assertEqual(alone.time.now(), before)

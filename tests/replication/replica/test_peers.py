@@ -88,7 +88,7 @@ class FakePeer:
 
     def rejection_reason(self, remote: Identity) -> str | None:
         if not self.is_ready:
-            raise PeerNotReady(f"{self.name} is still reading its file")
+            raise PeerNotReady(f"{self.name} is still reading its database file")
         return self.rejection or peer_mismatch(self.identity(), remote, None)
 
     def on_inbound_peer(self, remote: Identity) -> None:
@@ -411,7 +411,8 @@ class MismatchTests(PeersTestCase):
 
         self.assertEqual(self.take_events(), [])
         self.assertIn(
-            "s1r2 answers at the address of s1r1", "\n".join(self.recorder.logged())
+            "expected replica s1r1 at this address, but found s1r2",
+            "\n".join(self.recorder.logged()),
         )
 
     def test_other_secret(self) -> None:

@@ -73,7 +73,7 @@ class ReplicaTests(SynchronousTestCase):
 
         logged = "".join(cluster.logs.lines)
         self.assertEqual(logged.count("lost the connection"), 0)
-        self.assertIn("s1r0 has other members of group s1 configured", logged)
+        self.assertIn("s1r0 is configured with different members of group s1", logged)
 
     def test_stop_waits_once(self) -> None:
         """A stop does not wait again for a drain that has already timed out."""

@@ -170,9 +170,7 @@ class ScrubTests(SynchronousTestCase):
         self.assertEqual(self.failures, [])
         lines = [str(formatEvent(event)) for event in self.events]
         self.assertEqual(len(lines), 1, lines)
-        self.assertIn(
-            "could not scrub the tables, and will try again later: ", lines[0]
-        )
+        self.assertIn("tables for corruption, and will try again later: ", lines[0])
         self.clock.advance(SCRUB_INTERVAL_SECONDS)
         self.assertEqual(
             [bool(each.check(OutdatedDatabase)) for each in self.failures], [True]

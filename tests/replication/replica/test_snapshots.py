@@ -352,7 +352,7 @@ class SnapshotTests(SynchronousTestCase):
         self.assertEqual(self.b.till(), (0, 0))
         self.assertEqual(self.parts.count(0), 1)
         (line,) = self.b.log_lines()
-        self.assertIn("the snapshot of a at ", line)
+        self.assertIn("discarded the snapshot that a sent", line)
         self.assertIn("the tables of a may be damaged", line)
         self.corrupt(by=-7)
         self.pass_time(TIMEOUT_TICKS)

@@ -149,7 +149,9 @@ class HandshakeTests(SynchronousTestCase):
         with self.assertRaises(HandshakeError) as raised:
             run_handshake(dialer, listener)
 
-        self.assertIn("s1r1 has other members of group s1", str(raised.exception))
+        self.assertIn(
+            "s1r1 is configured with different members", str(raised.exception)
+        )
 
     def test_release_0_1_0(self) -> None:
         """A hello from release 0.1.0 is accepted, and implies the first version."""
@@ -312,8 +314,8 @@ class MismatchTests(SynchronousTestCase):
             ),
             (
                 {"members": "def"},
-                "s1r0 has other members of group s1 configured:"
-                ' its hash is "def", but the local one is "abc"',
+                "s1r0 is configured with different members of group s1:"
+                ' the hash of its member list is "def", but the local one is "abc"',
             ),
             ({"replica": "s1r1"}, "another replica named s1r1 is already running"),
         ]:
@@ -322,7 +324,7 @@ class MismatchTests(SynchronousTestCase):
             )
         self.assertEqual(
             self.refusal(identity(), dialled="s1r2"),
-            "s1r0 answers at the address of s1r2",
+            "expected replica s1r2 at this address, but found s1r0",
         )
 
     def test_different_group_ids(self) -> None:

@@ -198,8 +198,8 @@ class ClaimTests(ClaimCase):
         connection.close()
 
         line = self.claim_error()
-        self.assertIn("has format 9, this release", line)
-        self.assertIn("start it with cartnet 7.0.0", line)
+        self.assertIn("has format 9, but this release", line)
+        self.assertIn("start the replica with cartnet 7.0.0", line)
 
     def test_obsolete_format_is_not_mistaken_for_damage(self) -> None:
         self.create_database()
@@ -209,8 +209,8 @@ class ClaimTests(ClaimCase):
         connection.close()
 
         line = self.claim_error()
-        self.assertIn("has format 1, this release", line)
-        self.assertIn("start it with the release that made it", line)
+        self.assertIn("has format 1, but this release", line)
+        self.assertIn("start the replica with the release that made it", line)
 
     def test_damaged_database_can_be_claimed(self) -> None:
         """Damage, even to the owner's name, is left for ``open`` to report."""

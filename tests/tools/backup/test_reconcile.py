@@ -106,7 +106,7 @@ class LossTests(SynchronousTestCase):
         report_lines = self.settle("has no allocation")
         self.assertRegex(report_lines, f"{cancelled} .* is cancelled")
         self.assertRegex(
-            report_lines, f"{stands} .* is kept.*2 x D too few; 1 x A too few"
+            report_lines, f"{stands} .* is kept.*short by 2 x D; .* short by 1 x A"
         )
         stock = self.value("it0", "SELECT stock FROM items WHERE item = 'B'")
         self.assertEqual(stock, 70 - 7 * 2)

@@ -91,7 +91,7 @@ class ChoiceTests(FilesCase):
         learners.
         """
         before = (self.data / "s1r2.db").read_bytes()
-        self.assertIn("start them instead", self.recover())
+        self.assertIn("start their replicas instead", self.recover())
         self.assertEqual(self.roster("s1r2").learners, ("s1r0", "s1r1"))
         kept = self.data / "s1r2.db.before-recovery-1"
         self.assertEqual((kept.read_bytes(), kept.stat().st_mode & 0o77), (before, 0))

@@ -268,9 +268,9 @@ class RestoreTests(SynchronousTestCase):
         """Neither an existing shop nor an existing backup is overwritten."""
         self.back_up()
         self.restore()
-        with self.assertRaisesRegex(ToolError, "nothing is overwritten"):
+        with self.assertRaisesRegex(ToolError, "will not be overwritten"):
             self.restore()
-        with self.assertRaisesRegex(ToolError, "nothing is overwritten"):
+        with self.assertRaisesRegex(ToolError, "will not be overwritten"):
             self.back_up()
 
 

@@ -73,7 +73,7 @@ def test_good(files: ClusterFiles, capsys: Output) -> None:
 def test_missing_shard(files: ClusterFiles, capsys: Output) -> None:
     back_up(files, without="s2")
 
-    assert "users live on s2, which it does not contain" in refusal(capsys)
+    assert "it lacks shards that have user accounts: s2" in refusal(capsys)
 
 
 def test_truncated(files: ClusterFiles, capsys: Output) -> None:

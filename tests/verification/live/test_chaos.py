@@ -168,7 +168,7 @@ class ChaosTests(TestCase):
         self.assertEqual(
             self.observations.leftovers[:1],
             [
-                f"{dead[0]} could not be made to start; do it yourself:"
+                f"could not start {dead[0]} after the injected fault; do it yourself:"
                 f" cartnet ctl start {dead[0]}"
             ],
         )

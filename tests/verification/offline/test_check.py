@@ -487,7 +487,9 @@ class DamageTests(CheckCase):
     def test_term_behind(self) -> None:
         """A term lower than the log's is reported, as it allows a double vote."""
         self.save_hard_state("lb2", HardState(0))
-        self.assert_violated("S2", "lb2: its term is 0, its log reaches term 1")
+        self.assert_violated(
+            "S2", "lb2: its current term is 0, but its log reaches term 1"
+        )
 
     def test_vote_for_a_stranger(self) -> None:
         """A vote for a replica outside the group is reported."""
@@ -540,7 +542,7 @@ class DamageTests(CheckCase):
     def test_definition(self) -> None:
         """A missing or altered table is reported."""
         self.edit("lb2", "ALTER TABLE homes RENAME TO hones")
-        self.assert_violated("files", "lb2: the table homes is not defined as it was")
+        self.assert_violated("files", "lb2: the schema of the table homes has changed")
 
 
 class ShopTests(CheckCase):

@@ -183,9 +183,7 @@ class OrderFilesTests(CheckCase):
     def test_event_gone(self) -> None:
         """A missing event is reported."""
         self.edit_group("s1", "DELETE FROM order_events WHERE what = 'shipped'")
-        self.assert_violated(
-            "S8", "of its orders from 1 to 8, but 7 are there", alone=False
-        )
+        self.assert_violated("S8", "numbered 1 to 8, but the shard has 7", alone=False)
         self.assert_violated("S8", "has a change count that differs", alone=False)
 
     def test_event_without_order(self) -> None:

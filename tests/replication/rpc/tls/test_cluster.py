@@ -241,7 +241,7 @@ class TlsTests(ReplicaPortCase):
         await self.dial_again(replica="admin", purpose="client")
 
         reason = await self.failure_of(self.dial_again(replica="lb0", purpose="client"))
-        self.assertIn("its certificate is for s1r1", reason)
+        self.assertIn("the peer's certificate is for s1r1", reason)
 
     async def test_old_versions(self) -> None:
         """Replicas and consoles reject TLS versions before 1.2."""
@@ -276,7 +276,7 @@ class TlsTests(ReplicaPortCase):
         await self.open("required")
         certificates.create_missing(self.folder, "demo", ["s1r2"], 1)
         reason = await self.failure_of(self.dial(self.credentials("s1r2", "required")))
-        self.assertIn("its certificate is for s1r2", reason)
+        self.assertIn("the peer's certificate is for s1r2", reason)
 
     async def test_another_authority(self) -> None:
         """A certificate from an unknown authority is rejected."""
