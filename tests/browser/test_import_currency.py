@@ -71,3 +71,25 @@ def test_command_line_uses_the_shops_currency(
     for_sale = {item["id"]: item["price"] for item in items if not item.get("hidden")}
     assert for_sale[f"{route}-ink"] == 800
     assert f"{route}-wax" not in for_sale
+
+
+def test_page_asks_whether_prices_are_in_cents(
+    chromium: Browser, euro_shop: ShopHelper
+) -> None:
+    """Prices without decimals are read as cents until the user answers otherwise."""
+    content = b"id,name,price\nx1,Thing,50\nx2,Other,70\n"
+    with open_browsers(chromium, euro_shop.cluster) as browsers:
+        page = open_page(browsers, euro_shop, "import")
+        page.locator("#view input[type=file]").first.set_input_files(
+            {"name": "products.csv", "mimeType": "text/csv", "buffer": content}
+        )
+        expect(page.get_by_text("Did you mean 50.00 and 70.00?")).to_be_visible()
+        answer = page.get_by_role("button", name="Yes, 50 means 50.00")
+        expect(answer).to_be_visible()
+
+        answer.click()
+
+        expect(page.get_by_role("row", name="Thing")).to_contain_text("50.00")
+        page.get_by_role("button", name="Import 2 products").click()
+        expect(page.get_by_role("link", name="View products")).to_be_visible()
+    assert (euro_shop.price("x1"), euro_shop.price("x2")) == (5000, 7000)

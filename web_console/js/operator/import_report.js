@@ -24,7 +24,7 @@ const CHANGES = { added: ["New", "accent"], changed: ["Changed", "warn"] };
 
 /** Button labels for alternative interpretations of the file, by option name and value. */
 const ALTERNATIVES = {
-  prices: { integerAxis: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
+  prices: { whole: "Yes, 50 means 50.00", cents: "Yes, 50 means 0.50" },
 };
 
 /** Return the label of the button that applies a notice's option, if it has one. */
