@@ -37,6 +37,10 @@ def run(configuration: Configuration, address: str | None) -> int:
             for key, _ in selector.select():
                 if key.fileobj is connection:
                     if not _show(connection, pending):
+                        # A close after the end of input is expected, unless replies
+                        # are known to be missing.
+                        if pending is not None or len(selector.get_map()) > 1:
+                            print("connection closed", file=sys.stderr)
                         return 0
                     continue
                 typed = os.read(key.fd, CHUNK_BYTES)

@@ -182,8 +182,8 @@ def _check_pair(
         name = f"order {allocation.index} of {shard.name}"
         if allocation.index > shard.index and not shard.complete:
             section.notes.append(
-                f"{name} has stock allocated, but is newer than anything in "
-                f"the files of {shard.name}"
+                f"{name} has stock allocated, but {shard.name}'s logs end "
+                "before that order"
             )
         else:
             problems.append(

@@ -145,7 +145,9 @@ def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None
     expect(killed.locator("time")).to_have_attribute(
         "title", re.compile(r"^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC$")
     )
-    elected = other.get_by_role("listitem").filter(has_text="s1r1 leads s1 in term")
+    elected = other.get_by_role("listitem").filter(
+        has_text="s1r1 leads group s1 in term"
+    )
     expect(elected.first).to_be_visible()
 
     run_command(page, "Start", "s1r0")
@@ -158,7 +160,7 @@ def test_upgrade_and_clock_notices(browsers: Browsers, shop: ShopHelper) -> None
     """Notices about upgrades and wrong clocks appear only when they apply."""
     page = open_page(browsers, shop)
     upgrade = page.get_by_role("region", name="An upgrade is in progress.")
-    clocks = page.get_by_role("region", name="Log time is ahead of the clocks")
+    clocks = page.get_by_role("region", name="The replicated clock is ahead")
     card = page.get_by_role("article", name="s1")
     expect(card).to_contain_text(f"version {versions.NEWEST}")
     expect(upgrade.or_(clocks)).to_have_count(0)

@@ -220,7 +220,7 @@ class MainTests(SynchronousTestCase):
                 "1 new",
                 "read as CSV with commas, UTF-8: id, name, price, stock",
                 "A will cost 1.00. Did you mean 100.00?",
-                "  if that is not what you mean, import it with --prices whole",
+                "  if so, import the file with --prices whole",
             ],
         )
         report = [
@@ -229,7 +229,7 @@ class MainTests(SynchronousTestCase):
             "columns left out: Farbe",
             "rows left out: 2: it is a total",
             "The file gives no stock for these new items, so they start with 0: B",
-            "  if that is not what you mean, import it with --stock N",
+            "  to change this, import the file with --stock N",
         ]
         shown = "+ B  Bi\u00f6rds  8.59  stock 0"
         self.assertEqual(

@@ -40,6 +40,21 @@ class TalkTests(SynchronousTestCase):
         self.assertEqual(result.stdout, b'{"id":2,"ok":{}}\n{"id":1,"ok":{}}\n')
         self.assertEqual((result.returncode, result.stderr), (0, b""))
 
+    def test_server_closes(self) -> None:
+        """If the server closes the connection first, the command says so."""
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            address = f"127.0.0.1:{server.getsockname()[1]}"
+            with subprocess.Popen(
+                [sys.executable, "-m", "cartnet", "talk", address],
+                stdin=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+            ) as tool:
+                server.accept()[0].close()
+                assert tool.stderr is not None
+                message = tool.stderr.read()
+
+        self.assertEqual((tool.returncode, message), (0, b"connection closed\n"))
+
     def test_connection_refused(self) -> None:
         """If nothing is listening, the command fails with a one-line error."""
         with socket.socket() as closed:

@@ -147,7 +147,7 @@ def _format_files(files: Sequence[SurvivingFile]) -> Iterator[str]:
     rows = [["file", "state", "epoch", "term", "last", "applied", "voters"]]
     for file in files:
         details = [*map(str, (*file.recency, file.applied)), " ".join(file.voters)]
-        state = "unfit" if file.problem else "sound"
+        state = "unfit" if file.problem else "intact"
         rows.append([file.path.name, state, *(details if file.configuration else ())])
     yield from columns(rows)
     for file in files:

@@ -173,7 +173,7 @@ class SvgTimeline:
                     period.since,
                     period.until,
                     f"{period.leader} · {period.term}",
-                    f"{period.leader} leads {group} in term {period.term},"
+                    f"{period.leader} leads group {group} in term {period.term},"
                     f" {period.until - period.since:.1f} s",
                 )
 

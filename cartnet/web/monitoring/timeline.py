@@ -147,7 +147,7 @@ class Timeline:
             text = f"{group.name} has no leader"
             self._add("no_leader", group.name, None, group.term, text)
         else:
-            text = f"leads {group.name} in term {group.term}"
+            text = f"leads group {group.name} in term {group.term}"
             self._add_observed("leader", group.name, group.leader, text, group.term)
 
     def _on_database_change(self, group: GroupReport, before: str | None) -> None:
@@ -241,4 +241,4 @@ class Timeline:
 
 
 def _with_leader_text(text: str, group: str, term: int) -> str:
-    return f"{text}, which leads {group} in term {term}"
+    return f"{text}, which leads group {group} in term {term}"

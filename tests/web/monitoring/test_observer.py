@@ -173,7 +173,7 @@ class ObserverTests(SynchronousTestCase):
         s1 = report.groups[1]
         self.assertEqual((s1.leader, s1.term), ("s1r1", 4))
         self.assertEqual(
-            [each.text for each in report.timeline], ["s1r1 leads s1 in term 4"]
+            [each.text for each in report.timeline], ["s1r1 leads group s1 in term 4"]
         )
 
     # --- Polling ---

@@ -84,7 +84,7 @@ class TimelineTests(SynchronousTestCase):
             [
                 ("died", "s1r0", 3, "s1r0 died"),
                 ("no_leader", None, 3, "s1 has no leader"),
-                ("leader", "s1r1", 4, "s1r1 leads s1 in term 4"),
+                ("leader", "s1r1", 4, "s1r1 leads group s1 in term 4"),
             ],
         )
         self.assertEqual([event.id for event in events], [1, 2, 3])
@@ -139,7 +139,8 @@ class TimelineTests(SynchronousTestCase):
         self.lead("s1r0", 5)
 
         self.assertEqual(
-            self.new_event_summaries(), [("leader", "s1r0 leads s1 in term 5", None)]
+            self.new_event_summaries(),
+            [("leader", "s1r0 leads group s1 in term 5", None)],
         )
 
     def test_leader_that_only_we_cannot_reach(self) -> None:
@@ -286,7 +287,12 @@ class TimelineTests(SynchronousTestCase):
             (event,) = self.new_events()
             self.assertEqual(
                 (event.kind, event.text, event.term, event.by),
-                ("leader", f"{text}, which leads s1 in term {term}", term, "operator"),
+                (
+                    "leader",
+                    f"{text}, which leads group s1 in term {term}",
+                    term,
+                    "operator",
+                ),
             )
 
     # --- Limits ---

@@ -1,10 +1,10 @@
-// The notice that a group's log time is ahead, because the clocks were once wrong.
+// The notice that a group's replicated clock is ahead, because the servers' clocks were once wrong.
 
 import { h, setChildren } from "../lib/dom.js";
 import { icon } from "./icons.js";
 import { formatDuration } from "./numbers.js";
 
-/** A notice that is visible only while a group's log time is ahead of its clocks. */
+/** A notice that is visible only while a group's replicated clock is ahead of real time. */
 export class ClockNotice {
   #shownText = "";
 
@@ -29,9 +29,13 @@ export class ClockNotice {
         h(
           "p",
           {},
-          h("span", { class: "title", id: "clock-title" }, "Log time is ahead of the clocks:"),
+          h(
+            "span",
+            { class: "title", id: "clock-title" },
+            "The replicated clock is ahead of real time:",
+          ),
           ` ${text}. `,
-          "A majority of the clocks were set too far ahead at some point. Sessions and " +
+          "A majority of the servers' clocks were once set too far ahead. Sessions and " +
             "idempotency keys still last as long as usual, and dates are correct. No action is " +
             "needed.",
         ),

@@ -209,8 +209,8 @@ export function keepStockField({ columns, changed }, { columns: mapping = "" }, 
       { class: "hint", id: "import-keep-stock-hint" },
       kept
         ? "The stock in the file will be ignored."
-        : "The stock in the file will replace the current stock. Units sold since the file was " +
-            "created will be for sale again.",
+        : "Unless you tick this, the stock in the file will replace the current stock, and " +
+            "units sold since the file was created will be for sale again.",
     ),
   );
 }

@@ -101,7 +101,7 @@ function backupStatus({ backups }) {
     return [
       "unknown",
       "No scheduled backups",
-      "No running server reports any. Turn them on with [backup] in cartnet.ini.",
+      "No running server reports scheduled backups. Turn them on with [backup] in cartnet.ini.",
     ];
   }
   const failing = backups.failures.length > 0;

@@ -141,4 +141,6 @@ def format_report(report: Report) -> Iterator[str]:
         yield printable(notice.text)
         if notice.options:
             options = " ".join(f"--{name} {to}" for name, to in notice.options.items())
-            yield f"  if that is not what you mean, import it with {options}"
+            # A notice about prices ends with the question "Did you mean ...?".
+            lead_in = "if so" if "prices" in notice.options else "to change this"
+            yield f"  {lead_in}, import the file with {options}"
