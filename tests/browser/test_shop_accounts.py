@@ -83,7 +83,12 @@ def test_guest_cart_is_merged(browsers: Browsers, shop: ShopHelper) -> None:
     page.get_by_role("paragraph").get_by_role("link", name="Log in").click()
     page.get_by_label("Username").fill(user)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
+    merges = []
+    page.route("**/cart/merge", lambda route: merges.append(route), times=1)
     page.get_by_role("button", name="Log in").click()
+    # The account's own cart arrives first, but the customer has not agreed to that.
+    expect(page.locator("#confirm")).to_have_text("Place order for 5.00")
+    merges[0].continue_()
     expect(page.locator("#confirm")).to_have_text("Place order for 10.00")
     other.goto("/#/register")
     other.get_by_label("Username").fill(shop.unique_name("ben"))

@@ -15,6 +15,8 @@ const MAX_AGE_MS = 3600 * 1000;
  */
 export class CartMerge {
   #running = false;
+  /** The number of merges that have finished in this tab. */
+  count = 0;
 
   constructor({ session, cart, checkout, inventory }) {
     Object.assign(this, { session, cart, checkout, inventory });
@@ -58,6 +60,7 @@ export class CartMerge {
     try {
       const cart = await withRetry(() => api("POST", "/cart/merge", { body: { items }, key }));
       writeStored(STORAGE_KEY, undefined);
+      this.count += 1;
       if (user === this.session.user) this.cart.applyServerCart(cart);
     } catch (error) {
       if (error.code === "unauthenticated") return; // The merge resumes after the next login.

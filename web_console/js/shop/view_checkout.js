@@ -47,6 +47,7 @@ export function checkoutView(shop) {
   );
   const agreement = new Agreement();
   let agreementUser = session.user;
+  let agreementMerges = shop.cartMerge.count;
   let drawnSignature = "";
   let drawnState = "";
   let shownVersion; // The version of the displayed cart, if the server accepts one.
@@ -467,6 +468,11 @@ export function checkoutView(shop) {
   });
   // Do not wait for the next frame, because our own change may have finished by then.
   cart.subscribe(() => agreement.trackOwnChanges(cart.displayLines(), cart.shipping));
+  cart.subscribe(() => {
+    // The items from the guest's cart are not a change that the customer has to accept.
+    if (agreementMerges !== shop.cartMerge.count) agreement.end();
+    agreementMerges = shop.cartMerge.count;
+  });
   session.subscribe(() => {
     if (session.user !== agreementUser && session.expired === null) {
       agreementUser = session.user;
