@@ -75,6 +75,19 @@ def read_line(received: bytes) -> bytes | None:
     return b""
 
 
+def read_http(received: bytes) -> bytes | None:
+    """Parse one HTTP response that has a ``Content-Length``."""
+    head, found, rest = received.partition(b"\r\n\r\n")
+    if not found:
+        return None
+    length = int(head.lower().partition(b"content-length:")[2].split()[0])
+    if len(rest) < length:
+        return None
+    if not head.startswith(b"HTTP/1.1 2"):
+        raise RequestFailed(received.decode())
+    return rest[length:]
+
+
 class Connection:
     """One client connection.
 

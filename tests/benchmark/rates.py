@@ -37,6 +37,12 @@ class Row:
 
 
 ROWS: Final = (
+    Row("http-add", "adds, 64 connections, over HTTP", Work("add", 64, http=True)),
+    Row(
+        "http-order",
+        "whole orders, 32 connections, over HTTP",
+        Work("order", 32, http=True),
+    ),
     Row(
         "add-leader",
         "adds, 64 connections, at the leader",
@@ -90,7 +96,8 @@ def run_round(
             if work.kind not in system.workloads:
                 continue
             if not isinstance(system, Shop):
-                work = replace(work, balancer=False)  # Both rows share one measurement.
+                # These rows share one measurement.
+                work = replace(work, balancer=False, http=False)
             if row.share:
                 work = replace(work, rate=row.share * measured(system, work).rate)
             table.add(row.title, system.name, figures(row, measured(system, work)))

@@ -21,13 +21,17 @@ from tests.benchmark import filling, load, processes
 from tests.benchmark.load import Load, Requests, Timing
 from tests.benchmark.postgresql import Nodes
 from tests.benchmark.work import Sizes, Work, copy
-from tests.system.clusters import FORBIDDEN_LOG_LINE, ProcessCluster
+from tests.system.clusters import FORBIDDEN_LOG_LINE, ProcessCluster, free_ports
 from tests.system.conditions import eventually
 from tests.system.customers import RetryingClient
 
 HERE: Final = Path(__file__).parents[2]
 GROUPS: Final = {"lb": 3, "s1": 3, "it": 3}
 STEPS: Final = {"add": 1, "read": 1, "order": 4, "sale": 2}
+HTTP_ROUTES: Final = {
+    "add_to_cart": "POST /api/v1/cart/items",
+    "checkout": "POST /api/v1/checkout",
+}
 
 FILL: Final = """
 import pathlib, types
@@ -56,6 +60,14 @@ def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
     stem, numbers = os.urandom(6).hex(), itertools.count()
 
     def encode(call: str, user: int, args: str = "") -> bytes:
+        if work.http:
+            return (
+                f"{HTTP_ROUTES[call]} HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+                f"Authorization: Bearer {filling.token(user)}\r\n"
+                f"Idempotency-Key: {stem}-{next(numbers)}\r\n"
+                f"Content-Type: application/json\r\nContent-Length: {len(args) + 2}\r\n"
+                f"\r\n{{{args}}}"
+            ).encode()
         key = "" if call == "get_cart" else f',"key":"{stem}-{next(numbers)}"'
         head = f'"id":1,"call":"{call}","args":{{{args}}}'
         return f'{{{head},"session":"{filling.token(user)}"{key}}}\n'.encode()
@@ -80,6 +92,18 @@ def requests(work: Work, sizes: Sizes, client: int = 0) -> Requests:
 
 def port(cluster: ProcessCluster, replica: str) -> int:
     return int(cluster.addresses[replica].rpartition(":")[2])
+
+
+def start_console(cluster: ProcessCluster) -> int:
+    """Start a console in its own process, and return its port."""
+    (at,) = free_ports(1)
+    endpoint = f"tcp:{at}:interface=127.0.0.1"
+    cluster.start("console", "--role", "console", "--console", endpoint)
+    probe = iter(lambda: b"GET /api/v1/shop HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n", None)
+    eventually(
+        lambda: load.is_acknowledged(at, probe, load.read_http), "the console serves"
+    )
+    return at
 
 
 def pids(cluster: ProcessCluster) -> list[int]:
@@ -228,8 +252,9 @@ class Shop:
     def clients(self, at: int, work: Work, timing: Timing) -> Iterator[load.Clients]:
         """Yield warmed-up clients that are connected to the port ``at``."""
         streams = [requests(work, self.sizes, client) for client in range(work.clients)]
+        read = load.read_http if work.http else load.read_line
         clients = load.Clients(
-            at, streams, timing, steps=STEPS[work.kind], rate=work.rate
+            at, streams, timing, read=read, steps=STEPS[work.kind], rate=work.rate
         )
         with closing(clients):
             clients.run(timing.warm_up)
@@ -242,6 +267,8 @@ class Shop:
             pid = {name: process.pid for name, process in cluster.processes.items()}
             pid["clients"] = os.getpid()
             at = port(cluster, "lb0" if work.balancer else leader)
+            if work.http:
+                at = start_console(cluster)
             with self.clients(at, work, timing) as clients:
                 before = {name: processes.processor_seconds(pid[name]) for name in pid}
                 found = clients.run(timing.seconds)

@@ -33,6 +33,7 @@ class Work:
     :ivar kind: the operation. An order is three adds and a checkout. A sale is an add
         and a checkout of one item that all clients compete for.
     :ivar balancer: send cartnet's requests to a balancer instead of the shard's leader.
+    :ivar http: send cartnet's requests over HTTP, to a console in its own process.
     :ivar rate: requests per second for an open loop, or 0 for a closed loop.
     """
 
@@ -40,6 +41,7 @@ class Work:
     clients: int
     balancer: bool = False
     rate: float = 0
+    http: bool = False
 
 
 class System(Protocol):
