@@ -63,9 +63,9 @@ replace them.
 class TransactionObjects(Tables):
     """A group's objects, as read and changed by one transaction.
 
-    :param group: the row with the group's metadata and replicated clock. That clock
-        must not be behind any command's timestamp, or every command would update the
-        row.
+    :param group: the row with the group's metadata and replicated clock. The caller
+        sets that clock to the command's timestamp. Otherwise every command would have
+        to advance the clock, and so update this one row.
     """
 
     cursor: GroupCursor

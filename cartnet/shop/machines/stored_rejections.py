@@ -52,7 +52,7 @@ def stored_rejection(
 
 
 def reword(message: str) -> str:
-    """Return the text that callers get for a message. Most are returned unchanged."""
+    """Return the clearer wording of a stored rejection's message, if it has one."""
     for pattern, replacement in _REWORDINGS.items():
         if match := re.fullmatch(pattern, message):
             return match.expand(replacement)

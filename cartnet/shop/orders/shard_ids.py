@@ -59,8 +59,7 @@ class ShardIds:
         return None
 
     async def confirm_lost(self, deadline: float) -> None:
-        """Confirm that a group id which no shard has belongs to a shard that lost its
-        data.
+        """Confirm that an unknown group id is the old id of a shard that lost its data.
 
         :raises ApiError: The id may instead belong to a shard that is missing from the
             configuration.

@@ -99,7 +99,7 @@ class Victims:
         return name
 
     def expendable_minority(self) -> list[str]:
-        """Pick up to a minority of a group whose disks can safely be lost together.
+        """Pick a minority of one group's replicas that may all lose their disks.
 
         See :meth:`expendable` for the conditions.
         """
