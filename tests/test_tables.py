@@ -19,7 +19,7 @@ from cartnet.config.shop import CHECKOUT_FIELDS
 from cartnet.replication.rpc.field_types import LogLines
 from cartnet.shop.api import definitions, field_types, responses
 from cartnet.shop.api.admin_commands import ADMIN_COMMANDS, REPLICA_CONTROLS
-from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type
+from cartnet.shop.api.arguments import describe_type
 from cartnet.shop.api.call import Call
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.results import DescribedItem, Item
@@ -92,7 +92,9 @@ def who(call: Call) -> str:
 
 
 def call_row(call: Call) -> list[str]:
-    taken = (each for each in fields(call.arguments) if each.name not in TRUSTED_FIELDS)
+    taken = (
+        each for each in fields(call.arguments) if each.name not in call.trusted_fields
+    )
     args, errors = ", ".join(map(argument, taken)), quoted(call.errors)
     return [
         f"`{call.name}`",

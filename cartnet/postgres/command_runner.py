@@ -196,4 +196,4 @@ def _restock(
     result = inventory.apply(messages.restock_command(begun))
     if isinstance(result, CommandRejected):
         result.raise_()
-    return shard.apply(FinishRestock(begun.order))
+    return shard.apply(FinishRestock(begun.order, begun.refund))

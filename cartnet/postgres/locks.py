@@ -103,6 +103,18 @@ def _lock_rows(tables: Tables, rows: Lock, command: Any) -> None:
             cursor.execute(
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
             )
+        case Lock.SETTINGS:
+            cursor.execute("SELECT id FROM settings FOR UPDATE")
+        case Lock.DISCOUNT:
+            cursor.execute(
+                "SELECT code FROM discounts WHERE code = ? FOR UPDATE", (command.code,)
+            )
+        case Lock.UNMATCHED_PAYMENT:
+            cursor.execute(
+                "SELECT status FROM unmatched_payments"
+                " WHERE order_id = ? AND reference = ? FOR UPDATE",
+                (command.order, command.reference),
+            )
         case Lock.ITEM:
             lock_items(tables, [command.item])
         case Lock.ALL_ITEMS:

@@ -5,9 +5,14 @@ Read in this order::
     accounts/       accounts, sessions, passwords and staff rights
     catalogue/      items, stock, and spreadsheet imports
     carts/          shopping carts
-    pricing/        currencies, totals, shipping and tax
+    settings/       the shop's settings
+    addresses/      postal addresses
+    discounts/      discount codes
+    pricing/        totals, shipping, tax and currencies
     checkout/       stock allocation and the checkout saga
     orders/         orders, fulfilment and the order feed
+    payments/       card payments, and payments that match no order
+    refunds/        partial refunds
     notifications/  webhooks and mail
     machines/       the state machines, assembled from the features
     api/            the call registry, dispatch and routing

@@ -45,7 +45,8 @@ _OPEN_ORDERS: Final = (
     "username = ? AND (placed_at IS NULL OR status = 'unpaid'"
     " OR (status IS NULL AND (delivery IS NULL OR delivery = 'packed')"
     " AND placed_at > ?)"
-    " OR log_index IN (SELECT log_index FROM payments WHERE due = 1))"
+    " OR log_index IN (SELECT log_index FROM payments WHERE due = 1)"
+    " OR log_index IN (SELECT order_index FROM refunds WHERE status <> 'done'))"
     " ORDER BY log_index LIMIT ?"
 )
 """The SQL that selects a user's open orders, which still need the user's details."""

@@ -72,8 +72,11 @@ class StaffRoutes:
         request = context.request
         right = CALLS[request.call].right
         assert right is not None, "every call on this route requires a right"
-        await self._rights.confirm(request.session, right, context.deadline)
-        return await self._forwarder.inventory.call(
+        user = await self._rights.confirm(request.session, right, context.deadline)
+        inventory = self._forwarder.inventory
+        if "by" in context.args.__struct_fields__:
+            return await self._forwarder.forward_as_staff(context, inventory, user)
+        return await inventory.call(
             request.call, request.args, resend=True, deadline=context.deadline
         )
 

@@ -24,7 +24,7 @@ TOKENS_MAX: Final = 100
 """The most API tokens. Creating another fails with ``too_large``."""
 
 
-Right = Literal["orders", "catalogue", "customers", "payments", "cluster"]
+Right = Literal["orders", "catalogue", "customers", "payments", "cluster", "settings"]
 
 RIGHTS: Final[tuple[Right, ...]] = get_args(Right)
 

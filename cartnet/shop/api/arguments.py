@@ -74,15 +74,16 @@ FIELD_TYPES: Final[Mapping[str, Any]] = {
     "tracking": Tracking,
     "group_id": GroupId,
     "shard": GroupName,
-    "created_at": Timestamp,
+    **dict.fromkeys(("created_at", "pay_by"), Timestamp),
     **dict.fromkeys(("category", "group", "option"), Label),
     **dict.fromkeys(("note", "internal_note", "reason"), Note),
-    **dict.fromkeys(("by", "user", "reference"), SingleLine),
+    **dict.fromkeys(("by", "user", "reference", "refund", "provider"), SingleLine),
     **dict.fromkeys(
         ("amount", "expected_total", "shipping", "shipping_free_from"), Total
     ),
     **dict.fromkeys(("index", "finished", "events"), Index),
-    **dict.fromkeys(("hidden", "restock", "replace", "check", "numbered"), Flag),
+    **dict.fromkeys(("hidden", "restock", "replace", "check"), Flag),
+    **dict.fromkeys(("numbered", "itemised"), Flag),
 }
 """The validated type of each command field, by field name.
 
@@ -137,9 +138,11 @@ def arguments_for(
     return cls
 
 
-def list_of(part: type[msgspec.Struct], count_max: int, noun: str) -> Any:
-    description = f"a list of 1 to {count_max} {noun}"
-    bounds = Meta(min_length=1, max_length=count_max, description=description)
+def list_of(
+    part: type[msgspec.Struct], count_max: int, noun: str, count_min: int = 1
+) -> Any:
+    description = f"a list of {count_min} to {count_max} {noun}"
+    bounds = Meta(min_length=count_min, max_length=count_max, description=description)
     return Annotated[GenericAlias(tuple, (arguments_for(part), ...)), bounds]
 
 
@@ -171,13 +174,18 @@ class GetLog(Arguments, frozen=True):
     lines: LogLines = LOG_LINES_DEFAULT
 
 
-TRUSTED_FIELDS: Final = frozenset({"unchecked", "address", "by", "token", "created_at"})
-"""The arguments that only callers who know the cluster's shared secret may send."""
+TRUSTED_FIELDS: Final = frozenset(
+    {"unchecked", "address", "by", "token", "created_at", "provider"}
+)
+"""The arguments that only callers who know the cluster's shared secret may send, unless
+a call lists them in its ``public_fields``.
+"""
 
 
 OMITTABLE_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
+    "itemised": 7,
     **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }

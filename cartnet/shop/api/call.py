@@ -64,6 +64,9 @@ class Call:
     :ivar right: The right that staff need for it.
     :ivar count_nested_keys: Counts the JSON keys of nested objects in the arguments, so
         that the fast path of :meth:`decode` can accept them.
+    :ivar public_fields: Arguments that any caller may send, although other calls
+        reserve their names for the cluster's own processes.
+    :ivar trusted_fields: The arguments that only those processes may send.
     """
 
     name: str
@@ -78,6 +81,7 @@ class Call:
     is_large: bool = False
     right: Right | None = None
     count_nested_keys: Callable[[Any], int] | None = None
+    public_fields: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         self.command: type[KeyedCommand] | None = self.arguments.command_type
@@ -87,7 +91,8 @@ class Call:
         optional = (each for each in fields if not each.required)
         self._optional = {each.name: each.default for each in optional}
         self._required_count = len(self._field_types) - len(self._optional)
-        self._has_trusted_fields = not TRUSTED_FIELDS.isdisjoint(self._field_types)
+        reserved = TRUSTED_FIELDS.difference(self.public_fields)
+        self.trusted_fields = reserved.intersection(self._field_types)
         self._decode = msgspec.json.Decoder(self.arguments).decode
         command_fields = self.command.__struct_fields__ if self.command else ()
         self._command_fields = [
@@ -109,7 +114,7 @@ class Call:
                 colons = line.count(COLON)
                 if colons == self._required_count:
                     return decoded
-                may_have_all = trusted or not self._has_trusted_fields
+                may_have_all = trusted or not self.trusted_fields
                 if may_have_all and colons == self._present_count(decoded):
                     return decoded
         return self._decode_strictly(line, trusted)
@@ -149,7 +154,8 @@ class Call:
         field_types = self._field_types
         if not trusted:
             field_types = {
-                name: field_types[name] for name in field_types.keys() - TRUSTED_FIELDS
+                name: field_types[name]
+                for name in field_types.keys() - self.trusted_fields
             }
         problem = self._first_problem(given, field_types)
         if problem is not None:

@@ -10,7 +10,13 @@ from __future__ import annotations
 from functools import cache
 from typing import Final
 
-CHECKOUT_ARGUMENTS_SINCE: Final = {"version": 3, "contact": 4}
+CHECKOUT_ARGUMENTS_SINCE: Final = {
+    "version": 3,
+    "contact": 4,
+    **dict.fromkeys(
+        ("address", "shipping_method", "discount_code", "payment_method"), 7
+    ),
+}
 """The arguments added to ``checkout`` after release 0.1.0, with their format versions.
 """
 

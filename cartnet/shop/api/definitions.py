@@ -23,14 +23,18 @@ from cartnet.replication.rpc.arguments import (
 )
 from cartnet.replication.rpc.call_table import CallTable
 from cartnet.shop.accounts import calls as accounts
+from cartnet.shop.addresses import calls as addresses
 from cartnet.shop.api.arguments import NoArguments, downgrade_arguments
 from cartnet.shop.api.call import Call, Via, by_name
 from cartnet.shop.api.responses import OwnStatus, ShopInfo
 from cartnet.shop.carts import calls as carts
 from cartnet.shop.catalogue import calls as catalogue
 from cartnet.shop.checkout import calls as checkout
+from cartnet.shop.discounts import calls as discounts
 from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
+from cartnet.shop.pricing import calls as pricing
+from cartnet.shop.refunds import calls as refunds
 
 _GENERAL: Final = by_name(
     Call(
@@ -78,10 +82,13 @@ _CLUSTER: Final = by_name(
 )
 
 # The public calls, grouped like the tables in docs/protocol.md.
-SHOPPING: Final = carts.CALLS | checkout.CALLS | _GENERAL
+SHOPPING: Final = (
+    carts.CALLS | pricing.CALLS | checkout.CALLS | addresses.CALLS | _GENERAL
+)
 ACCOUNTS: Final = accounts.CALLS
 CATALOGUE: Final = catalogue.CALLS
-ORDERS: Final = orders.CALLS | notifications.CALLS
+ORDERS: Final = orders.CALLS | refunds.CALLS | notifications.CALLS
+SETTINGS: Final = discounts.CALLS
 
 INTERNAL: Final = (
     accounts.INTERNAL_CALLS
@@ -89,11 +96,13 @@ INTERNAL: Final = (
     | carts.INTERNAL_CALLS
     | checkout.INTERNAL_CALLS
     | orders.INTERNAL_CALLS
+    | pricing.INTERNAL_CALLS
+    | refunds.INTERNAL_CALLS
     | _CLUSTER
 )
 """The calls that only the cluster's own processes may make."""
 
-CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | INTERNAL
+CALLS: Final = SHOPPING | ACCOUNTS | CATALOGUE | ORDERS | SETTINGS | INTERNAL
 """The calls of the line protocol (one JSON request per line, over TCP)."""
 
 STAFF_WRITES: Final = frozenset(

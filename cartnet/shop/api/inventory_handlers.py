@@ -17,9 +17,12 @@ from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.api.request_context import RequestContext
 from cartnet.shop.catalogue.handlers import CatalogueHandlers
 from cartnet.shop.checkout.handlers import AllocationHandlers
+from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.notifications.handlers import SubscriberHandlers
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
+from cartnet.shop.pricing.handlers import QuoteHandlers
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
+from cartnet.shop.settings.model import settings_from_file
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -96,6 +99,8 @@ class InventoryHandlers:
         CommonAccountHandlers(dispatcher, Logins(dispatcher, passwords, None, logger))
         StaffHandlers(dispatcher)
         AllocationHandlers(dispatcher)
+        DiscountHandlers(dispatcher)
+        QuoteHandlers(dispatcher, settings_from_file(shop))
         self._catalogue = CatalogueHandlers(dispatcher)
         self._subscribers = SubscriberHandlers(dispatcher, receivers)
         self._offsets = OffsetHandlers(dispatcher, self._subscribers)
@@ -187,4 +192,5 @@ class InventoryHandlers:
         )
 
     async def _get_first_version(self, context: RequestContext) -> object:
-        return {"version": await self._first_version(context.deadline)}
+        first = await self._first_version(context.deadline)
+        return {"version": first, "current": self._dispatcher.store.version}

@@ -24,11 +24,14 @@ from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.shop_info import shop_info
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.routes import CatalogueRoutes
+from cartnet.shop.discounts.guessing import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds
 from cartnet.shop.pricing.cart_prices import price_cart
+from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
+from cartnet.shop.settings.cache import SettingsCache
 
 if TYPE_CHECKING:
     from twisted.logger import Logger
@@ -75,6 +78,7 @@ class Router:
         shard_check: ShardCheck | None = None,
     ) -> None:
         self._shop = shop or ShopConfig()
+        self._settings = SettingsCache(self._shop)
         self._mail = mail
         self._catalogue = catalogue
         self._version = version
@@ -118,11 +122,16 @@ class Router:
             **self._items.handlers,
             **orders.handlers,
             **staff.handlers,
+            **QuoteRoutes(forwarder).handlers,
             "add_to_cart": self._add_items,
             "set_quantity": self._add_items,
             "merge_cart": self._add_items,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
+        }
+        guesses = GuessLimit(environment.clock)
+        handlers |= {
+            name: guesses.wrap(handlers[name]) for name in ("quote", "checkout")
         }
         self.users = users = SessionUserCache(self._session_user)
         audited = Audit(users, environment.clock, logger).wrap(handlers)
@@ -185,7 +194,7 @@ class Router:
     def price_cart(self, cart: msgspec.Raw) -> PricedCart:
         """Add names, prices and the total to a cart that a shard returned."""
         items = self._catalogue.items
-        return price_cart(cart, items, self._shop.terms, self._version())
+        return price_cart(cart, items, self._settings.current, self._version())
 
     def _add_items(self, context: RequestContext) -> Deferred[PricedCart]:
         """Forward a call that adds one item, or a list of items, to a cart."""

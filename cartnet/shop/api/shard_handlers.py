@@ -20,6 +20,7 @@ from cartnet.shop.pricing.shop_currency import (
     ShopCurrency,
     first_version_from,
 )
+from cartnet.shop.settings.cache import SettingsCache
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -95,7 +96,14 @@ class ShardHandlers:
         logins = Logins(dispatcher, passwords, store.group.name, logger)
         CustomerAccountHandlers(dispatcher, logins, shop, mail_link)
         self._carts = CartHandlers(dispatcher, self._coordinator, inventory)
-        CheckoutHandlers(dispatcher, self._carts, self._coordinator, shop, currency)
+        CheckoutHandlers(
+            dispatcher,
+            self._carts,
+            self._coordinator,
+            inventory,
+            SettingsCache(shop),
+            currency,
+        )
         OrderHandlers(dispatcher, self._coordinator)
 
     # --- Called by the replica -------------------------------------------------------

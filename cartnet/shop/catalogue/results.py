@@ -13,6 +13,8 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar tax: The tax percentage included in its price, if it overrides the shop's.
     :ivar group: The name shared by the variants (such as sizes) on one product page.
     :ivar option: The label of this variant within its group.
+    :ivar tax_class: The class that selects its tax rate; null for ``standard``.
+    :ivar requires_shipping: False for goods that are not shipped, such as services.
     """
 
     id: str
@@ -25,6 +27,9 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     tax: str | None = None
     group: str | None = None
     option: str | None = None
+    tax_class: str | None = None
+    weight_grams: int | None = None
+    requires_shipping: bool = True
 
 
 class DescribedItem(Item, frozen=True, omit_defaults=True):

@@ -138,6 +138,9 @@ def to_response(item: ItemRow) -> Item:
         item.tax,
         item.item_group,
         item.option,
+        item.tax_class,
+        item.weight_grams,
+        bool(item.requires_shipping),
     )
 
 

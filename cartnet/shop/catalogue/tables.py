@@ -26,6 +26,8 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar item_group: The name shared by the variants (such as sizes) on one product
         page.
     :ivar option: The label of this variant within its group.
+    :ivar tax_class: The class that selects its tax rate; null for ``standard``.
+    :ivar requires_shipping: 0 for goods that are not shipped, such as services.
     """
 
     item: str
@@ -42,6 +44,9 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     tax: Annotated[str | None, Since(5)] = None
     item_group: Annotated[str | None, Since(5)] = None
     option: Annotated[str | None, Since(5)] = None
+    tax_class: Annotated[str | None, Since(7)] = None
+    weight_grams: Annotated[int | None, Since(7)] = None
+    requires_shipping: Annotated[int, Since(7)] = 1
 
 
 @stored("descriptions", "item")

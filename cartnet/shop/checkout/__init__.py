@@ -6,7 +6,8 @@ Read in this order::
     tables.py       the inventory's allocations, rejections and restocks
     commands.py     the commands of both groups, and the inventory's decisions
     results.py      the results that start a saga
-    allocation.py   allocates and restocks in the inventory's state machine
+    allocation.py   allocates stock in the inventory's state machine
+    restocks.py     puts allocated units back into stock
     rejections.py   the errors of a failed checkout
     messages.py     builds the commands that pass between the two groups
     saga.py         the steps of one checkout or restock

@@ -23,22 +23,25 @@ from cartnet.shop.checkout.commands import (
     Decision,
     OutOfStock,
     PriceChanged,
+    Refusal,
     Shortage,
 )
 from cartnet.shop.checkout.tables import (
     AllocationLineRow,
     AllocationRow,
     RejectedAllocationRow,
-    RestockRow,
     ShardProgressRow,
 )
-from cartnet.shop.machines.results import NoResult
+from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.orders.tables import InventoryCountersRow
-from cartnet.shop.pricing.quote import quote
+from cartnet.shop.pricing import sale
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.quote import NO_CHOICE
+from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.checkout.commands import AllocateStock, Restock
+    from cartnet.shop.checkout.commands import AllocateStock
 
 OTHER_ORDER: Final = CommandRejected(
     "conflict",
@@ -46,16 +49,8 @@ OTHER_ORDER: Final = CommandRejected(
     "of the inventory are an outdated copy.",
 )
 
-NOT_ALLOCATED: Final = CommandRejected(
-    "conflict",
-    "No stock was ever allocated to this order: the inventory's files are an "
-    "outdated copy.",
-)
-
 _ENCODER = msgspec.json.Encoder()
-_REJECTION: msgspec.json.Decoder[OutOfStock | PriceChanged] = msgspec.json.Decoder(
-    OutOfStock | PriceChanged
-)
+_REJECTION: msgspec.json.Decoder[Refusal] = msgspec.json.Decoder(Refusal)
 
 
 def decide(
@@ -148,9 +143,7 @@ def _last_allocated_index(tables: Tables, group_id: str) -> int:
     return last
 
 
-def _matches(
-    decision: Allocated | OutOfStock | PriceChanged, command: AllocateStock
-) -> bool:
+def _matches(decision: Allocated | Refusal, command: AllocateStock) -> bool:
     """Return whether a stored decision matches the lines of the request."""
     requested = [(line.item, line.quantity) for line in command.lines]
     match decision:
@@ -159,13 +152,15 @@ def _matches(
         case OutOfStock():
             short = decision.shortages
             return all((each.item, each.wanted) in requested for each in short)
+        case Declined():
+            return True  # The decision does not name any lines.
         case _:
             assert_never(decision)
 
 
 def _stored_decision(
     tables: Tables, group_id: str, order_index: int
-) -> Allocated | OutOfStock | PriceChanged | None:
+) -> Allocated | Refusal | None:
     allocation = None
     if order_index <= _last_allocated_index(tables, group_id):
         allocation = tables.get(AllocationRow, (group_id, order_index))
@@ -183,14 +178,13 @@ def _stored_decision(
             allocation.number,
             allocation.shipping,
             allocation.tax,
+            sale.decode_breakdown(allocation.breakdown),
         )
     rejected = _rejections(tables, group_id).get(order_index)
     return None if rejected is None else _REJECTION.decode(rejected.decision)
 
 
-def _evaluate(
-    tables: Tables, now: int, command: AllocateStock
-) -> Allocated | OutOfStock | PriceChanged:
+def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | Refusal:
     """Decide a new order without changing anything. Stock is checked first."""
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
@@ -209,27 +203,23 @@ def _evaluate(
             for item, quantity in found
         ]
     )
-    total, shipping, tax = quote(found, command)
+    saved = settings.saved(tables)
+    terms = saved or sale.flat_settings(
+        command.shipping, command.shipping_free_from, command.tax
+    )
+    priced = sale.price_order(tables, now, found, terms, command.choice or NO_CHOICE)
+    if isinstance(priced, Declined):
+        return priced
+    total, shipping, tax, breakdown = priced
     if command.expected_total is not None and command.expected_total != total:
         return PriceChanged(total, lines)
-    return Allocated(lines, total, group.to_wall_time(tables, now), None, shipping, tax)
-
-
-def restock(
-    tables: Tables, index: int, now: int, command: Restock
-) -> NoResult | CommandRejected:
-    """Put an order's lines back into stock, unless that has already been done."""
-    allocation = tables.get(AllocationRow, (command.group_id, command.index))
-    if allocation is None:
-        return NOT_ALLOCATED
-    if tables.get(RestockRow, (command.group_id, command.index)) is None:
-        tables.add(
-            RestockRow(command.group_id, command.index, group.to_wall_time(tables, now))
-        )
-        catalogue.restock(
-            tables, index, [(line.item, line.quantity) for line in allocation.lines]
-        )
-    return NoResult()
+    allocated = Allocated(
+        lines, total, group.to_wall_time(tables, now), None, shipping, tax
+    )
+    # Settings and codes can only be saved once every shard can decode a breakdown.
+    if saved or breakdown.discount_code or (command.itemised and breakdown.taxes):
+        return replace(allocated, breakdown=breakdown)
+    return allocated
 
 
 def _next_order_number(tables: Tables) -> int:
@@ -248,6 +238,9 @@ def _store_allocation(
             for position, line in enumerate(allocated.lines)
         ]
     )
+    code = None if allocated.breakdown is None else allocated.breakdown.discount_code
+    if code is not None:
+        discounts.count_use(tables, code, 1)
     tables.add(
         AllocationRow(
             command.group_id,
@@ -257,7 +250,9 @@ def _store_allocation(
             allocated.number,
             allocated.shipping,
             allocated.tax,
-            lines,
+            sale.encode_breakdown(allocated.breakdown),
+            code,
+            lines=lines,
         )
     )
     last = max(command.index, _last_allocated_index(tables, command.group_id))

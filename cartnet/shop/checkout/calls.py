@@ -6,9 +6,9 @@ from typing import Annotated, Any, Final
 
 import msgspec
 from msgspec import Meta
+from msgspec.structs import astuple
 
 from cartnet.base.limits import CART_LINES_MAX
-from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.api.arguments import arguments_for, check_email
 from cartnet.shop.api.call import Call, by_name
@@ -22,6 +22,8 @@ from cartnet.shop.api.field_types import (
 )
 from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
 from cartnet.shop.orders.results import Contact, PlacedOrder
+from cartnet.shop.pricing.calls import MethodId, QuoteArgs
+from cartnet.shop.pricing.results import Choice
 
 _ContactArgs = arguments_for(
     Contact, name=SingleLine, email=Email, address=Address, phone=SingleLine
@@ -35,10 +37,11 @@ _ContactField: Any = Annotated[
 ]
 
 
-class CheckoutArgs(Arguments, frozen=True):
+class CheckoutArgs(QuoteArgs, frozen=True):
     expected_total: Total | None = None
     version: Index | None = None
     contact: _ContactField | None = None
+    payment_method: MethodId | None = None
 
     def __post_init__(self) -> None:
         check_email("contact.email", self.contact and self.contact.email)
@@ -64,7 +67,10 @@ def _check_lines(args: Any) -> None:
 
 
 def _count_line_keys(args: Any) -> int:
-    return len(RequestedLine.__struct_fields__) * len(args.lines)
+    count = len(RequestedLine.__struct_fields__) * len(args.lines)
+    if args.choice is not None:
+        count += sum([value is not None for value in astuple(args.choice)])
+    return count
 
 
 AllocateStockArgs = arguments_for(
@@ -72,6 +78,19 @@ AllocateStockArgs = arguments_for(
     _check_lines,
     lines=tuple[RequestedLine, ...],
     tax=Total,
+    choice=Choice,
+)
+
+
+def _check_restock(args: Any) -> None:
+    if args.refund is not None or args.lines is not None:
+        if args.refund is None or args.lines is None:
+            raise ValueError("refund and lines must be given together")
+        _check_lines(args)
+
+
+RestockArgs = arguments_for(
+    Restock, _check_restock, refund=Index, lines=tuple[RequestedLine, ...]
 )
 
 
@@ -89,13 +108,15 @@ CALLS: Final = by_name(
             "price_changed",
             "cart_changed",
             "empty_cart",
+            "not_found",
             "conflict",
             "too_large",
         ),
+        public_fields=("address",),
     ),
 )
 
 INTERNAL_CALLS: Final = by_name(
     Call("take", AllocateStockArgs, "replica", count_nested_keys=_count_line_keys),
-    Call("take_back", arguments_for(Restock), "replica"),
+    Call("take_back", RestockArgs, "replica"),
 )

@@ -12,6 +12,9 @@ from cartnet.base import versions
 from cartnet.replication.objects.commands import Command
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.results import Breakdown, Choice
+from cartnet.shop.settings.model import Seller
 
 
 class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
@@ -27,7 +30,9 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     :ivar found_by: The contact details, normalised for searching. The leader computes
         this, because Unicode normalisation differs between Python versions.
     :ivar access_key: The random secret in the order's private link; since format
-        version 7, like ``currency`` and ``decimals``.
+        version 7, like the fields that follow it.
+    :ivar seller: The seller's details, if the shop has an address. Like the currency,
+        they only count until the settings are first saved.
     """
 
     call = "checkout"
@@ -41,12 +46,15 @@ class BeginCheckout(KeyedCommand, frozen=True, tag="begin_checkout"):
     access_key: str | None = None
     currency: str | None = None
     decimals: int | None = None
+    seller: Seller | None = None
+    choice: Choice | None = None
 
     @override
     def key_arguments(self) -> list[Any]:
-        if self.contact is None:
-            return super().key_arguments()
-        return [*super().key_arguments(), sha256(self.contact.encode()).hexdigest()]
+        arguments = super().key_arguments()
+        if self.contact is not None:
+            arguments.append(sha256(self.contact.encode()).hexdigest())
+        return arguments if self.choice is None else [*arguments, self.choice]
 
 
 class AllocatedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -79,6 +87,8 @@ class Allocated(
     :ivar number: The order number shown to customers and staff.
     :ivar shipping: The shipping cost, which is included in ``total``.
     :ivar tax: The amount of tax included in ``total``.
+    :ivar breakdown: The parts of the total; since format version 7. It is null if the
+        order has no tax, discount or saved settings to record.
     """
 
     lines: tuple[AllocatedLine, ...]
@@ -87,6 +97,7 @@ class Allocated(
     number: int | None = None
     shipping: int | None = None
     tax: int | None = None
+    breakdown: Breakdown | None = None
 
 
 class OutOfStock(
@@ -112,7 +123,8 @@ class AlreadyFinished(
     """The reply to a late stock request for a checkout that the shard has finished."""
 
 
-Decision = Allocated | OutOfStock | PriceChanged | AlreadyFinished
+Refusal = OutOfStock | PriceChanged | Declined
+Decision = Allocated | Refusal | AlreadyFinished
 
 
 class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
@@ -122,7 +134,8 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
     cart unfrozen. The command does nothing if the order is no longer pending.
 
     :ivar payment_seconds: The time for which stock is held for an unpaid order; 0 if
-        the order is placed without waiting for payment.
+        the order is placed without waiting for payment. Once the settings have been
+        saved, the decision's own period applies instead.
     """
 
     locks = None  # On PostgreSQL, this is a step within another command.
@@ -133,12 +146,13 @@ class FinishCheckout(Command, frozen=True, tag="finish_checkout"):
 
 
 class FinishRestock(Command, frozen=True, tag="finish_return"):
-    """Record that the inventory group has restocked the lines of a cancelled order."""
+    """Record that the inventory group has restocked a cancelled order or a refund."""
 
     since = versions.V4_FULFILMENT
     locks = None  # On PostgreSQL, this is a step within another command.
 
     order: str
+    refund: int | None = None
 
 
 class RequestedLine(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -161,6 +175,8 @@ class AllocateStock(Command, frozen=True, tag="take"):
     :ivar shipping: The shipping cost, or null.
     :ivar shipping_free_from: The subtotal from which shipping is free, or null.
     :ivar tax: The tax rate included in prices, in hundredths of a per cent, or null.
+        Once the settings have been saved, they replace these three terms.
+    :ivar itemised: Whether the shard can decode a ``breakdown``.
     """
 
     locks = None  # On PostgreSQL, this is a step within another command.
@@ -174,13 +190,21 @@ class AllocateStock(Command, frozen=True, tag="take"):
     shipping: int | None = None
     shipping_free_from: int | None = None
     tax: int | None = None
+    itemised: bool = False
+    choice: Choice | None = None
 
 
 class Restock(Command, frozen=True, tag="take_back"):
-    """Put an order's lines back into stock. Repeating the command has no effect."""
+    """Put an order's lines back into stock. Repeating the command has no effect.
+
+    :ivar refund: The id of a refund, if only its ``lines`` go back; since format
+        version 7.
+    """
 
     since = versions.V4_FULFILMENT
     locks = None  # On PostgreSQL, this is a step within another command.
 
     group_id: str
     index: int
+    refund: int | None = None
+    lines: tuple[RequestedLine, ...] | None = None

@@ -72,14 +72,15 @@ waiting for.
 """
 
 
-_SagaKey = tuple[type[CheckoutBegun] | type[RestockBegun], str]
-"""A saga's kind and order id. The id alone is not enough, because an order can be
-cancelled before the coordinator knows that its checkout has finished.
+_SagaKey = tuple[type[CheckoutBegun] | type[RestockBegun], str, int | None]
+"""A saga's kind, order id and refund id. The order id alone is not enough, because an
+order can be cancelled before the coordinator knows that its checkout has finished.
 """
 
 
 def _saga_key(begun: CheckoutBegun | RestockBegun) -> _SagaKey:
-    return type(begun), begun.order
+    refund = begun.refund if isinstance(begun, RestockBegun) else None
+    return type(begun), begun.order, refund
 
 
 class _SagaRun:
@@ -213,6 +214,10 @@ class Coordinator:
         supports_terms = self._store.version >= versions.V4_FULFILMENT
         return CheckoutSaga(begun, self._terms if supports_terms else None)
 
+    def rescan(self) -> None:
+        """Search the tables at the next scan, because a hold now ends earlier."""
+        self._last_scan = None
+
     def wait_for_checkout(self, order: str) -> Deferred[SagaOutcome | None]:
         """Fire once ``order``, which this replica has seen as pending, is finished.
 
@@ -223,7 +228,7 @@ class Coordinator:
     async def _wait_for_checkout(self, order: str) -> SagaOutcome | None:
         if not self._is_leader:
             raise LeadershipLostError
-        checkout = CheckoutBegun, order
+        checkout = CheckoutBegun, order, None
         if checkout not in self._runs:
             try:
                 await self._resume_unfinished()
@@ -402,7 +407,7 @@ def _scan(tables: Tables, now: int, last: _Scan | None) -> _Scan:
     if (
         last is not None
         and (last.group_id, last.last_order) == (group_id(tables), last_order)
-        and not last.pending
+        and not (last.pending or last.restocks)
         and time < last.due_at
     ):
         # Nothing has changed, so avoid a search, which would force a flush.

@@ -12,6 +12,7 @@ from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import rules as accounts
+from cartnet.shop.addresses.countries import format_address, normalise_address
 from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE, checkout_arguments
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.carts import rules as carts
@@ -23,10 +24,12 @@ from cartnet.shop.orders import contacts
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.results import Contact, Order
 from cartnet.shop.orders.views import for_customer
-from cartnet.shop.pricing.shop_currency import ShopCurrency
+from cartnet.shop.pricing.choices import choice_from
+from cartnet.shop.pricing.quote import NO_CHOICE
+from cartnet.shop.pricing.shop_currency import ShopCurrency, fetch_versions
 
 if TYPE_CHECKING:
-    from cartnet.config.shop import ShopConfig
+    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.machine import CommandResult
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
@@ -34,6 +37,7 @@ if TYPE_CHECKING:
     from cartnet.shop.carts.handlers import CartHandlers
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.checkout.saga import SagaOutcome
+    from cartnet.shop.settings.cache import SettingsCache
 
 ANY_ITEM: Final = "A"
 """An item id that is looked up only to check that the inventory group's leader
@@ -41,6 +45,10 @@ responds. The item need not exist.
 """
 
 ACCESS_KEY_BYTES: Final = 18
+
+_OMIT_CHOICES: Final = (
+    "check out without address, shipping_method, discount_code and payment_method"
+)
 
 
 class CheckoutHandlers:
@@ -51,14 +59,17 @@ class CheckoutHandlers:
         dispatcher: Dispatcher,
         cart_handlers: CartHandlers,
         coordinator: Coordinator,
-        shop: ShopConfig,
+        inventory: Client,
+        settings: SettingsCache,
         currency: ShopCurrency,
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
         self._carts = cart_handlers
         self._coordinator = coordinator
-        self._shop = shop
+        self._inventory = inventory
+        self._inventory_version = 0
+        self._settings = settings
         self._currency = currency
         dispatcher.add_public({"checkout": self._checkout})
 
@@ -73,31 +84,51 @@ class CheckoutHandlers:
                 error.details["cart"] = msgspec.to_builtins(current)
             raise
 
-    async def _place_order(self, context: RequestContext) -> Order:
-        session, contact = self._dispatcher.session_hash(context), context.args.contact
-        recipient = None if contact is None else Contact(*astuple(contact))
+    async def _build_command(self, context: RequestContext) -> BeginCheckout:
+        """Build the command, with a normalised address and choices."""
+        session, args = self._dispatcher.session_hash(context), context.args
+        recipient = None if args.contact is None else Contact(*astuple(args.contact))
+        address = None if args.address is None else normalise_address(args.address)
+        if address is not None:
+            recipient = replace(
+                recipient or Contact(),
+                name=address.name,
+                address=format_address(address),
+            )
+        choice = choice_from(args, args.payment_method)
         command = BeginCheckout(
             session=session,
             key=context.request.key,
-            expected_total=context.args.expected_total,
-            cart_version=context.args.version,
-            contact=None if recipient is None else contacts.encode(recipient),
+            expected_total=args.expected_total,
+            cart_version=args.version,
+            contact=None if recipient is None else contacts.encode(recipient, address),
             found_by=None if recipient is None else contacts.search_text(recipient),
+            choice=None if choice == NO_CHOICE else choice,
         )
         if self._store.version >= versions.V7:
             currency = await self._currency.get(context.deadline)
+            settings = self._settings.current
             secret = self._dispatcher.environment.token_bytes(ACCESS_KEY_BYTES)
             command = replace(
                 command,
                 access_key=urlsafe_b64encode(secret).decode(),
                 currency=currency.code,
                 decimals=currency.decimals,
+                seller=None if settings.address is None else settings.seller,
             )
+        return command
+
+    async def _place_order(self, context: RequestContext) -> Order:
+        command = await self._build_command(context)
         result: CommandResult | SagaOutcome | None = None
         inventory_is_up = (
             self._store.atomic_checkout or self._coordinator.has_recent_decision
         )
-        error = self._validate(context) or await self._check_unpaid_limit(context)
+        error = self._validate(context, command) or await self._check_unpaid_limit(
+            context
+        )
+        if error is None and command.choice is not None:
+            error = await self._check_inventory_version(context)
         if not inventory_is_up or error is not None:
             # A retry gets its stored outcome, even if a new checkout would be rejected
             # now.
@@ -119,9 +150,15 @@ class CheckoutHandlers:
             raise _undecided()
         return for_customer(result)
 
-    def _validate(self, context: RequestContext) -> ApiError | None:
+    def _validate(
+        self, context: RequestContext, command: BeginCheckout
+    ) -> ApiError | None:
         """Check the arguments against the format version and the shop's settings."""
-        args, version = context.args, self._store.version
+        args, version, settings = (
+            context.args,
+            self._store.version,
+            self._settings.current,
+        )
         accepted = checkout_arguments(version)
         for name in CHECKOUT_ARGUMENTS_SINCE:
             if getattr(args, name) is not None and name not in accepted:
@@ -132,22 +169,35 @@ class CheckoutHandlers:
                     "upgrade has finished: omit it for now",
                 )
         if version < versions.V4_FULFILMENT:
-            if self._shop.terms.is_customised:
+            flat_terms = settings.shipping, settings.shipping_free_from, settings.tax
+            if settings.has_unpaid_orders or flat_terms != (None, None, None):
                 return still_upgrading(
                     "this shard", "it cannot apply shipping, tax or payment until then"
                 )
             return None
-        for name in self._shop.required_fields:
-            if getattr(args.contact, name, None) is None:
+        for name in settings.required_fields:
+            if getattr(contacts.decode(command.contact), name, None) is None:
                 return ApiError(
                     "bad_request", f"contact.{name} is missing: this shop requires it"
                 )
         return None
 
+    async def _check_inventory_version(
+        self, context: RequestContext
+    ) -> ApiError | None:
+        """Return an error if the inventory is too old to price any choices."""
+        if self._inventory_version < versions.V7:
+            found = await fetch_versions(self._inventory, context.deadline)
+            self._inventory_version = found.current
+        if self._inventory_version < versions.V7:
+            return still_upgrading("the inventory", _OMIT_CHOICES)
+        return None
+
     async def _check_unpaid_limit(self, context: RequestContext) -> ApiError | None:
         """Return an error if the customer would have too many unpaid units."""
-        limit = self._shop.unpaid_pieces
-        if limit is None or not self._shop.terms.payment_seconds:
+        settings = self._settings.current
+        limit = settings.unpaid_pieces
+        if limit is None or not settings.has_unpaid_orders:
             return None
         user = self._dispatcher.user_query(context)
 
@@ -208,6 +258,10 @@ class AllocationHandlers:
             raise still_upgrading(
                 "the inventory", "it cannot charge shipping until then"
             )
+        if self._dispatcher.store.version >= versions.V7:
+            terms |= {"itemised": args.itemised, "choice": args.choice}
+        elif args.choice is not None:
+            raise still_upgrading("the inventory", _OMIT_CHOICES)
         return await self._dispatcher.propose(
             AllocateStock(
                 group_id=args.group_id,
@@ -221,7 +275,10 @@ class AllocationHandlers:
         )
 
     async def _restock(self, context: RequestContext) -> object:
-        command = Restock(context.args.group_id, context.args.index)
+        args = context.args
+        if args.refund is not None and self._dispatcher.store.version < versions.V7:
+            raise still_upgrading("the inventory", "it cannot restock a refund yet")
+        command = Restock(args.group_id, args.index, args.refund, args.lines)
         return await self._dispatcher.propose(command, context.deadline)
 
 

@@ -42,6 +42,8 @@ def allocate_command(
         shipping=terms.shipping,
         shipping_free_from=terms.shipping_free_from,
         tax=terms.tax,
+        itemised=begun.itemised,
+        choice=begun.choice,
     )
 
 
@@ -54,5 +56,7 @@ def finish_command(
 
 
 def restock_command(begun: RestockBegun) -> Restock:
-    """Build the command that asks the inventory group to restock a cancelled order."""
-    return Restock(begun.order.rpartition("-")[0], begun.index)
+    """Build the command that asks the inventory group to restock an order's lines."""
+    return Restock(
+        begun.order.rpartition("-")[0], begun.index, begun.refund, begun.lines
+    )

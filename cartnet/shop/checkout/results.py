@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.pricing.results import Choice
 
 
 class CheckoutBegun(msgspec.Struct, frozen=True):
@@ -12,16 +13,19 @@ class CheckoutBegun(msgspec.Struct, frozen=True):
 
     :ivar order: The order id.
     :ivar index: The log index of its ``begin_checkout``.
+    :ivar itemised: Whether it was begun at format version 7 or later.
     """
 
     order: str
     index: int
     lines: tuple[RequestedLine, ...]
     expected_total: int | None
+    itemised: bool = False
+    choice: Choice | None = None
 
 
 class RestockBegun(msgspec.Struct, frozen=True):
-    """A cancelled order whose lines the inventory group has yet to restock.
+    """A cancelled order or a refund whose lines have yet to be restocked.
 
     :ivar order: The order id.
     :ivar index: The log index of its ``begin_checkout``.
@@ -29,3 +33,5 @@ class RestockBegun(msgspec.Struct, frozen=True):
 
     order: str
     index: int
+    refund: int | None = None
+    lines: tuple[RequestedLine, ...] | None = None

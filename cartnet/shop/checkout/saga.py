@@ -31,6 +31,7 @@ from cartnet.shop.checkout.rejections import out_of_stock, price_changed
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.results import Order
+from cartnet.shop.pricing.declines import Declined
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
@@ -106,7 +107,7 @@ class CheckoutSaga:
 
 
 class RestockSaga:
-    """The saga that puts the lines of one cancelled order back into stock.
+    """The saga that puts the lines of a cancelled order or a refund back into stock.
 
     :ivar outcome: The order after the restock.
     """
@@ -117,7 +118,7 @@ class RestockSaga:
         """
         self.begun = begun
         self.outcome: SagaOutcome | None = None
-        self._needs_expiry = from_scan
+        self._needs_expiry = from_scan and begun.refund is None
         self._is_restocked = False
 
     def next(self) -> ExpireOrder | Restock | FinishRestock | None:
@@ -127,7 +128,7 @@ class RestockSaga:
         if self._needs_expiry:
             return ExpireOrder(self.begun.order)
         if self._is_restocked:
-            return FinishRestock(self.begun.order)
+            return FinishRestock(self.begun.order, self.begun.refund)
         return restock_command(self.begun)
 
     def on_restocked(self) -> None:
@@ -136,7 +137,7 @@ class RestockSaga:
 
     def on_shard_result(self, result: CommandResult) -> None:
         """Record the shard's result for the last command."""
-        if self._needs_expiry and isinstance(result, RestockBegun):
+        if self._needs_expiry and result == self.begun:
             self._needs_expiry = False
         else:
             self.outcome = result if isinstance(result, Order) else Superseded()
@@ -149,6 +150,8 @@ def outcome_of(decision: Decision) -> SagaOutcome:
             return out_of_stock(decision)
         case PriceChanged():
             return price_changed(decision)
+        case Declined():
+            return decision.to_rejection()
         case Allocated() | AlreadyFinished():
             return Superseded()
         case _:

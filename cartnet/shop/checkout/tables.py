@@ -26,6 +26,11 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     """The stock allocated to one order. These rows are never deleted.
 
     ``number``, ``shipping`` and ``tax`` have the same values as in the order.
+
+    :ivar breakdown: The parts of the total as JSON, or null.
+    :ivar discount_code: The code of which it holds one use. It becomes null when all
+        units are back in stock.
+    :ivar restocked_units: The number of units in its :class:`PartialRestockRow` rows.
     """
 
     group_id: str
@@ -35,6 +40,9 @@ class AllocationRow(msgspec.Struct, frozen=True, gc=False):
     number: Annotated[int | None, Since(4)] = None
     shipping: Annotated[int | None, Since(4)] = None
     tax: Annotated[int | None, Since(4)] = None
+    breakdown: Annotated[str | None, Since(7)] = None
+    discount_code: Annotated[str | None, Since(7)] = None
+    restocked_units: Annotated[int, Since(7)] = 0
     lines: tuple[AllocationLineRow, ...] = ()
 
 
@@ -45,6 +53,34 @@ class RestockRow(msgspec.Struct, frozen=True, gc=False):
     group_id: str
     order_index: int
     returned_at: int
+
+
+class RestockedLineRow(msgspec.Struct, frozen=True, gc=False):
+    """The units of one item that a refund put back into stock."""
+
+    item: str
+    quantity: int
+
+
+@stored(
+    "partial_returns",
+    "group_id",
+    "order_index",
+    "refund",
+    lines="partial_return_lines",
+    ordered_by="item",
+)
+class PartialRestockRow(msgspec.Struct, frozen=True, gc=False):
+    """A record that a refund's lines were restocked, which prevents a second restock.
+
+    An allocation never has both these rows and a :class:`RestockRow`.
+    """
+
+    group_id: str
+    order_index: int
+    refund: int
+    returned_at: int
+    lines: tuple[RestockedLineRow, ...] = ()
 
 
 @stored("refused_takes", "group_id", "order_index")

@@ -21,6 +21,8 @@ from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.tables import IdempotencyKeyRow
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.machines.commands import KeyedCommand
 
@@ -150,6 +152,32 @@ def store_outcome(
                 tables.remove(old)
     elif number % _FINGERPRINTS_PER_ROW == 0:
         tables.extra_size += 1
+
+
+def apply_staff_command(
+    tables: Tables,
+    index: int,
+    now: int,
+    command: KeyedCommand,
+    by: str | None,
+    apply: Callable[[], CommandRejected | None],
+) -> CommandRejected | None:
+    """Call ``apply``, unless the command's idempotency key has a stored outcome.
+
+    :param by: The staff member who owns the key.
+    :return: The rejection, or None for success.
+    """
+    keyed = keyed_call(f"staff:{by}", command)  # No username can contain a colon.
+    if keyed is None:
+        return apply()
+    stored = find_outcome(tables, keyed, now)
+    if stored is not None:
+        return stored if isinstance(stored, CommandRejected) else stored.refusal
+    rejection = apply()
+    # The outcome `unavailable` is not final, so the client may retry with the same key.
+    if rejection is None or rejection.code != "unavailable":
+        store_outcome(tables, index, now, keyed, rejection)
+    return rejection
 
 
 def store_checkout_rejection(

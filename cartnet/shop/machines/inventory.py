@@ -49,8 +49,10 @@ from cartnet.shop.catalogue.commands import (
 )
 from cartnet.shop.catalogue.results import InventoryChanged
 from cartnet.shop.catalogue.rules import changes, find, items
-from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout import allocation, restocks
 from cartnet.shop.checkout.commands import AllocateStock, Restock
+from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.registry import InventoryCommand
 from cartnet.shop.machines.results import NoResult
@@ -66,8 +68,15 @@ from cartnet.shop.notifications.commands import (
 )
 from cartnet.shop.orders import feed_offsets
 from cartnet.shop.orders.commands import AssignOffsets
+from cartnet.shop.payments import unmatched
+from cartnet.shop.payments.commands import (
+    RecordUnmatchedPayment,
+    ResolveUnmatchedPayment,
+)
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.settings import rules as settings
+from cartnet.shop.settings.commands import SaveSettings
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
@@ -84,6 +93,9 @@ __all__ = [
 
 CatalogueCommand = PutItem | ChangeItem | RemoveItem | ChangeStock | ResetInventory
 """The catalogue changes whose outcome is stored under an idempotency key."""
+
+SettingsCommand = SaveSettings | PutDiscount | RemoveDiscount
+"""The commands that need the right ``settings``, which a balancer has checked."""
 
 ITEM_UNKNOWN: Final = stored_rejection(
     "not_found", "There is no such item in the inventory."
@@ -131,7 +143,7 @@ class InventoryMachine:
             case AllocateStock():
                 return allocation.decide(tables, index, now, command)
             case Restock():
-                return allocation.restock(tables, index, now, command)
+                return restocks.restock(tables, index, now, command)
             case AssignOffsets():
                 return feed_offsets.assign(tables, command)
             case UpdateSubscriber():
@@ -152,6 +164,12 @@ class InventoryMachine:
                 | ResetInventory()
             ):
                 return _apply_once(tables, index, now, command)
+            case SaveSettings() | PutDiscount() | RemoveDiscount():
+                return _change_settings_once(tables, index, now, command)
+            case RecordUnmatchedPayment():
+                return unmatched.record(tables, now, command)
+            case ResolveUnmatchedPayment():
+                return unmatched.resolve(tables, command)
             case SetStock():
                 return _set_stock(tables, index, command)
             case OpenSession():
@@ -270,6 +288,33 @@ def _change_catalogue(
         case _:
             assert_never(command)
     return None
+
+
+def _change_settings_once(
+    tables: Tables, index: int, now: int, command: SettingsCommand
+) -> CommandResult:
+    """Change the settings or a discount code, and return its current state."""
+
+    def change() -> CommandRejected | None:
+        match command:
+            case SaveSettings():
+                return settings.save(tables, command)
+            case PutDiscount():
+                return discounts.put(tables, command)
+            case RemoveDiscount():
+                return discounts.remove(tables, command)
+            case _:
+                assert_never(command)
+
+    rejection = idempotency.apply_staff_command(
+        tables, index, now, command, command.by, change
+    )
+    if rejection is not None:
+        return rejection
+    if isinstance(command, PutDiscount):
+        return discounts.find(tables, command.code) or discounts.UNKNOWN
+    saved = settings.saved(tables) if isinstance(command, SaveSettings) else None
+    return saved or NoResult()
 
 
 def _set_stock(

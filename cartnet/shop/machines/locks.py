@@ -38,6 +38,15 @@ class Lock(IntEnum):
     ORDER = auto()
     """Lock the customer's account, and then the order in the command's ``order``."""
 
+    SETTINGS = auto()
+    """Lock the shop's settings."""
+
+    DISCOUNT = auto()
+    """Lock the discount code in the command's ``code``."""
+
+    UNMATCHED_PAYMENT = auto()
+    """Lock the unmatched payment with the command's ``order`` and ``reference``."""
+
     ITEM = auto()
     """Lock the item named in the command's ``item``."""
 

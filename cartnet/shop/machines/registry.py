@@ -44,6 +44,7 @@ from cartnet.shop.checkout.commands import (
     FinishRestock,
     Restock,
 )
+from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
 from cartnet.shop.notifications.commands import (
     PruneSubscribers,
     RecordMailFailure,
@@ -57,9 +58,18 @@ from cartnet.shop.orders.commands import (
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
+    ExtendPayment,
     MarkOrder,
 )
+from cartnet.shop.payments.commands import (
+    ClosePaymentSession,
+    OpenPaymentSession,
+    RecordUnmatchedPayment,
+    ResolveUnmatchedPayment,
+)
 from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
+from cartnet.shop.settings.commands import SaveSettings
 
 DirectoryCommand = InitGroup | RecordClockSkew | AssignShard
 
@@ -90,6 +100,11 @@ ShardCommand = (
     | ConfirmRefund
     | ExpireOrder
     | FinishRestock
+    | ExtendPayment
+    | RefundOrder
+    | UpdateRefund
+    | OpenPaymentSession
+    | ClosePaymentSession
 )
 
 InventoryCommand = (
@@ -121,4 +136,9 @@ InventoryCommand = (
     | StageItems
     | ImportItems
     | PutStaff
+    | SaveSettings
+    | PutDiscount
+    | RemoveDiscount
+    | RecordUnmatchedPayment
+    | ResolveUnmatchedPayment
 )

@@ -60,12 +60,18 @@ from cartnet.shop.orders.commands import (
     ConfirmPayment,
     ConfirmRefund,
     ExpireOrder,
+    ExtendPayment,
     MarkOrder,
 )
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.payments import sessions
+from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
@@ -76,8 +82,24 @@ if TYPE_CHECKING:
 CartCommand = AddToCart | SetQuantity | RemoveFromCart | MergeCart | BeginCheckout
 """The commands that act on the cart of a logged-in customer."""
 
-OrderCommand = MarkOrder | CancelOrder | ConfirmPayment | ConfirmRefund
+OrderCommand = (
+    MarkOrder
+    | CancelOrder
+    | ConfirmPayment
+    | ConfirmRefund
+    | ExtendPayment
+    | RefundOrder
+)
 """The commands by which staff or the customer change an existing order."""
+
+BackgroundCommand = (
+    ExpireOrder
+    | FinishRestock
+    | OpenPaymentSession
+    | ClosePaymentSession
+    | UpdateRefund
+)
+"""The commands by which the shop's own tasks change an existing order."""
 
 UNKNOWN_ITEM: Final = stored_rejection(
     "not_found", "There is no such item in the catalogue."
@@ -115,16 +137,11 @@ class ShardMachine:
             return _finish_checkout(tables, now, command)
         if isinstance(command, shard_rules.AccountCommand):
             return shard_rules.apply_account_command(tables, index, now, command)
+        if isinstance(command, OrderCommand):
+            return _apply_order_command(tables, index, now, command)
+        if isinstance(command, BackgroundCommand):
+            return _apply_background_command(tables, index, now, command)
         match command:
-            case MarkOrder() | CancelOrder() | ConfirmPayment() | ConfirmRefund():
-                return _apply_order_command(tables, index, now, command)
-            case ExpireOrder() | FinishRestock():
-                order = orders.by_id(tables, command.order)
-                if order is None:
-                    return NoResult()
-                if isinstance(command, ExpireOrder):
-                    return fulfilment.expire(tables, now, order)
-                return fulfilment.finish_restock(tables, order)
             case RecordClockSkew():
                 group.record_clock_skew(tables, command.by)
                 return NoResult()
@@ -247,45 +264,76 @@ def _apply_order_command(
         return fulfilment.UNKNOWN
     match command:
         case CancelOrder():
-            return fulfilment.cancel(tables, now, order, command, user)
+            return fulfilment.cancel(tables, index, now, order, command, user)
         case ConfirmPayment():
             return fulfilment.confirm_payment(tables, now, order, command, user)
-        case MarkOrder() | ConfirmRefund():
-            return _apply_order_command_once(tables, index, now, order, command)
+        case MarkOrder() | ConfirmRefund() | ExtendPayment() | RefundOrder():
+            return _apply_staff_command_once(tables, index, now, order, command)
         case _:
             assert_never(command)
 
 
-def _apply_order_command_once(
+def _apply_staff_command_once(
     tables: Tables,
     index: int,
     now: int,
     order: OrderRow,
-    command: MarkOrder | ConfirmRefund,
+    command: MarkOrder | ConfirmRefund | ExtendPayment | RefundOrder,
 ) -> CommandResult:
-    """Apply an order command, unless its idempotency key has a stored outcome.
+    """Change an order for staff, unless the idempotency key has a stored outcome.
 
-    Without the key, a retry could undo a later change, or succeed after the first
-    attempt was rejected.
+    Without the key, a retry could refund twice, undo a later change, or succeed after
+    the first attempt was rejected.
     """
     if command.by is None:
-        return fulfilment.UNKNOWN  # These commands are for staff only.
-    # No username can contain a colon.
-    keyed = idempotency.keyed_call(f"staff:{command.by}", command)
-    if keyed is not None:
-        stored = idempotency.find_outcome(tables, keyed, now)
-        if isinstance(stored, CommandRejected):
-            return stored
-        if stored is not None:
-            return stored.refusal or orders.to_response(tables, order)
-    if isinstance(command, MarkOrder):
-        result = fulfilment.mark(tables, now, order, command)
-    else:
-        result = fulfilment.confirm_refund(tables, now, order, command, command.by)
-    if keyed is not None and result is not fulfilment.PENDING:
-        rejection = result if isinstance(result, CommandRejected) else None
-        idempotency.store_outcome(tables, index, now, keyed, rejection)
-    return result
+        return fulfilment.UNKNOWN
+
+    def change() -> CommandRejected | None:
+        if isinstance(command, ConfirmRefund):
+            return fulfilment.confirm_refund(tables, now, order, command)
+        if order.placed_at is None:
+            return fulfilment.PENDING
+        match command:
+            case MarkOrder():
+                return fulfilment.mark(tables, now, order, command)
+            case ExtendPayment():
+                return fulfilment.extend_payment(tables, now, order, command)
+            case RefundOrder():
+                return refunds.refund(tables, index, now, order, command)
+            case _:
+                assert_never(command)
+
+    rejection = idempotency.apply_staff_command(
+        tables, index, now, command, command.by, change
+    )
+    if rejection is not None:
+        return rejection
+    changed = orders.reload(tables, order)
+    if isinstance(command, RefundOrder):
+        return orders.response_or_saga(tables, changed)
+    return orders.to_response(tables, changed)
+
+
+def _apply_background_command(
+    tables: Tables, index: int, now: int, command: BackgroundCommand
+) -> CommandResult:
+    order = orders.by_id(tables, command.order)
+    if order is None:
+        return NoResult()
+    match command:
+        case ExpireOrder():
+            return fulfilment.expire(tables, now, order)
+        case FinishRestock():
+            return fulfilment.finish_restock(tables, order, command.refund)
+        case OpenPaymentSession():
+            return sessions.open_session(tables, now, order, command)
+        case ClosePaymentSession():
+            sessions.close_session(tables, order, command)
+        case UpdateRefund():
+            refunds.update(tables, index, now, order, command)
+        case _:
+            assert_never(command)
+    return orders.to_response(tables, orders.reload(tables, order))
 
 
 def _begin_checkout(
@@ -337,6 +385,8 @@ def _apply_decision(
             rejection = out_of_stock(decision)
         case PriceChanged():
             rejection = price_changed(decision)
+        case Declined():
+            rejection = decision.to_rejection()
         case AlreadyFinished():
             # Allocations are never deleted, so this order had none, and cannot get one
             # now.

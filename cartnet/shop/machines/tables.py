@@ -27,10 +27,12 @@ from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, StagedItemsRow
 from cartnet.shop.checkout.tables import (
     AllocationRow,
+    PartialRestockRow,
     RejectedAllocationRow,
     RestockRow,
     ShardProgressRow,
 )
+from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.notifications.tables import SubscriberRow, UndeliveredMailRow
 from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
@@ -41,7 +43,10 @@ from cartnet.shop.orders.tables import (
     PaymentRow,
     ShardCountersRow,
 )
+from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
 from cartnet.shop.pricing.tables import CurrencyRow
+from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.settings.tables import SettingsRow
 
 
 # Rows are looked up by user and key. The primary key is the log index, so the oldest
@@ -89,6 +94,8 @@ SHARD_TABLES: Final = (
     LookAlikeRow,
     ResetTokenRow,
     CurrencyRow,
+    RefundRow,
+    PaymentSessionRow,
 )
 
 INVENTORY_TABLES: Final = (
@@ -110,6 +117,10 @@ INVENTORY_TABLES: Final = (
     StagedItemsRow,
     StaffMemberRow,
     UndeliveredMailRow,
+    SettingsRow,
+    DiscountRow,
+    PartialRestockRow,
+    UnmatchedPaymentRow,
 )
 
 TABLES: Final = {

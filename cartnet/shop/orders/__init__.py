@@ -7,6 +7,7 @@ Read in this order::
     commands.py         the commands that change an order
     results.py          orders and events as the API returns them
     rules.py            creates and reads orders in the state machine
+    responses.py        builds the API's view of an order from its rows
     fulfilment.py       payment, shipping, cancellation and refund
     events.py           the numbered events of a shard's orders
     contacts.py         encodes a customer's contact details

@@ -26,6 +26,7 @@ from cartnet.shop.orders.commands import (
     CancelOrder,
     ConfirmPayment,
     ConfirmRefund,
+    ExtendPayment,
     MarkOrder,
 )
 from cartnet.shop.orders.results import OrderEvents, OrdersPage, PlacedOrder
@@ -48,7 +49,11 @@ class ViewOrderArgs(GetOrderArgs, frozen=True):
 
 
 class FindOrders(Arguments, frozen=True):
-    """Search filters. ``refund`` selects the orders for which a refund is due."""
+    """Search filters.
+
+    ``refund`` selects the cancelled orders whose whole payment is due to be refunded,
+    and ``any_refund`` the orders for which any refund is due.
+    """
 
     status: OrderStatus | None = None
     delivery: Delivery | None = None
@@ -57,6 +62,7 @@ class FindOrders(Arguments, frozen=True):
     since: Timestamp | None = None
     until: Timestamp | None = None
     refund: Flag = False
+    any_refund: Flag = False
     limit: OrdersLimit = ORDERS_PER_PAGE_DEFAULT
     before: PageCursor | None = None
 
@@ -137,7 +143,8 @@ CALLS: Final = by_name(
         "staff",
         "Search all customers' orders, newest first. `text` is an order number, order"
         " id, tracking number or payment reference, or part of a name or address."
-        " `refund` selects the orders for which a refund is due",
+        " `any_refund` selects the orders for which a refund is due, and `refund` those"
+        " whose whole payment is due to be refunded",
         OrdersPage,
         http="GET /orders/search",
         errors=("not_found",),
@@ -169,10 +176,22 @@ CALLS: Final = by_name(
         right="payments",
     ),
     Call(
+        "extend_payment",
+        arguments_for(ExtendPayment),
+        "staff",
+        "Give the customer until `pay_by` to pay an unpaid order",
+        PlacedOrder,
+        http="POST /orders/{id=order}/extend",
+        errors=("not_found", "conflict", "too_large"),
+        via="order",
+        right="payments",
+    ),
+    Call(
         "confirm_refund",
         arguments_for(ConfirmRefund),
         "staff",
-        "Record that a cancelled order's payment has been refunded",
+        "Record that staff have paid the refund with the id in `refund`, or else a"
+        " cancelled order's whole payment",
         PlacedOrder,
         http="POST /orders/{id=order}/refund",
         errors=("not_found", "conflict"),

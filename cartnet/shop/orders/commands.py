@@ -59,7 +59,10 @@ class CancelOrder(KeyedCommand, frozen=True, tag="cancel_order"):
 
 
 class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
-    """Record a payment, which places an unpaid order or makes a refund due."""
+    """Record a payment, which places an unpaid order or makes a refund due.
+
+    :ivar provider: ``stripe`` if Stripe took the payment; since format version 7.
+    """
 
     since = versions.V4_FULFILMENT
     call = "confirm_payment"
@@ -69,10 +72,28 @@ class ConfirmPayment(KeyedCommand, frozen=True, tag="confirm_payment"):
     amount: int
     reference: str
     by: str | None = None
+    provider: str | None = None
+
+
+class ExtendPayment(KeyedCommand, frozen=True, tag="extend_payment"):
+    """Move an unpaid order's payment deadline to the later time ``pay_by``."""
+
+    since = versions.V7
+    call = "extend_payment"
+    key_fields = ("order", "pay_by")
+    locks = (Lock.ORDER,)
+
+    order: str
+    pay_by: int
+    by: str | None = None
 
 
 class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
-    """Record that the payment for a cancelled order has been refunded."""
+    """Record that staff have paid a refund.
+
+    :ivar refund: The refund's id (since format version 7); null for the whole payment
+        of a cancelled order.
+    """
 
     since = versions.V4_FULFILMENT
     call = "confirm_refund"
@@ -83,6 +104,12 @@ class ConfirmRefund(CommandWithNotes, frozen=True, tag="confirm_refund"):
     note: str | None = None
     by: str | None = None
     internal_note: str | None = None
+    refund: str | None = None
+
+    @override
+    def key_arguments(self) -> list[Any]:
+        arguments = super().key_arguments()
+        return [*arguments, {"refund": self.refund}] if self.refund else arguments
 
 
 class ExpireOrder(Command, frozen=True, tag="expire_order"):

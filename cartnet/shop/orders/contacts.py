@@ -6,20 +6,38 @@ import unicodedata
 
 import msgspec
 
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.orders.results import Contact
+
+
+class _StoredContact(Contact, frozen=True, omit_defaults=True):
+    """A contact with its structured address.
+
+    The two share a column, so that every release erases both with an account.
+    """
+
+    postal_address: PostalAddress | None = None
+
 
 _encode = msgspec.json.Encoder().encode
 _decode = msgspec.json.Decoder(Contact).decode
+_decode_stored = msgspec.json.Decoder(_StoredContact).decode
 
 
-def encode(contact: Contact) -> str:
+def encode(contact: Contact, address: PostalAddress | None = None) -> str:
     """Encode a contact as the JSON that is stored in the order's row."""
-    return _encode(contact).decode()
+    stored = _StoredContact(**msgspec.structs.asdict(contact), postal_address=address)
+    return _encode(stored).decode()
 
 
 def decode(encoded: str | None) -> Contact | None:
     """Decode the stored JSON of a contact, if there is any."""
     return None if encoded is None else _decode(encoded)
+
+
+def decode_address(encoded: str | None) -> PostalAddress | None:
+    """Decode the structured address in the stored JSON of a contact, if it has one."""
+    return None if encoded is None else _decode_stored(encoded).postal_address
 
 
 def search_text(contact: Contact) -> str:

@@ -11,11 +11,10 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.replication.objects import group
-from cartnet.shop.orders.results import Change, Paid
+from cartnet.shop.orders.results import Change
 from cartnet.shop.orders.tables import (
     OrderEventRow,
     OrderRow,
-    PaymentRow,
     ShardCountersRow,
 )
 
@@ -100,16 +99,3 @@ def changes(tables: Tables, order: OrderRow, through: int | None) -> list[Change
         if event.what not in FIRST_EVENT_KINDS
         and (through is None or event.number <= through)
     ]
-
-
-def payment(tables: Tables, order: OrderRow, history: list[Change]) -> Paid | None:
-    """Return an order's payment, if the given part of its history includes one."""
-    if not any(change.what in ("paid", "settled") for change in history):
-        return None
-    paid = tables.get(PaymentRow, order.log_index)
-    assert paid is not None, "every payment event has a payment row"
-    refund = None
-    if order.status == "cancelled":
-        is_done = any(change.what == "refunded" for change in history)
-        refund = "done" if is_done else "due"
-    return Paid(paid.reference, paid.amount, refund)

@@ -11,11 +11,16 @@ from typing import TYPE_CHECKING, Final
 from msgspec.structs import replace
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.config.shop import PAYMENT_MINUTES_MAX
+from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.stored_rejections import stored_rejection
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.events import record
 from cartnet.shop.orders.tables import HoldRow, OrderEventRow, OrderRow, PaymentRow
+from cartnet.shop.payments.sessions import grace_seconds
+from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
@@ -23,6 +28,7 @@ if TYPE_CHECKING:
         CancelOrder,
         ConfirmPayment,
         ConfirmRefund,
+        ExtendPayment,
         MarkOrder,
     )
     from cartnet.shop.orders.results import Order
@@ -51,6 +57,15 @@ NOTHING_DUE: Final = stored_rejection(
     "conflict", "Nothing has to be paid back for this order."
 )
 
+NOT_UNPAID: Final = stored_rejection(
+    "conflict", "This order is not waiting for a payment."
+)
+DEADLINE_OUT_OF_RANGE: Final = stored_rejection(
+    "conflict",
+    "The new deadline must be later than the current one, and at most a year from now.",
+    {"field": "pay_by"},
+)
+
 _EXPIRY_NOTE: Final = "not paid in time"
 """The note in the event that cancels an overdue unpaid order.
 
@@ -60,10 +75,8 @@ The text is part of the replicated state, so it must never change.
 
 def mark(
     tables: Tables, now: int, order: OrderRow, command: MarkOrder
-) -> Order | CommandRejected:
-    """Set an order's delivery status and tracking number."""
-    if order.placed_at is None:
-        return PENDING
+) -> CommandRejected | None:
+    """Set a placed order's delivery status and tracking number."""
     if order.status is not None:
         return UNPAID if order.status == "unpaid" else CANCELLED
     delivery = None if command.delivery == "open" else command.delivery
@@ -71,15 +84,40 @@ def mark(
     marked = replace(order, delivery=delivery, tracking=tracking or None)
     notes = command.note, command.internal_note
     if marked == order and notes == (None, None):
-        return orders.to_response(tables, order)
+        return None
     if order.changes >= ORDER_CHANGES_MAX:
         return CHANGED_TOO_OFTEN
     record(tables, now, marked, command.delivery, command.by, *notes)
-    return _current_response(tables, order)
+    return None
+
+
+def extend_payment(
+    tables: Tables, now: int, order: OrderRow, command: ExtendPayment
+) -> CommandRejected | None:
+    """Move an unpaid order's payment deadline to a later time."""
+    hold = tables.get(HoldRow, order.log_index)
+    if order.status != "unpaid" or hold is None:
+        return NOT_UNPAID
+    seconds_left = command.pay_by - group.to_wall_time(tables, now)
+    ends_at = now + seconds_left + grace_seconds(tables, order)
+    if ends_at == hold.ends_at:
+        return None
+    if ends_at < hold.ends_at or not 0 < seconds_left <= 60 * PAYMENT_MINUTES_MAX:
+        return DEADLINE_OUT_OF_RANGE
+    if order.changes >= ORDER_CHANGES_MAX:
+        return CHANGED_TOO_OFTEN
+    tables.put(replace(hold, ends_at=ends_at))
+    record(tables, now, order, "extended", command.by)
+    return None
 
 
 def cancel(
-    tables: Tables, now: int, order: OrderRow, command: CancelOrder, user: str
+    tables: Tables,
+    index: int,
+    now: int,
+    order: OrderRow,
+    command: CancelOrder,
+    user: str,
 ) -> CancelResult:
     """Cancel an order, unless it is already cancelled, and schedule its restock."""
     if order.placed_at is None:
@@ -88,16 +126,12 @@ def cancel(
         return orders.response_or_saga(tables, order)
     if command.by is None and order.status != "unpaid":
         return PLACED
-    # Only staff can decide not to restock.
-    _cancel(
-        tables,
-        now,
-        order,
-        user,
-        command.reason,
-        restock=command.restock or command.by is None,
-    )
-    return orders.response_or_saga(tables, _reload(tables, order))
+    restock = command.restock or command.by is None  # Only staff can decide not to.
+    if refunds.cancels_by_refund(tables, order):
+        order = refunds.refund_remainder(tables, index, now, order, restock=restock)
+        restock = False  # The refund does that.
+    _cancel(tables, now, order, user, command.reason, restock=restock)
+    return orders.response_or_saga(tables, orders.reload(tables, order))
 
 
 def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
@@ -105,7 +139,7 @@ def expire(tables: Tables, now: int, order: OrderRow) -> orders.OrderOrSaga:
     hold = tables.get(HoldRow, order.log_index)
     if order.status == "unpaid" and hold is not None and now >= hold.ends_at:
         _cancel(tables, now, order, None, _EXPIRY_NOTE, restock=True)
-    return orders.response_or_saga(tables, _reload(tables, order))
+    return orders.response_or_saga(tables, orders.reload(tables, order))
 
 
 def _cancel(
@@ -127,13 +161,16 @@ def _cancel(
         tables.put(replace(paid, due=1))
     delivery = "returned" if order.delivery == "shipped" else order.delivery
     cancelled = replace(order, status="cancelled", delivery=delivery)
+    refunds.update_due_flag(tables, cancelled)
     record(tables, now, cancelled, "cancelled", by, reason)
 
 
-def finish_restock(tables: Tables, order: OrderRow) -> Order:
-    """Delete a cancelled order's :class:`HoldRow`, now that its stock is returned."""
+def finish_restock(tables: Tables, order: OrderRow, refund: int | None) -> Order:
+    """Record that the stock of a refund, or else of a cancelled order, is returned."""
     hold = tables.get(HoldRow, order.log_index)
-    if hold is not None and order.status == "cancelled":
+    if refund is not None:
+        refunds.finish_restock(tables, order, refund)
+    elif hold is not None and order.status == "cancelled":
         tables.remove(hold)
     return orders.to_response(tables, order)
 
@@ -172,32 +209,32 @@ def confirm_payment(
     due = int(order.status == "cancelled")
     tables.put(
         PaymentRow(
-            order.log_index, command.reference, command.amount, event.number, due
+            order.log_index,
+            command.reference,
+            command.amount,
+            event.number,
+            due,
+            command.provider,
         )
     )
+    refunds.update_due_flag(tables, order)
     return orders.order_at_event(tables, event)
 
 
 def confirm_refund(
-    tables: Tables, now: int, order: OrderRow, command: ConfirmRefund, user: str
-) -> Order | CommandRejected:
-    """Record that the payment for a cancelled order has been refunded."""
+    tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
+) -> CommandRejected | None:
+    """Record that staff have paid one refund, or a cancelled order's whole payment."""
+    if command.refund not in (None, CANCELLATION):
+        return refunds.confirm(tables, now, order, command)
     paid = tables.get(PaymentRow, order.log_index)
     if paid is None or order.status != "cancelled":
         return NOTHING_DUE
-    if paid.due:
-        tables.put(replace(paid, due=0))
-        record(
-            tables, now, order, "refunded", user, command.note, command.internal_note
-        )
-    return _current_response(tables, order)
-
-
-def _reload(tables: Tables, order: OrderRow) -> OrderRow:
-    current = tables.get(OrderRow, order.log_index)
-    assert current is not None, "placed orders are never deleted"
-    return current
-
-
-def _current_response(tables: Tables, order: OrderRow) -> Order:
-    return orders.to_response(tables, _reload(tables, order))
+    if not paid.due:
+        return refunds.NAME_THE_REFUND if refunds.has_open(tables, order) else None
+    tables.put(replace(paid, due=0))
+    refunds.confirm_all(tables, order)
+    record(
+        tables, now, order, "refunded", command.by, command.note, command.internal_note
+    )
+    return None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hmac
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -31,6 +31,12 @@ if TYPE_CHECKING:
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.orders.results import Orders
 
+_ARGUMENTS_SINCE_V7: Final = {
+    "internal_note": "the internal note",
+    "refund": "the refund's id",
+    "provider": "the provider",
+}
+
 
 class OrderHandlers:
     """Handles the calls that read and change a shard's orders."""
@@ -51,6 +57,7 @@ class OrderHandlers:
                 "view_order": self._view_order,
                 "find_orders": self._find_orders,
                 "list_events": self._list_events,
+                "refund_order": self._change_order,
                 **dict.fromkeys(writes_via("order"), self._change_order),
             }
         )
@@ -99,11 +106,12 @@ class OrderHandlers:
         return for_customer(found)
 
     async def _change_order(self, context: RequestContext) -> object:
-        has_internal_note = getattr(context.args, "internal_note", None) is not None
-        if has_internal_note and self._dispatcher.store.version < versions.V7:
-            raise still_upgrading(
-                "this shard", "omit the internal note until that has finished"
-            )
+        if self._dispatcher.store.version < versions.V7:
+            for name, noun in _ARGUMENTS_SINCE_V7.items():
+                if getattr(context.args, name, None) is not None:
+                    raise still_upgrading(
+                        "this shard", f"omit {noun} until that has finished"
+                    )
         order = await self._propose_and_restock(context)
         return for_staff(order) if context.args.by else for_customer(order)
 
@@ -161,6 +169,6 @@ class OrderHandlers:
 def _restock_pending() -> ApiError:
     return ApiError(
         "timeout",
-        "the order is cancelled, and its items will be restocked "
+        "the change is recorded, and the items will be restocked "
         "automatically: retry to get the result",
     )

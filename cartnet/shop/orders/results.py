@@ -5,15 +5,27 @@ from __future__ import annotations
 import msgspec
 
 from cartnet.base.currencies import Currency
+from cartnet.shop.addresses.model import PostalAddress
+from cartnet.shop.pricing.results import ShippingOption, Tax
+from cartnet.shop.refunds.results import Refund
+from cartnet.shop.settings.model import PaymentMethod, Seller
 
 
-class ShownLine(msgspec.Struct, frozen=True):
-    """A line of an order. Name and price are null until stock has been allocated."""
+class ShownLine(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A line of an order. Name and price are null until stock has been allocated.
+
+    :ivar discount: The line's share of the order's discount.
+    :ivar total: The amount paid for the line, after the discount and with tax. It is
+        null if that is simply the price times the quantity.
+    """
 
     item: str
     name: str | None
     quantity: int
     price: int | None
+    discount: int = 0
+    tax_rate: str | None = None
+    total: int | None = None
 
 
 class Contact(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -30,10 +42,13 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     """An entry in an order's history.
 
     :ivar what: The new status or delivery status, ``paid``, ``refunded``, or
-        ``settled`` for the payment of an order that was already placed.
+        ``settled`` for the payment of an order that was already placed. Since format
+        version 7 it can also be ``extended`` for a later payment deadline, or a
+        refund's new status: ``refund_due``, ``refund_pending`` or ``refund_done``.
     :ivar by: The user who made the change; null if the order expired.
     :ivar note: Text that the customer sees.
     :ivar internal_note: Text that only staff see.
+    :ivar refund: The id of the refund that the change created or completed.
     """
 
     at: int
@@ -41,18 +56,21 @@ class Change(msgspec.Struct, frozen=True, omit_defaults=True):
     what: str
     note: str | None
     internal_note: str | None = None
+    refund: str | None = None
 
 
 class Paid(msgspec.Struct, frozen=True, omit_defaults=True):
     """The payment received for an order.
 
-    :ivar refund: For a cancelled order, ``due`` until the payment is refunded, then
-        ``done``.
+    :ivar refund: For a cancelled order, ``due`` while staff owe the whole amount, and
+        ``done`` once all of it is refunded. See the order's ``refunds`` for the rest.
+    :ivar provider: ``stripe`` if refunds go through Stripe.
     """
 
     reference: str
     amount: int
     refund: str | None = None
+    provider: str | None = None
 
 
 class Order(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -70,6 +88,13 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
         being upgraded to release 0.6.0; the shop's currency and decimals apply then.
     :ivar access_key: The secret in its private link, for ``view_order``. Only the
         customer receives it.
+    :ivar address: The structured address, if the checkout had one. ``contact`` has it
+        as text too.
+    :ivar discount: The amount taken off the lines.
+    :ivar prices_include_tax: False if ``tax`` was added to the prices and the shipping.
+    :ivar taxes: The net amount and the tax for each rate. Orders from before release
+        0.6.0 have only ``tax``.
+    :ivar seller: The shop's details at the time of the order, if it had any.
     """
 
     id: str
@@ -91,6 +116,15 @@ class Order(msgspec.Struct, frozen=True, omit_defaults=True):
     currency: str | None = None
     decimals: int | None = None
     access_key: str | None = None
+    address: PostalAddress | None = None
+    discount: int = 0
+    discount_code: str | None = None
+    shipping_method: ShippingOption | None = None
+    payment_method: PaymentMethod | None = None
+    prices_include_tax: bool = True
+    taxes: tuple[Tax, ...] = ()
+    seller: Seller | None = None
+    refunds: tuple[Refund, ...] = ()
 
     def currency_or(self, default: Currency) -> Currency:
         """Return the order's currency, or ``default`` if it has none recorded."""

@@ -74,6 +74,7 @@ class OrderRoutes:
             "get_order": self._get,
             "view_order": self._view,
             "cancel_order": self._cancel,
+            "refund_order": self._refund,
             "find_orders": self._find,
             "watch_orders": self._watch,
             "list_order_events": self._list_events,
@@ -107,6 +108,16 @@ class OrderRoutes:
             return await self.forward(context)
         shard = self._forwarder.shard_of(context.request)
         return await self._forwarder.forward(context, shard, write=True)
+
+    async def _refund(self, context: RequestContext) -> object:
+        if context.request.key is None:
+            await self._require_right(context)
+            raise ApiError(
+                "bad_request",
+                "refund_order requires an idempotency key, so that a retry cannot"
+                " refund twice: send key, or the header Idempotency-Key",
+            )
+        return await self.forward(context)
 
     async def forward(self, context: RequestContext) -> object:
         """Check the caller's right, then forward the call to the order's shard."""

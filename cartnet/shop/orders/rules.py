@@ -20,9 +20,9 @@ from cartnet.replication.objects import group
 from cartnet.shop.carts.tables import CartRow
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
-from cartnet.shop.orders import contacts
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.results import Order, Orders, ShownLine
+from cartnet.shop.orders.responses import to_response as to_response
+from cartnet.shop.orders.results import Order, Orders
 from cartnet.shop.orders.tables import (
     HoldRow,
     OrderEventRow,
@@ -30,7 +30,9 @@ from cartnet.shop.orders.tables import (
     OrderRow,
     ShardCountersRow,
 )
-from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.results import Choice
+from cartnet.shop.pricing.sale import encode_breakdown
+from cartnet.shop.refunds import rules as refunds
 
 if TYPE_CHECKING:
     from collections.abc import Iterable, Iterator
@@ -46,6 +48,8 @@ INDEX_MAX: Final = 2**63 - 1
 
 OrderOrSaga = CheckoutBegun | RestockBegun | Order
 """An order, or the saga that must finish before the order is returned to a caller."""
+
+_decode_choice = msgspec.json.Decoder(Choice).decode
 
 
 # --- Reads ---------------------------------------------------------------------------
@@ -109,6 +113,11 @@ def _existing_row(tables: Tables, index: int) -> OrderRow:
     return found
 
 
+def reload(tables: Tables, order: OrderRow) -> OrderRow:
+    """Return an order's row after a command has changed it."""
+    return _existing_row(tables, order.log_index)
+
+
 def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
     """Return the orders that await the inventory group's decision, oldest first."""
     undecided = tables.select(OrderRow, "placed_at IS NULL ORDER BY log_index")
@@ -118,8 +127,8 @@ def pending(tables: Tables) -> tuple[CheckoutBegun, ...]:
 def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
     """Return one batch of the orders whose stock is due to be released.
 
-    These are cancelled orders, and unpaid orders past their payment deadline. The
-    unpaid ones must be cancelled before they are restocked.
+    These are cancelled orders, refunds, and unpaid orders past their payment deadline.
+    The unpaid ones must be cancelled before they are restocked.
     """
     ended = tables.select(
         HoldRow,
@@ -128,7 +137,8 @@ def due_for_restock(tables: Tables, now: int) -> tuple[RestockBegun, ...]:
         RESTOCKS_AT_ONCE_MAX,
     )
     found = [_existing_row(tables, hold.log_index) for hold in ended]
-    return tuple([RestockBegun(order.order_id, order.log_index) for order in found])
+    whole = [RestockBegun(order.order_id, order.log_index) for order in found]
+    return (*whole, *refunds.pending_restocks(tables, RESTOCKS_AT_ONCE_MAX))
 
 
 def next_hold_end(tables: Tables) -> int:
@@ -168,42 +178,6 @@ def by_id(tables: Tables, order: str) -> OrderRow | None:
     return found if found is not None and found.order_id == order else None
 
 
-def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> Order:
-    """Convert an order row to a response.
-
-    :param through: The number of the last event to include in its history.
-    """
-    lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
-    changes = order_events.changes(tables, order, through)
-    status = order.status or ("pending" if order.placed_at is None else "placed")
-    pay_by = None
-    if status == "unpaid":
-        hold = tables.get(HoldRow, order.log_index)
-        # For a past event, the order may have been paid or cancelled since.
-        if hold is not None and hold.ends_at:
-            pay_by = group.to_wall_time(tables, hold.ends_at)
-    return Order(
-        order.order_id,
-        status,
-        tuple(lines),
-        order.total,
-        order.placed_at,
-        order.cart_version,
-        order.number,
-        order.username,
-        contacts.decode(order.contact),
-        order.delivery or "open",
-        tuple(changes),
-        order.tracking,
-        order.shipping,
-        order.tax,
-        pay_by,
-        order_events.payment(tables, order, changes),
-        *currency.of_order(tables, order),
-        order.access_key,
-    )
-
-
 def order_at_event(tables: Tables, event: OrderEventRow) -> Order:
     """Return an order as it was just after an event, with today's contact details."""
     order = replace(
@@ -233,7 +207,14 @@ def to_checkout_begun(order: OrderRow) -> CheckoutBegun:
     """Describe a pending order for the checkout coordinator."""
     assert order.placed_at is None
     lines = tuple([RequestedLine(line.item, line.quantity) for line in order.lines])
-    return CheckoutBegun(order.order_id, order.log_index, lines, order.expected_total)
+    return CheckoutBegun(
+        order.order_id,
+        order.log_index,
+        lines,
+        order.expected_total,
+        itemised=order.decimals is not None,
+        choice=None if order.choice is None else _decode_choice(order.choice),
+    )
 
 
 def response_or_saga(tables: Tables, order: OrderRow) -> OrderOrSaga:
@@ -242,7 +223,7 @@ def response_or_saga(tables: Tables, order: OrderRow) -> OrderOrSaga:
         return to_checkout_begun(order)
     if order.status == "cancelled" and tables.get(HoldRow, order.log_index):
         return RestockBegun(order.order_id, order.log_index)
-    return to_response(tables, order)
+    return refunds.pending_restock(tables, order) or to_response(tables, order)
 
 
 # --- Writes --------------------------------------------------------------------------
@@ -269,6 +250,8 @@ def begin(
         access_key=command.access_key,
         currency=command.currency,
         decimals=command.decimals,
+        seller=_encode_optional(command.seller),
+        choice=_encode_optional(command.choice),
         lines=tuple(
             [
                 OrderLineRow(line.added_index, line.item, line.quantity)
@@ -299,6 +282,13 @@ def place(
     assert [(line.item, line.quantity) for line in order.lines] == [
         (line.item, line.quantity) for line in allocated.lines
     ], "the allocated lines match the ordered lines (S8)"
+    breakdown = allocated.breakdown
+    if breakdown is not None and breakdown.seller is not None:
+        # Saved settings replace the terms in the shard's configuration file.
+        payment_seconds = breakdown.payment_seconds
+        order = replace(
+            order, currency=breakdown.currency, decimals=breakdown.decimals, seller=None
+        )
     placed = replace(
         order,
         total=allocated.total,
@@ -306,6 +296,8 @@ def place(
         number=allocated.number,
         shipping=allocated.shipping,
         tax=allocated.tax,
+        choice=None,
+        breakdown=encode_breakdown(breakdown),
         status="unpaid" if payment_seconds else None,
         lines=tuple(
             [
@@ -321,6 +313,10 @@ def place(
     else:
         tables.put(placed)
     return to_response(tables, placed)
+
+
+def _encode_optional(value: msgspec.Struct | None) -> str | None:
+    return None if value is None else msgspec.json.encode(value).decode()
 
 
 def parse_log_index(order: str) -> int | None:

@@ -23,7 +23,9 @@ class OrderFilter(msgspec.Struct, frozen=True):
     :ivar text: An order number, order id, tracking number or payment reference; or part
         of a username or of the contact details.
     :ivar since: The earliest time of placement. ``until`` is the exclusive upper bound.
-    :ivar refund: Whether to select only the orders for which a refund is due.
+    :ivar refund: Whether to select only the orders whose whole payment is due to be
+        refunded.
+    :ivar any_refund: Whether to select only the orders for which any refund is due.
     :ivar before: The :class:`OrderPosition` after which the page starts, as a string.
     """
 
@@ -34,9 +36,19 @@ class OrderFilter(msgspec.Struct, frozen=True):
     since: int | None = None
     until: int | None = None
     refund: bool = False
+    any_refund: bool = False
     limit: int = 100
     before: str | None = None
 
+
+HAS_REFUND_DUE: Final = (
+    "log_index IN (SELECT log_index FROM payments WHERE due = 1 UNION ALL"
+    " SELECT order_index FROM refunds WHERE status <> 'done' AND status = 'due')"
+)
+"""The SQL condition that selects the orders for which staff owe a refund.
+
+It repeats the condition of the partial index on ``refunds``, so that SQLite uses it.
+"""
 
 _POSITION: Final = re.compile(r"[0-9]{1,15}-[^-]+-[0-9]{1,15}")
 
@@ -133,6 +145,8 @@ def _conditions(criteria: OrderFilter) -> tuple[list[str], list[Any]]:
         conditions.append("log_index IN (SELECT log_index FROM holds)")
     if criteria.refund:
         conditions.append("log_index IN (SELECT log_index FROM payments WHERE due = 1)")
+    if criteria.any_refund:
+        conditions.append(HAS_REFUND_DUE)
     if criteria.text is not None:
         typed = criteria.text.strip()
         text = normalise(typed)

@@ -51,6 +51,10 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     :ivar access_key: The secret in its private link. It is not hashed, because later
         mails contain the link.
     :ivar decimals: The number of decimals of its amounts; null before format version 7.
+    :ivar seller: The seller's details as JSON, unless ``breakdown`` has them.
+    :ivar choice: While it is pending, the customer's choices as JSON, or null.
+    :ivar breakdown: The parts of its total as JSON, or null.
+    :ivar refunds: The number of its rows in the table of refunds.
     """
 
     log_index: int
@@ -73,6 +77,10 @@ class OrderRow(msgspec.Struct, frozen=True, gc=False):
     access_key: Annotated[str | None, Since(7)] = None
     currency: Annotated[str | None, Since(7)] = None
     decimals: Annotated[int | None, Since(7)] = None
+    seller: Annotated[str | None, Since(7)] = None
+    choice: Annotated[str | None, Since(7)] = None
+    breakdown: Annotated[str | None, Since(7)] = None
+    refunds: Annotated[int, Since(7)] = 0
     lines: tuple[OrderLineRow, ...] = ()
 
 
@@ -117,7 +125,8 @@ class OrderEventRow(msgspec.Struct, frozen=True, gc=False):
 class HoldRow(msgspec.Struct, frozen=True, gc=False):
     """Marks an unpaid or cancelled order whose stock may have to be put back.
 
-    :ivar ends_at: For an unpaid order, the payment deadline on the replicated clock.
+    :ivar ends_at: For an unpaid order, the payment deadline on the replicated clock,
+        plus a grace period while it has an open payment session.
         For a cancelled order it is 0, and the row remains until the inventory group has
         restocked the lines.
     """
@@ -136,7 +145,8 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
 
     :ivar reference: The payment provider's reference.
     :ivar event: The number of the order event that recorded the payment.
-    :ivar due: 1 while a refund is due.
+    :ivar due: 1 while staff owe the whole amount for a cancelled order.
+    :ivar provider: ``stripe`` if refunds go through Stripe, or else null.
     """
 
     log_index: int
@@ -144,6 +154,7 @@ class PaymentRow(msgspec.Struct, frozen=True, gc=False):
     amount: int
     event: int
     due: int = 0
+    provider: Annotated[str | None, Since(7)] = None
 
 
 @stored("order_counts", "id", kept=True)

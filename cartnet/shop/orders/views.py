@@ -48,6 +48,7 @@ def for_payments(order: Order) -> Order:
         order,
         user=None,
         contact=None,
+        address=None,
         tracking=None,
         changes=tuple(changes),
     )

@@ -8,13 +8,13 @@ import msgspec
 
 from cartnet.shop.api import capabilities
 from cartnet.shop.carts.results import Cart, PricedCart, PricedLine
-from cartnet.shop.pricing.quote import quote
+from cartnet.shop.pricing.quote import Prices, quote
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.config.shop import Terms
     from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.settings.model import Settings
 
 
 class _ShardCart(Cart, frozen=True):
@@ -25,7 +25,10 @@ _CART = msgspec.json.Decoder(_ShardCart)
 
 
 def price_cart(
-    response: msgspec.Raw, catalogue: Mapping[str, Item], terms: Terms, version: int
+    response: msgspec.Raw,
+    catalogue: Mapping[str, Item],
+    settings: Settings,
+    version: int,
 ) -> PricedCart:
     """Add names, prices and the checkout total to a cart that a shard returned.
 
@@ -44,7 +47,9 @@ def price_cart(
             for_sale.append((item, line.quantity))
     total, shipping = 0, None
     if lines:  # An empty cart has no shipping cost.
-        total, shipping, _ = quote(for_sale, terms)
+        prices = quote(for_sale, settings)
+        assert isinstance(prices, Prices), "only the customer's choices can be declined"
+        total, shipping = prices.total, prices.shipping.cost
     accepted, offered = cart.checkout_takes, capabilities.checkout_arguments(version)
     if accepted != offered:
         accepted = tuple([name for name in accepted if name in offered])

@@ -1,8 +1,7 @@
-"""The one calculation of an order's total, shipping cost and tax.
+"""The one calculation of an order's discount, shipping, tax and total.
 
-A balancer uses it to price a cart, and the inventory group uses it to decide a
-checkout, so the two agree. The order stores the result, and receipts show the stored
-amounts.
+Carts, quotes and checkouts all use it, so they agree. The order stores the result, and
+mails, invoices and spreadsheets show the stored amounts.
 
 The calculation runs in a state machine, so it uses only integers. Replicas on different
 releases must get the same result for the same log entry.
@@ -10,85 +9,134 @@ releases must get the same result for the same log entry.
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Final, NamedTuple, Protocol
 
-from cartnet.config.shop import parse_tax_rate
+from cartnet.shop.pricing.arithmetic import percent_of, spread
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.results import Charge, Choice, Tax
+from cartnet.shop.pricing.shipping import Parcel, Shipping, choose_shipping
+from cartnet.shop.pricing.tax import LocalRates, apply_tax, depends_on_region, home_of
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Sequence
 
-_HUNDRED_PER_CENT = 10_000
+    from cartnet.shop.discounts.results import Discount
+    from cartnet.shop.settings.model import Settings
+
+NO_CHOICE: Final = Choice()
 
 
 class PricedItem(Protocol):
-    """The fields of an item that affect a quote."""
+    """The fields of an item that affect its price."""
 
     @property
-    def price(self) -> int:
-        """The price of one unit in minor units, including tax."""
+    def price(self) -> int: ...
 
     @property
     def tax(self) -> str | None:
-        """The item's tax percentage, such as ``8.10``, if it overrides the shop's."""
-
-
-class PricingTerms(Protocol):
-    """The shop's settings that affect a quote."""
+        """The item's own tax percentage, which overrides its class."""
 
     @property
-    def shipping(self) -> int | None:
-        """The shipping cost of an order, or None if none is configured."""
+    def tax_class(self) -> str | None: ...
 
     @property
-    def shipping_free_from(self) -> int | None:
-        """The subtotal from which shipping is free, or None."""
+    def weight_grams(self) -> int | None: ...
 
     @property
-    def tax(self) -> int | None:
-        """The default tax rate in hundredths of a per cent, or None."""
+    def requires_shipping(self) -> int: ...
 
 
-class Quote(NamedTuple):
+class Prices(NamedTuple):
     """The amounts of a cart or an order, in minor units.
 
-    :ivar total: The amount to pay, including shipping and tax.
-    :ivar shipping: The shipping cost; None if the shop configures none.
-    :ivar tax: The tax included in ``total``; None if no tax rate applies.
+    :ivar lines: One charge for each line. Together with ``shipping_charges``, they add
+        up to ``total``.
+    :ivar missing: The reason why the amounts are only an estimate, or None.
     """
 
     total: int
-    shipping: int | None
-    tax: int | None
+    lines: tuple[Charge, ...]
+    shipping: Shipping
+    shipping_charges: tuple[Charge, ...]
+    taxes: tuple[Tax, ...]
+    missing: Declined | None
+
+    @property
+    def tax(self) -> int | None:
+        """The sum of all taxes, or None if no rate applies."""
+        return sum([each.tax for each in self.taxes]) if self.taxes else None
 
 
-def quote(lines: Iterable[tuple[PricedItem, int]], terms: PricingTerms) -> Quote:
+def quote(
+    lines: Sequence[tuple[PricedItem, int]],
+    settings: Settings,
+    choice: Choice = NO_CHOICE,
+    discount: Discount | None = None,
+) -> Prices | Declined:
     """Calculate the amounts for pairs of item and quantity.
 
-    Shipping is taxed at the default rate. Tax is rounded once for each rate.
+    :param discount: The terms of the customer's code, which is valid at this time.
     """
-    subtotal = 0
-    gross_by_rate: dict[int, int] = {}
-    for item, quantity in lines:
-        amount = quantity * item.price
-        subtotal += amount
-        rate = terms.tax if item.tax is None else parse_tax_rate(item.tax)
-        if rate is not None:
-            gross_by_rate[rate] = gross_by_rate.get(rate, 0) + amount
-    shipping = _shipping_cost(subtotal, terms)
-    if terms.tax is not None:
-        gross_by_rate[terms.tax] = gross_by_rate.get(terms.tax, 0) + (shipping or 0)
-    taxes = [_included_tax(gross, rate) for rate, gross in gross_by_rate.items()]
-    return Quote(subtotal + (shipping or 0), shipping, sum(taxes) if taxes else None)
+    amounts = [item.price * quantity for item, quantity in lines]
+    subtotal = sum(amounts)
+    if discount is not None and subtotal < (discount.minimum or 0):
+        return Declined("code_minimum", discount.minimum)
+    reduction = _reduction(subtotal, discount)
+
+    shipped = [at for at, (item, _) in enumerate(lines) if item.requires_shipping]
+    shipping: Shipping | Declined = Shipping()
+    if shipped:
+        weight = sum(
+            [(lines[at][0].weight_grams or 0) * lines[at][1] for at in shipped]
+        )
+        is_free = discount is not None and discount.free_shipping
+        parcel = Parcel(subtotal - reduction, weight, is_free)
+        shipping = choose_shipping(parcel, settings, choice)
+    if isinstance(shipping, Declined):
+        return shipping
+
+    rates, missing = _local_rates(settings, choice, shipping)
+    if shipped and settings.shipping_methods and shipping.chosen is None:
+        missing = Declined("address_missing")
+    charges = [
+        Charge(amount - share, rates.of_item(item.tax_class, item.tax), share)
+        for (item, _), amount, share in zip(
+            lines, amounts, spread(reduction, amounts), strict=True
+        )
+    ]
+    if shipping.cost is not None and shipped:
+        goods = [charges[at] for at in shipped]
+        charges += rates.split_shipping(shipping.cost, goods)
+    charges, taxes = apply_tax(charges, is_included=settings.prices_include_tax)
+    return Prices(
+        sum([charge.amount for charge in charges]),
+        tuple(charges[: len(lines)]),
+        shipping,
+        tuple([charge for charge in charges[len(lines) :] if charge.amount]),
+        taxes,
+        missing,
+    )
 
 
-def _shipping_cost(subtotal: int, terms: PricingTerms) -> int | None:
-    free_from = terms.shipping_free_from
-    if terms.shipping is None or free_from is None or subtotal < free_from:
-        return terms.shipping
-    return 0
+def _reduction(subtotal: int, discount: Discount | None) -> int:
+    if discount is None:
+        return 0
+    if discount.percent is not None:
+        return percent_of(subtotal, discount.percent)
+    return min(discount.amount or 0, subtotal)
 
 
-def _included_tax(gross: int, rate: int) -> int:
-    """Return the tax contained in a gross amount, rounded to the nearest minor unit."""
-    divisor = _HUNDRED_PER_CENT + rate
-    return (gross * rate + divisor // 2) // divisor
+def _local_rates(
+    settings: Settings, choice: Choice, shipping: Shipping
+) -> tuple[LocalRates, Declined | None]:
+    """Return the rates where the order is taxed, and any missing part of that place."""
+    country, region, missing = choice.country, choice.region, None
+    if shipping.chosen is not None and shipping.chosen.pickup:
+        country, region = home_of(settings)
+    elif country is None and settings.tax_rates:
+        missing = Declined("address_missing")
+        if settings.prices_include_tax:  # The estimate does not change the total.
+            country, region = home_of(settings)
+    elif country and region is None and depends_on_region(settings, country):
+        missing = Declined("region_missing")
+    return LocalRates(settings, country, region), missing

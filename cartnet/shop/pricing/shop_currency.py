@@ -33,21 +33,36 @@ was created, or 0 if that was below 7.
 _EXAMPLE_PRICE: Final = 1250
 
 
+class InventoryVersions(msgspec.Struct):
+    """The inventory group's format versions. Both are 0 if it runs an older release.
+
+    :ivar version: The version at which the shop was created, or 0 if that was below 7.
+    """
+
+    version: int = 0
+    current: int = 0
+
+
+async def fetch_versions(inventory: Client, deadline: float) -> InventoryVersions:
+    """Ask any replica of the inventory group for its format versions."""
+    try:
+        response = await inventory.call(
+            "get_origin", {}, stale=True, resend=True, deadline=deadline
+        )
+    except ApiError as error:
+        if error.code == "bad_request":
+            return InventoryVersions()
+        raise ApiError(
+            "unavailable", "the inventory is not responding: try again later"
+        ) from error
+    return msgspec.json.decode(response, type=InventoryVersions)
+
+
 def first_version_from(inventory: Client) -> FirstVersionSource:
     """Return a function that fetches the format version the shop was created at."""
 
     async def fetch(deadline: float) -> int:
-        try:
-            response = await inventory.call(
-                "get_origin", {}, stale=True, resend=True, deadline=deadline
-            )
-        except ApiError as error:
-            if error.code == "bad_request":
-                return 0  # The inventory runs an older release.
-            raise ApiError(
-                "unavailable", "the inventory is not responding: try again later"
-            ) from error
-        return int(msgspec.json.decode(response)["version"])
+        return (await fetch_versions(inventory, deadline)).version
 
     return fetch
 

@@ -225,7 +225,7 @@ def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
     )
     terms = order.number, order.shipping, order.tax
     return AllocationRow(
-        shard_id, order.log_index, order.total, order.placed_at, *terms, lines
+        shard_id, order.log_index, order.total, order.placed_at, *terms, lines=lines
     )
 
 

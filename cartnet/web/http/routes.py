@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from typing import Final, get_args, get_type_hints
 
-from cartnet.shop.api.arguments import TRUSTED_FIELDS
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
@@ -40,7 +39,7 @@ class HttpRoute:
         self.path_fields = {name: argument or name for name, argument in placeholders}
         self.is_write = self.method != "GET"
         self.takes_key = self.is_write and call.name not in _KEYLESS
-        excluded = {*self.path_fields.values(), *TRUSTED_FIELDS}
+        excluded = {*self.path_fields.values(), *call.trusted_fields}
         fields = call.arguments.__struct_fields__
         others = tuple(name for name in fields if name not in excluded)
         self.body_fields = others if self.is_write else ()

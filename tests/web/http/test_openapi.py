@@ -9,7 +9,6 @@ from typing import Any
 import jsonschema_rs
 from twisted.trial.unittest import SynchronousTestCase
 
-from cartnet.shop.api.arguments import TRUSTED_FIELDS
 from cartnet.shop.api.definitions import CALLS
 from cartnet.web.definitions import CONSOLE_CALLS
 from cartnet.web.files.routes import FILE_ROUTES
@@ -133,7 +132,9 @@ class DocumentTests(SynchronousTestCase):
                 content = operation["requestBody"]["content"]["application/json"]
                 self.assertIs(content["schema"]["additionalProperties"], False)
                 named |= content["schema"]["properties"].keys()
-            arguments = set(route.call.arguments.__struct_fields__) - TRUSTED_FIELDS
+            arguments = (
+                set(route.call.arguments.__struct_fields__) - route.call.trusted_fields
+            )
             self.assertEqual(named, arguments, route.call.name)
 
     def test_sessions(self) -> None:

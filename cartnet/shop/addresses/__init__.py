@@ -1,0 +1,8 @@
+"""Postal addresses, with each country's fields and layout.
+
+Read in this order::
+
+    model.py      an address, and the description of a country's address form
+    calls.py      the API calls and their arguments
+    countries.py  validates and formats addresses, using a library's data
+"""

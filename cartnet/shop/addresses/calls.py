@@ -1,0 +1,73 @@
+"""API calls and their arguments for postal addresses."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.addresses.model import AddressForm, Countries
+from cartnet.shop.api.arguments import NoArguments
+from cartnet.shop.api.call import Call, by_name
+
+ADDRESS_FIELD_CHARACTERS_MAX: Final = 100
+"""The longest field of a structured address, such as its first line."""
+
+Country = Annotated[
+    str,
+    Meta(pattern=r"\A[A-Za-z]{2}\Z", description="a country code, such as DE"),
+]
+AddressText = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{ADDRESS_FIELD_CHARACTERS_MAX}}}\Z",
+        description=f"one line of at most {ADDRESS_FIELD_CHARACTERS_MAX} characters",
+    ),
+]
+
+
+class AddressArgs(Arguments, frozen=True):
+    """A postal address. The country decides which fields a checkout requires."""
+
+    country: Country
+    name: AddressText | None = None
+    company: AddressText | None = None
+    line1: AddressText | None = None
+    line2: AddressText | None = None
+    city: AddressText | None = None
+    region: AddressText | None = None
+    postcode: AddressText | None = None
+
+
+AddressField = Annotated[
+    AddressArgs,
+    Meta(
+        description="an object with country, name, company, line1, line2, city, region"
+        " and postcode"
+    ),
+]
+
+
+class GetAddressFormArgs(Arguments, frozen=True):
+    country: Country
+
+
+CALLS: Final = by_name(
+    Call(
+        "list_countries",
+        NoArguments,
+        "anyone",
+        "List all countries",
+        Countries,
+        http="GET /countries",
+    ),
+    Call(
+        "get_address_form",
+        GetAddressFormArgs,
+        "anyone",
+        "Get the fields of an address in one country",
+        AddressForm,
+        http="GET /countries/{country}",
+    ),
+)

@@ -1,0 +1,12 @@
+"""Discount codes, which the inventory group stores and counts.
+
+Read in this order::
+
+    calls.py     the API calls and their arguments
+    tables.py    the stored codes
+    commands.py  the commands that change them
+    results.py   codes as the API returns them
+    rules.py     changes, checks and counts codes in the state machine
+    handlers.py  handles the calls in the inventory
+    guessing.py  limits the rate at which customers can try unknown codes
+"""

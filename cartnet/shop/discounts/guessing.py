@@ -1,0 +1,92 @@
+"""Limits the rate at which customers can try discount codes that do not exist."""
+
+from __future__ import annotations
+
+from collections import Counter
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base.errors import ApiError
+from cartnet.replication.cluster.address import client_network, is_loopback
+from cartnet.shop.api.rate_limits import CALLERS_COUNTED_MAX
+from cartnet.shop.api.throttle import RateLimit
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.shop.api.request_context import Handler, RequestContext
+
+CODE_GUESSES_PER_MINUTE_MAX: Final = 10
+"""The most unknown discount codes that one session or client address may try in a
+minute, at each balancer or web server. Further codes are ``rate_limited``.
+"""
+
+
+class GuessLimit:
+    """Counts unknown codes for each session and client address.
+
+    Codes that are still being checked count too, so that sending many at once does not
+    get around the limit.
+    """
+
+    def __init__(self, clock: IReactorTime) -> None:
+        self._limit = RateLimit(
+            clock,
+            count_max=CODE_GUESSES_PER_MINUTE_MAX,
+            seconds=60,
+            keys_max=CALLERS_COUNTED_MAX,
+        )
+        self._in_flight: dict[str, Counter[str]] = {}
+
+    def wrap(self, handler: Handler) -> Handler:
+        """Add the limit to a handler whose call has the argument ``discount_code``."""
+        return partial(self._call, handler)
+
+    def _call(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
+        if context.args.discount_code is None:
+            return handler(context)
+        return self._try_code(handler, context)
+
+    async def _try_code(self, handler: Handler, context: RequestContext) -> object:
+        code, callers = context.args.discount_code, _callers(context)
+        for caller in callers:
+            self._check(caller, code)
+        for caller in callers:
+            self._in_flight.setdefault(caller, Counter())[code] += 1
+        try:
+            return await handler(context)
+        except ApiError as error:
+            if error.details.get("reason") == "code_unknown":
+                for caller in callers:
+                    self._limit.count(caller)
+            raise
+        finally:
+            for caller in callers:
+                self._in_flight[caller] -= Counter([code])
+                if not self._in_flight[caller]:
+                    del self._in_flight[caller]
+
+    def _check(self, caller: str, code: str) -> None:
+        others = self._in_flight.get(caller, Counter()).keys() - {code}
+        retry_after = 1 if len(others) >= CODE_GUESSES_PER_MINUTE_MAX else None
+        try:
+            self._limit.check(caller)
+        except ApiError as error:
+            retry_after = error.details["retry_after"]
+        if retry_after is not None:
+            raise ApiError(
+                "rate_limited",
+                "too many unknown discount codes: try again in a minute",
+                {"retry_after": retry_after, "field": "discount_code"},
+            )
+
+
+def _callers(context: RequestContext) -> list[str]:
+    """Return the keys under which a request's guesses are counted."""
+    callers = [f"session {context.request.session}"]
+    address = context.caller.address
+    if address and not is_loopback(address):
+        callers.append(f"address {client_network(address)}")
+    return callers

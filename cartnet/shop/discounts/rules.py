@@ -1,0 +1,113 @@
+"""Changes, checks and counts discount codes in the inventory's state machine.
+
+A use is counted by the log entry that allocates the order's stock, so a code is never
+used more often than allowed.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.replication.objects import group
+from cartnet.shop.discounts.results import Discount, Discounts
+from cartnet.shop.discounts.tables import DiscountRow
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.pricing.declines import Declined
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.commands import CommandRejected
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.discounts.commands import PutDiscount, RemoveDiscount
+
+DISCOUNTS_MAX: Final = 2_000
+"""The most discount codes. Creating another fails with ``too_large``."""
+
+UNKNOWN: Final = stored_rejection("not_found", "There is no such discount code.")
+TOO_MANY: Final = stored_rejection(
+    "too_large",
+    f"There can be at most {DISCOUNTS_MAX} discount codes. Remove one first.",
+)
+
+
+def find(tables: Tables, code: str) -> Discount | None:
+    """Return a code, whether or not it is valid at present."""
+    row = tables.get(DiscountRow, code)
+    return None if row is None or row.removed else _to_response(row)
+
+
+def find_valid(tables: Tables, now: int, code: str) -> Discount | Declined:
+    """Return a code that an order may use now, or the reason why it may not."""
+    discount, time = find(tables, code), group.to_wall_time(tables, now)
+    if discount is None:
+        return Declined("code_unknown")
+    if discount.starts_at is not None and time < discount.starts_at:
+        return Declined("code_not_started")
+    if discount.ends_at is not None and time >= discount.ends_at:
+        return Declined("code_expired")
+    if discount.uses is not None and discount.used >= discount.uses:
+        return Declined("code_used_up")
+    return discount
+
+
+def list_all(tables: Tables) -> Discounts:
+    rows = sorted(tables.select(DiscountRow, "removed = 0"), key=lambda row: row.code)
+    return Discounts(tuple(map(_to_response, rows)))
+
+
+def put(tables: Tables, command: PutDiscount) -> CommandRejected | None:
+    """Create or replace a code, or return the reason for rejecting the command."""
+    old = tables.get(DiscountRow, command.code)
+    if old is None or old.removed:
+        tables.flush()
+        tables.cursor.execute("SELECT COUNT(*) FROM discounts WHERE removed = 0")
+        if tables.cursor.fetchone()[0] >= DISCOUNTS_MAX:
+            return TOO_MANY
+    tables.put(
+        DiscountRow(
+            command.code,
+            command.percent,
+            command.amount,
+            int(command.free_shipping),
+            command.minimum,
+            command.starts_at,
+            command.ends_at,
+            command.uses,
+            used=0 if old is None else old.used,
+        )
+    )
+    return None
+
+
+def remove(tables: Tables, command: RemoveDiscount) -> CommandRejected | None:
+    """Remove a code, or return the reason for rejecting the command."""
+    row = tables.get(DiscountRow, command.code)
+    if row is None or row.removed:
+        return UNKNOWN
+    if row.used:
+        tables.put(replace(row, removed=1))
+    else:
+        tables.remove(row)
+    return None
+
+
+def count_use(tables: Tables, code: str, change: int) -> None:
+    """Count a new use of a code (``change`` is 1), or a returned one (-1)."""
+    row = tables.get(DiscountRow, code)
+    if row is not None:  # A restored backup may lack the code.
+        tables.put(replace(row, used=row.used + change))
+
+
+def _to_response(row: DiscountRow) -> Discount:
+    return Discount(
+        row.code,
+        row.percent,
+        row.amount,
+        bool(row.free_shipping),
+        row.minimum,
+        row.starts_at,
+        row.ends_at,
+        row.uses,
+        row.used,
+    )

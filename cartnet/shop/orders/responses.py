@@ -1,0 +1,107 @@
+"""Builds the API's view of an order from its rows."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.replication.objects import group
+from cartnet.shop.orders import contacts
+from cartnet.shop.orders import events as order_events
+from cartnet.shop.orders.results import Order, Paid, ShownLine
+from cartnet.shop.orders.tables import HoldRow, OrderRow, PaymentRow
+from cartnet.shop.payments.sessions import grace_seconds
+from cartnet.shop.pricing import rules as currency
+from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.refunds import history
+from cartnet.shop.settings.model import Seller
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.pricing.results import Breakdown, Charge
+
+_decode_seller = msgspec.json.Decoder(Seller).decode
+
+
+def to_response(tables: Tables, order: OrderRow, through: int | None = None) -> Order:
+    """Convert an order row to a response.
+
+    :param through: The number of the last event to include in its history.
+    """
+    lines = [ShownLine(ln.item, ln.name, ln.quantity, ln.price) for ln in order.lines]
+    status = order.status or ("pending" if order.placed_at is None else "placed")
+    code, decimals = currency.of_order(tables, order)
+    response = Order(
+        order.order_id,
+        status,
+        tuple(lines),
+        order.total,
+        order.placed_at,
+        order.cart_version,
+        order.number,
+        order.username,
+        contacts.decode(order.contact),
+        order.delivery or "open",
+        tuple(order_events.changes(tables, order, through)),
+        order.tracking,
+        order.shipping,
+        order.tax,
+        pay_by=_pay_by(tables, order) if status == "unpaid" else None,
+        currency=code,
+        decimals=decimals,
+        access_key=order.access_key,
+        address=contacts.decode_address(order.contact),
+        seller=None if order.seller is None else _decode_seller(order.seller),
+    )
+    if (breakdown := decode_breakdown(order.breakdown)) is not None:
+        response = _with_breakdown(response, breakdown)
+    return _with_money(tables, order, response) if response.changes else response
+
+
+def _pay_by(tables: Tables, order: OrderRow) -> int | None:
+    hold = tables.get(HoldRow, order.log_index)
+    # For a past event, the order may have been paid or cancelled since.
+    if hold is None or not hold.ends_at:
+        return None
+    return group.to_wall_time(tables, hold.ends_at - grace_seconds(tables, order))
+
+
+def _with_breakdown(order: Order, breakdown: Breakdown) -> Order:
+    return replace(
+        order,
+        lines=tuple(map(_with_charge, order.lines, breakdown.lines)),
+        discount=breakdown.discount,
+        discount_code=breakdown.discount_code,
+        shipping_method=breakdown.shipping_method,
+        payment_method=breakdown.payment_method,
+        prices_include_tax=breakdown.prices_include_tax,
+        taxes=breakdown.taxes,
+        seller=breakdown.seller or order.seller,
+    )
+
+
+def _with_charge(line: ShownLine, charge: Charge) -> ShownLine:
+    is_plain = charge.amount == (line.price or 0) * line.quantity
+    total = None if is_plain else charge.amount
+    return replace(line, discount=charge.discount, tax_rate=charge.rate, total=total)
+
+
+def _with_money(tables: Tables, row: OrderRow, order: Order) -> Order:
+    """Add the payment and the refunds that the order's history includes."""
+    refunds, changes = history.after_changes(tables, row, order.changes or ())
+    payment = None
+    if any(change.what in ("paid", "settled") for change in changes):
+        paid = tables.get(PaymentRow, row.log_index)
+        assert paid is not None, "every payment event has a payment row"
+        whole_refund = None
+        if row.status == "cancelled":
+            refunds = refunds or [history.of_cancellation(row, changes)]
+            statuses = {refund.status for refund in refunds if refund.amount}
+            statuses = statuses or {refunds[0].status}
+            whole_refund = statuses.pop() if statuses in ({"due"}, {"done"}) else None
+        payment = Paid(paid.reference, paid.amount, whole_refund, paid.provider)
+    return replace(
+        order, changes=tuple(changes), payment=payment, refunds=tuple(refunds)
+    )

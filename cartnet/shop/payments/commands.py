@@ -1,0 +1,63 @@
+"""Log commands for payment sessions and unmatched payments."""
+
+from __future__ import annotations
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.machines.commands import KeyedCommand
+from cartnet.shop.machines.locks import Lock
+
+
+class OpenPaymentSession(Command, frozen=True, tag="open_payment_session"):
+    """Record an unpaid order's Stripe session, before the customer is sent to it."""
+
+    since = versions.V7
+    locks = (Lock.ORDER,)
+
+    order: str
+    attempt: int
+    session_id: str
+    url: str
+    expires_at: int
+
+
+class ClosePaymentSession(Command, frozen=True, tag="close_payment_session"):
+    """Record that a Stripe session can no longer bring in any money."""
+
+    since = versions.V7
+    locks = (Lock.ORDER,)
+
+    order: str
+    session_id: str
+
+
+class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment"):
+    """Record money that could not pay for its order. Repeating this has no effect."""
+
+    since = versions.V7
+    locks = (Lock.UNMATCHED_PAYMENT,)
+
+    order: str
+    reference: str
+    amount: int
+    reason: str
+    currency: str | None = None
+    provider: str | None = None
+
+
+class ResolveUnmatchedPayment(
+    KeyedCommand, frozen=True, tag="resolve_unmatched_payment"
+):
+    """Record that an unmatched payment is no longer due.
+
+    :ivar status: ``refunded`` or ``matched``.
+    """
+
+    since = versions.V7
+    call = "resolve_unmatched_payment"
+    locks = (Lock.UNMATCHED_PAYMENT,)
+
+    order: str
+    reference: str
+    status: str = "refunded"
+    by: str | None = None

@@ -1,0 +1,87 @@
+"""Opens and closes an order's Stripe sessions in a shard's state machine.
+
+While a session is open, the customer may be paying. The order's stock is therefore held
+beyond its deadline, until the session is closed or ``SESSION_GRACE_SECONDS`` are over.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.orders.tables import HoldRow
+from cartnet.shop.payments.tables import PaymentSessionRow
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.tables import OrderRow
+    from cartnet.shop.payments.commands import ClosePaymentSession, OpenPaymentSession
+
+SESSION_GRACE_SECONDS: Final = 3600
+"""How long an unpaid order keeps its stock after its deadline, if Stripe cannot be
+asked whether the customer has paid.
+"""
+
+NOT_PAYABLE: Final = CommandRejected(
+    "conflict", "This order is not waiting for a payment."
+)
+OUTDATED_ATTEMPT: Final = CommandRejected(
+    "conflict", "That attempt to pay has ended: try again."
+)
+
+
+def grace_seconds(tables: Tables, order: OrderRow) -> int:
+    """Return by how much an unpaid order's hold outlasts its payment deadline."""
+    if order.breakdown is None:  # Such an order has no payment method.
+        return 0
+    session = tables.get(PaymentSessionRow, order.log_index)
+    return SESSION_GRACE_SECONDS if session is not None and session.is_open else 0
+
+
+def open_session(
+    tables: Tables, now: int, order: OrderRow, command: OpenPaymentSession
+) -> PaymentSessionRow | CommandRejected:
+    """Record a session, and return the order's one open session.
+
+    If another is open already, that one is returned, and the new one must not be used.
+    """
+    hold = tables.get(HoldRow, order.log_index)
+    if order.status != "unpaid" or hold is None or order.breakdown is None:
+        return NOT_PAYABLE
+    if now >= hold.ends_at - grace_seconds(tables, order):
+        return NOT_PAYABLE
+    last = tables.get(PaymentSessionRow, order.log_index)
+    if last is not None and last.is_open:
+        return last
+    if command.attempt <= (0 if last is None else last.attempt):
+        return OUTDATED_ATTEMPT
+    session = PaymentSessionRow(
+        order.log_index,
+        command.attempt,
+        command.session_id,
+        command.url,
+        command.expires_at,
+        is_open=1,
+    )
+    tables.put(session)
+    tables.put(replace(hold, ends_at=hold.ends_at + SESSION_GRACE_SECONDS))
+    return session
+
+
+def close_session(
+    tables: Tables, order: OrderRow, command: ClosePaymentSession
+) -> None:
+    """Close a session, so that an unpaid order expires at its deadline again."""
+    session = tables.get(PaymentSessionRow, order.log_index)
+    if (
+        session is None
+        or not session.is_open
+        or session.session_id != command.session_id
+    ):
+        return
+    tables.put(replace(session, is_open=0))
+    hold = tables.get(HoldRow, order.log_index)
+    if order.status == "unpaid" and hold is not None:
+        tables.put(replace(hold, ends_at=hold.ends_at - SESSION_GRACE_SECONDS))

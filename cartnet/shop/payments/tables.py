@@ -1,0 +1,50 @@
+"""A shard's payment sessions, and the inventory's unmatched payments."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored(
+    "payment_sessions",
+    "log_index",
+    indexes=(
+        "payment_sessions_open ON payment_sessions (log_index) WHERE is_open = 1",
+    ),
+)
+class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
+    """The latest Stripe Checkout Session of an order.
+
+    :ivar log_index: The order's key.
+    :ivar attempt: The number of sessions that the order has had, including this one.
+    :ivar expires_at: The time at which Stripe ends the session, in Unix seconds.
+    :ivar is_open: 1 until the session is known to be paid or expired.
+    """
+
+    log_index: int
+    attempt: int
+    session_id: str
+    url: str
+    expires_at: int
+    is_open: int
+
+
+@stored("unmatched_payments", "order_id", "reference")
+class UnmatchedPaymentRow(msgspec.Struct, frozen=True, gc=False):
+    """Money that was received, but could not pay for the order that it names.
+
+    :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
+    :ivar status: ``due``, ``refunded``, or ``matched`` if the same payment was later
+        confirmed correctly. The row stays, so that a late repetition changes nothing.
+    """
+
+    order_id: str
+    reference: str
+    amount: int
+    currency: str | None
+    provider: str | None
+    reason: str
+    received_at: int
+    status: str = "due"

@@ -1,0 +1,53 @@
+"""Records, in the inventory's state machine, money that could not pay for an order.
+
+The inventory group stores these payments because their order may not exist.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.machines.results import NoResult
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.payments.commands import (
+        RecordUnmatchedPayment,
+        ResolveUnmatchedPayment,
+    )
+
+UNKNOWN: Final = CommandRejected("not_found", "There is no such unmatched payment.")
+
+
+def record(tables: Tables, now: int, command: RecordUnmatchedPayment) -> NoResult:
+    """Record a payment as due, unless it is known already."""
+    if tables.get(UnmatchedPaymentRow, (command.order, command.reference)) is None:
+        tables.add(
+            UnmatchedPaymentRow(
+                command.order,
+                command.reference,
+                command.amount,
+                command.currency,
+                command.provider,
+                command.reason,
+                group.to_wall_time(tables, now),
+            )
+        )
+    return NoResult()
+
+
+def resolve(
+    tables: Tables, command: ResolveUnmatchedPayment
+) -> NoResult | CommandRejected:
+    """Record that a payment is no longer due."""
+    payment = tables.get(UnmatchedPaymentRow, (command.order, command.reference))
+    if payment is None:
+        return UNKNOWN
+    if payment.status == "due":
+        tables.put(replace(payment, status=command.status))
+    return NoResult()

@@ -1,0 +1,52 @@
+"""API calls and their arguments for quotes."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+from msgspec import Meta
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.replication.rpc.field_types import Index
+from cartnet.shop.addresses.calls import AddressField
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine
+from cartnet.shop.pricing.results import Choice, Quote
+
+MethodId = Annotated[
+    str,
+    Meta(pattern=r"\A[A-Za-z0-9_-]{1,32}\Z", description="the id of a method"),
+]
+
+
+class QuoteArgs(Arguments, frozen=True):
+    address: AddressField | None = None
+    shipping_method: MethodId | None = None
+    discount_code: SingleLine | None = None
+
+
+class PriceLinesArgs(Arguments, frozen=True):
+    """Asks the inventory group to price a cart of the given ``version``."""
+
+    version: Index
+    lines: tuple[tuple[ItemId, Quantity], ...]
+    choice: Choice
+
+
+CALLS: Final = by_name(
+    Call(
+        "quote",
+        QuoteArgs,
+        "shopper",
+        "Price the cart with shipping, tax and a discount code. Of the address, only"
+        " `country` and `region` are used",
+        Quote,
+        http="POST /cart/quote",
+        errors=("not_found", "conflict", "too_large"),
+        public_fields=("address",),
+    ),
+)
+
+INTERNAL_CALLS: Final = by_name(
+    Call("price_lines", PriceLinesArgs, "replica", is_read=True),
+)

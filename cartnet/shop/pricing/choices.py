@@ -1,0 +1,24 @@
+"""Turns the arguments of a quote or a checkout into the customer's choices."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.addresses.countries import normalise_place
+from cartnet.shop.discounts.calls import normalise_code
+from cartnet.shop.pricing.results import Choice
+
+if TYPE_CHECKING:
+    from cartnet.shop.pricing.calls import QuoteArgs
+
+
+def choice_from(args: QuoteArgs, payment_method: str | None = None) -> Choice:
+    """Return the choices in their standard form.
+
+    :raises ApiError: ``bad_request`` if the country or region does not exist.
+    """
+    country = region = None
+    if args.address is not None:
+        country, region = normalise_place(args.address.country, args.address.region)
+    code = None if args.discount_code is None else normalise_code(args.discount_code)
+    return Choice(country, region, args.shipping_method, code, payment_method)

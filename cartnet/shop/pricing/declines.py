@@ -1,0 +1,119 @@
+"""The reasons why a cart cannot be sold with the customer's choices."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Literal
+
+import msgspec
+
+from cartnet.shop.machines.stored_rejections import stored_rejection
+
+if TYPE_CHECKING:
+    from cartnet.base.errors import Code
+    from cartnet.replication.objects.commands import CommandRejected
+
+Reason = Literal[
+    "address_missing",
+    "region_missing",
+    "country_not_served",
+    "too_heavy",
+    "shipping_method_unavailable",
+    "code_unknown",
+    "code_not_started",
+    "code_expired",
+    "code_used_up",
+    "code_minimum",
+    "payment_method_unavailable",
+    "payment_minimum",
+    "total_too_large",
+]
+
+_ERRORS: Final[dict[Reason, tuple[Code, str | None, str]]] = {
+    "address_missing": (
+        "bad_request",
+        "address",
+        "This shop needs an address with a country to calculate shipping and tax.",
+    ),
+    "region_missing": (
+        "bad_request",
+        "address.region",
+        "This shop needs the address's region to calculate the tax.",
+    ),
+    "country_not_served": (
+        "bad_request",
+        "address.country",
+        "This shop does not ship to that country.",
+    ),
+    "too_heavy": (
+        "bad_request",
+        "shipping_method",
+        "This order is too heavy for every shipping method to that country.",
+    ),
+    "shipping_method_unavailable": (
+        "bad_request",
+        "shipping_method",
+        "That shipping method is not available for this order.",
+    ),
+    "code_unknown": ("not_found", "discount_code", "There is no such discount code."),
+    "code_not_started": (
+        "conflict",
+        "discount_code",
+        "This discount code is not valid yet.",
+    ),
+    "code_expired": ("conflict", "discount_code", "This discount code has expired."),
+    "code_used_up": (
+        "conflict",
+        "discount_code",
+        "This discount code has been used up.",
+    ),
+    "code_minimum": (
+        "conflict",
+        "discount_code",
+        "The items do not reach the minimum value for this discount code.",
+    ),
+    "payment_method_unavailable": (
+        "bad_request",
+        "payment_method",
+        "This shop does not offer that payment method.",
+    ),
+    "payment_minimum": (
+        "bad_request",
+        "payment_method",
+        "The total is below the minimum for this payment method.",
+    ),
+    "total_too_large": ("too_large", None, "The total is too large for one order."),
+}
+"""The error code, the argument at fault and the message for each reason.
+
+Shards store them with a checkout's idempotency key, so they must never change.
+"""
+
+
+class Declined(
+    msgspec.Struct,
+    frozen=True,
+    forbid_unknown_fields=True,
+    omit_defaults=True,
+    tag="declined",
+):
+    """The inventory's decision to sell nothing with the customer's choices.
+
+    :ivar minimum: The amount that was not reached, if that is the reason.
+    """
+
+    reason: Reason
+    minimum: int | None = None
+
+    @property
+    def field(self) -> str | None:
+        """The argument that the customer has to change."""
+        return _ERRORS[self.reason][1]
+
+    def to_rejection(self) -> CommandRejected:
+        code, field, message = _ERRORS[self.reason]
+        details = {"field": field, "reason": self.reason, "minimum": self.minimum}
+        return stored_rejection(
+            code,
+            message,
+            {name: value for name, value in details.items() if value is not None},
+        )

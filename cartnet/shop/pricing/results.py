@@ -1,0 +1,137 @@
+"""The inputs and results of the price calculation. Amounts are in minor units."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.settings.model import PaymentMethod, Seller
+
+
+class Choice(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
+):
+    """The customer's choices that affect an order's price.
+
+    It has no other part of the address, because the inventory group stores it, and
+    deleting an account does not reach that group.
+    """
+
+    country: str | None = None
+    region: str | None = None
+    shipping_method: str | None = None
+    discount_code: str | None = None
+    payment_method: str | None = None
+
+
+class Tax(msgspec.Struct, frozen=True, gc=False):
+    """The tax at one rate, and the net amount on which it is due.
+
+    :ivar rate: A percentage, such as ``8.875``.
+    """
+
+    rate: str
+    net: int
+    tax: int
+
+
+class Charge(msgspec.Struct, frozen=True, array_like=True, gc=False):
+    """A part of an order's total: a line, or the shipping at one tax rate.
+
+    :ivar amount: The amount to pay, after the discount and with tax.
+    :ivar rate: The tax rate, or null if the part is not taxed.
+    :ivar discount: The part's share of the order's discount.
+    """
+
+    amount: int
+    rate: str | None = None
+    discount: int = 0
+
+
+class ShippingOption(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A shipping method, with its price for one cart or order."""
+
+    id: str
+    name: str
+    price: int
+    pickup: bool = False
+    instructions: str | None = None
+
+
+class Breakdown(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The parts of an order's total, and the terms under which it was sold.
+
+    The amounts in ``lines`` and ``shipping`` add up to the total.
+
+    :ivar lines: One charge for each of the order's lines, in their order.
+    :ivar seller: Null until the settings are first saved. The shard then takes seller,
+        currency and payment period from its configuration file.
+    :ivar payment_seconds: The time for which stock is held for the unpaid order; 0 if
+        the order is placed without waiting for a payment.
+    """
+
+    lines: tuple[Charge, ...]
+    shipping: tuple[Charge, ...] = ()
+    taxes: tuple[Tax, ...] = ()
+    prices_include_tax: bool = True
+    discount_code: str | None = None
+    shipping_method: ShippingOption | None = None
+    payment_method: PaymentMethod | None = None
+    seller: Seller | None = None
+    currency: str | None = None
+    decimals: int | None = None
+    payment_seconds: int = 0
+
+    @property
+    def discount(self) -> int:
+        return sum([line.discount for line in self.lines])
+
+
+class QuotedLine(msgspec.Struct, frozen=True):
+    """A line of a quote.
+
+    :ivar price: The catalogue price of one unit.
+    :ivar discount: The line's share of the discount.
+    :ivar total: The amount to pay for the line, after the discount and with tax.
+    """
+
+    item: str
+    name: str
+    quantity: int
+    price: int
+    discount: int
+    tax_rate: str | None
+    total: int
+
+
+class Quote(msgspec.Struct, frozen=True):
+    """The price of the caller's cart. Items that are not for sale are left out.
+
+    ``total`` is ``subtotal - discount + shipping``, plus the taxes if prices do not
+    include them.
+
+    :ivar version: The version of the cart.
+    :ivar requires_shipping: Whether any line has to be shipped or collected.
+    :ivar shipping_options: The methods that can deliver this cart to the address, and
+        the pickups.
+    :ivar shipping_method: The id of the option in the total. By default it is the
+        cheapest delivery.
+    :ivar shipping: The cost of shipping; null if there is none, or it is not known yet.
+    :ivar payment_methods: The ways to pay this total.
+    :ivar needs: The argument without which the total is only an estimate, and a
+        checkout fails: ``address`` or ``address.region``. Null if none is missing.
+    """
+
+    version: int
+    lines: tuple[QuotedLine, ...]
+    subtotal: int
+    discount: int
+    discount_code: str | None
+    requires_shipping: bool
+    shipping_options: tuple[ShippingOption, ...]
+    shipping_method: str | None
+    shipping: int | None
+    prices_include_tax: bool
+    taxes: tuple[Tax, ...]
+    total: int
+    payment_methods: tuple[PaymentMethod, ...]
+    needs: str | None

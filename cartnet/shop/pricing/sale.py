@@ -1,0 +1,197 @@
+"""Prices a cart in the inventory's state machine, for a quote or for a checkout."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.limits import INTEGER_MAX
+from cartnet.config.shop import format_tax_rate
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.quote import Prices, quote
+from cartnet.shop.pricing.results import Breakdown, Quote, QuotedLine
+from cartnet.shop.settings.model import Settings
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Sequence
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.pricing.results import Choice
+    from cartnet.shop.settings.model import PaymentMethod
+
+_DAY_SECONDS: Final = 24 * 3600
+
+_encode = msgspec.json.Encoder().encode
+_decode = msgspec.json.Decoder(Breakdown).decode
+
+
+class Sale(NamedTuple):
+    """The final amounts of an order."""
+
+    total: int
+    shipping: int | None
+    tax: int | None
+    breakdown: Breakdown
+
+
+def encode_breakdown(breakdown: Breakdown | None) -> str | None:
+    """Encode a breakdown as the JSON that allocations and orders store."""
+    return None if breakdown is None else _encode(breakdown).decode()
+
+
+def decode_breakdown(encoded: str | None) -> Breakdown | None:
+    return None if encoded is None else _decode(encoded)
+
+
+@lru_cache(maxsize=8)
+def flat_settings(
+    shipping: int | None, free_from: int | None, tax: int | None
+) -> Settings:
+    """Return the settings of a shop whose terms come from a configuration file.
+
+    :param tax: The tax rate in hundredths of a per cent.
+    """
+    rate = None if tax is None else format_tax_rate(tax)
+    return Settings(shipping=shipping, shipping_free_from=free_from, tax=rate)
+
+
+def price_order(
+    tables: Tables,
+    now: int,
+    lines: Sequence[tuple[ItemRow, int]],
+    settings: Settings,
+    choice: Choice,
+) -> Sale | Declined:
+    """Price an order, and settle how it is to be paid. Nothing is written."""
+    prices = _price(tables, now, lines, settings, choice)
+    if isinstance(prices, Declined):
+        return prices
+    if prices.missing is not None:
+        return prices.missing
+    method = _choose_payment(prices.total, settings, choice.payment_method)
+    if isinstance(method, Declined):
+        return method
+    breakdown = Breakdown(
+        prices.lines,
+        prices.shipping_charges,
+        prices.taxes,
+        settings.prices_include_tax,
+        choice.discount_code,
+        prices.shipping.chosen,
+        method,
+    )
+    if settings.version:
+        breakdown = replace(
+            breakdown,
+            seller=settings.seller,
+            currency=settings.currency,
+            decimals=settings.decimals,
+            payment_seconds=_payment_seconds(settings, method) if prices.total else 0,
+        )
+    return Sale(prices.total, prices.shipping.cost, prices.tax, breakdown)
+
+
+def quote_cart(
+    tables: Tables,
+    now: int,
+    cart_version: int,
+    cart: Iterable[tuple[str, int]],
+    settings: Settings,
+    choice: Choice,
+) -> Quote | Declined:
+    """Price pairs of item id and quantity. Items that are not for sale are left out."""
+    lines = [
+        (item, quantity)
+        for item_id, quantity in cart
+        if (item := tables.get(ItemRow, item_id)) and not (item.removed or item.hidden)
+    ]
+    prices = _price(tables, now, lines, settings, choice)
+    if isinstance(prices, Declined):
+        return prices
+    quoted = [
+        QuotedLine(
+            item.item,
+            item.name,
+            quantity,
+            item.price,
+            paid.discount,
+            paid.rate,
+            paid.amount,
+        )
+        for (item, quantity), paid in zip(lines, prices.lines, strict=True)
+    ]
+    shipping = prices.shipping
+    return Quote(
+        version=cart_version,
+        lines=tuple(quoted),
+        subtotal=sum([line.price * line.quantity for line in quoted]),
+        discount=sum([line.discount for line in quoted]),
+        discount_code=choice.discount_code,
+        requires_shipping=any(item.requires_shipping for item, _ in lines),
+        shipping_options=shipping.options,
+        shipping_method=None if shipping.chosen is None else shipping.chosen.id,
+        shipping=shipping.cost,
+        prices_include_tax=settings.prices_include_tax,
+        taxes=prices.taxes,
+        total=prices.total,
+        payment_methods=tuple(_payment_methods_for(prices.total, settings)),
+        needs=None if prices.missing is None else prices.missing.field,
+    )
+
+
+def _price(
+    tables: Tables,
+    now: int,
+    lines: Sequence[tuple[ItemRow, int]],
+    settings: Settings,
+    choice: Choice,
+) -> Prices | Declined:
+    code = choice.discount_code
+    discount = None if code is None else discounts.find_valid(tables, now, code)
+    if isinstance(discount, Declined):
+        return discount
+    prices = quote(lines, settings, choice, discount)
+    # Without saved settings, the requesting shard may be too old to decode a decline.
+    if settings.version and isinstance(prices, Prices) and prices.total > INTEGER_MAX:
+        return Declined("total_too_large")
+    return prices
+
+
+def _payment_methods_for(total: int, settings: Settings) -> list[PaymentMethod]:
+    if total == 0:
+        return []
+    return [each for each in settings.payment_methods if total >= (each.minimum or 0)]
+
+
+def _choose_payment(
+    total: int, settings: Settings, wanted: str | None
+) -> PaymentMethod | Declined | None:
+    """Return the method by which an order is paid, or None if it needs none.
+
+    The default is the outside provider, which clients of earlier releases expect.
+    """
+    offered = {method.id: method for method in settings.payment_methods}
+    if total == 0 or (wanted is None and not offered):
+        return None
+    if wanted is None:
+        usable = _payment_methods_for(total, settings) or settings.payment_methods
+        wanted = "outside" if "outside" in offered else usable[0].id
+    method = next((each for each in offered.values() if each.id == wanted), None)
+    if method is None:
+        return Declined("payment_method_unavailable")
+    if total < (method.minimum or 0):
+        return Declined("payment_minimum", method.minimum)
+    return method
+
+
+def _payment_seconds(settings: Settings, method: PaymentMethod | None) -> int:
+    if method is None:
+        return 60 * settings.payment_minutes if settings.payment == "outside" else 0
+    if method.id == "on_delivery":
+        return 0
+    return _DAY_SECONDS * method.days if method.days else 60 * settings.payment_minutes

@@ -1,0 +1,107 @@
+"""Finds the tax rates of a place, and calculates the tax on an order's charges."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from cartnet.shop.pricing.arithmetic import (
+    normalise_percent,
+    parse_percent,
+    percent_of,
+    spread,
+    tax_included_in,
+)
+from cartnet.shop.pricing.results import Charge, Tax
+from cartnet.shop.settings.model import NO_TAX, STANDARD_CLASS, TAX_LIKE_GOODS
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.shop.settings.model import Settings
+
+
+class LocalRates:
+    """The tax rates that apply in one place.
+
+    A region's rates replace those of its country.
+
+    :param country: None if the place is unknown, in which case only the flat rate can
+        apply.
+    """
+
+    def __init__(
+        self, settings: Settings, country: str | None, region: str | None
+    ) -> None:
+        self._settings = settings
+        self._by_class: dict[str, str] = {}
+        if settings.tax_rates:
+            national = [each for each in settings.tax_rates if each.country == country]
+            rates = [each for each in national if each.region == region] or [
+                each for each in national if each.region is None
+            ]
+            self._by_class = {each.tax_class: each.rate for each in rates}
+        elif settings.tax is not None:
+            self._by_class = {STANDARD_CLASS: settings.tax}
+
+    def of_item(self, tax_class: str | None, own_rate: str | None) -> str | None:
+        """Return an item's rate. Its own rate applies wherever the shop charges tax."""
+        if own_rate is not None and (self._by_class or not self._settings.tax_rates):
+            return normalise_percent(own_rate)
+        return self._of_class(tax_class)
+
+    def _of_class(self, tax_class: str | None) -> str | None:
+        rates = self._by_class
+        rate = rates.get(tax_class or STANDARD_CLASS) or rates.get(STANDARD_CLASS)
+        return None if rate is None else normalise_percent(rate)
+
+    def split_shipping(self, cost: int, goods: Sequence[Charge]) -> list[Charge]:
+        """Split the cost of shipping ``goods`` into one charge for each tax rate."""
+        settings = self._settings
+        if settings.shipping_tax == NO_TAX:
+            return [Charge(cost)]
+        if not settings.tax_rates or settings.shipping_tax != TAX_LIKE_GOODS:
+            return [Charge(cost, self._of_class(settings.shipping_tax))]
+        values: dict[str | None, int] = {}
+        for line in goods:
+            values[line.rate] = values.get(line.rate, 0) + line.amount + line.discount
+        shares = spread(cost, list(values.values()))
+        return [Charge(share, rate) for rate, share in zip(values, shares, strict=True)]
+
+
+def home_of(settings: Settings) -> tuple[str | None, str | None]:
+    """Return the shop's own country and region."""
+    if settings.country is None and settings.tax_rates:
+        return settings.tax_rates[0].country, settings.tax_rates[0].region
+    return settings.country, settings.region
+
+
+def depends_on_region(settings: Settings, country: str) -> bool:
+    """Return whether any of a country's regions has tax rates of its own."""
+    return any(each.country == country and each.region for each in settings.tax_rates)
+
+
+def apply_tax(
+    charges: Sequence[Charge], *, is_included: bool
+) -> tuple[list[Charge], tuple[Tax, ...]]:
+    """Calculate the tax, and round it once for each rate.
+
+    :param is_included: Whether the charges already contain the tax.
+    :return: The charges with tax, and the taxes from the highest rate to the lowest.
+    """
+    positions: dict[str, list[int]] = {}
+    for at, charge in enumerate(charges):
+        if charge.rate is not None:
+            positions.setdefault(charge.rate, []).append(at)
+    gross, taxes = list(charges), []
+    for rate in sorted(positions, key=parse_percent, reverse=True):
+        amounts = [charges[at].amount for at in positions[rate]]
+        amount = sum(amounts)
+        if is_included:
+            tax = tax_included_in(amount, rate)
+            taxes.append(Tax(rate, amount - tax, tax))
+            continue
+        tax = percent_of(amount, rate)
+        taxes.append(Tax(rate, amount, tax))
+        for at, share in zip(positions[rate], spread(tax, amounts), strict=True):
+            gross[at] = Charge(charges[at].amount + share, rate, charges[at].discount)
+    return gross, tuple(taxes)

@@ -1,0 +1,129 @@
+"""Calculates a refund and its tax from the prices that the customer paid.
+
+Each share is the difference between two running totals, so the refunds of a whole order
+add up to exactly its total and its tax, however the order is divided.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from typing import TYPE_CHECKING, NamedTuple
+
+from cartnet.shop.pricing.arithmetic import divide, spread
+from cartnet.shop.pricing.results import Breakdown, Charge, Tax
+from cartnet.shop.refunds.results import Credit, RefundedLine
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping, Sequence
+
+    from cartnet.shop.orders.tables import OrderRow
+
+
+class SoldLine(NamedTuple):
+    quantity: int
+    charge: Charge
+
+
+class Refundable:
+    """The parts of an order that earlier refunds have left.
+
+    :ivar units: The units of each item that have not been refunded.
+    :ivar shipping: The shipping cost, with tax, that has not been refunded.
+    :ivar amount: The money that has not been refunded.
+    """
+
+    def __init__(
+        self, order: OrderRow, breakdown: Breakdown | None, earlier: Sequence[Credit]
+    ) -> None:
+        assert order.total is not None, "the order is placed"
+        if breakdown is None:
+            charges = [Charge((ln.price or 0) * ln.quantity) for ln in order.lines]
+            breakdown = Breakdown(tuple(charges), (Charge(order.shipping or 0),))
+        self._total, self._tax, self._breakdown = order.total, order.tax, breakdown
+        self._earlier = earlier
+        self._lines = {
+            line.item: SoldLine(line.quantity, charge)
+            for line, charge in zip(order.lines, breakdown.lines, strict=True)
+        }
+        self.units = {item: line.quantity for item, line in self._lines.items()}
+        for line in [line for credit in earlier for line in credit.lines]:
+            self.units[line.item] -= line.quantity
+        self.shipping = sum([charge.amount for charge in breakdown.shipping])
+        self.shipping -= sum([credit.shipping for credit in earlier])
+        self.amount = order.total - sum([credit.amount for credit in earlier])
+
+    def everything(self) -> Credit:
+        """Calculate the refund of all that is left."""
+        units = {item: count for item, count in self.units.items() if count}
+        return self.credit(units, self.shipping, self.amount)
+
+    def credit(self, units: Mapping[str, int], shipping: int, extra: int) -> Credit:
+        """Calculate a refund. Its amount is capped at the money that is left.
+
+        :param units: The units of each item; at most those in :attr:`units`.
+        :param shipping: At most :attr:`shipping`.
+        :param extra: Money on top of the lines and the shipping.
+        """
+        lines = tuple([self._line(item, count) for item, count in units.items()])
+        wanted: Counter[str | None] = Counter()
+        for line in lines:
+            wanted[self._lines[line.item].charge.rate] += line.amount
+        parts = self._breakdown.shipping
+        shares = spread(shipping, [part.amount for part in parts])
+        for part, share in zip(parts, shares, strict=True):
+            wanted[part.rate] += share
+        amount = min(wanted.total() + extra, self.amount)
+
+        # Money that belongs to no rate, or exceeds what its rate has left, is spread
+        # over the rates that still have some.
+        left = self._left_by_rate()
+        gross = {rate: min(wanted[rate], left[rate]) for rate in left}
+        room = [left[rate] - gross[rate] for rate in left]
+        for rate, share in zip(
+            left, spread(amount - sum(gross.values()), room), strict=True
+        ):
+            gross[rate] += share
+        taxes = tuple(
+            [
+                _tax_share(sold, left[sold.rate], gross[sold.rate])
+                for sold in self._breakdown.taxes
+                if gross[sold.rate]
+            ]
+        )
+        return Credit(amount, lines, shipping, self._total_tax(amount, taxes), taxes)
+
+    def _line(self, item: str, count: int) -> RefundedLine:
+        sold, charge = self._lines[item]
+        before = sold - self.units[item]
+        return RefundedLine(item, count, _share(charge.amount, before, count, sold))
+
+    def _left_by_rate(self) -> dict[str | None, int]:
+        """Return the gross amount left at each tax rate. None stands for no tax."""
+        left: dict[str | None, int] = {
+            sold.rate: sold.net + sold.tax for sold in self._breakdown.taxes
+        }
+        for refunded in [each for credit in self._earlier for each in credit.taxes]:
+            left[refunded.rate] -= refunded.net + refunded.tax
+        return {**left, None: self.amount - sum(left.values())}
+
+    def _total_tax(self, amount: int, taxes: Sequence[Tax]) -> int | None:
+        if self._tax is None:
+            return None
+        if self._breakdown.taxes:
+            return sum([each.tax for each in taxes])
+        # An order from before format version 7 has a tax amount, but no rates.
+        return _share(self._tax, self._total - self.amount, amount, self._total)
+
+
+def _tax_share(sold: Tax, left: int, gross: int) -> Tax:
+    """Split a gross refund into net and tax, at a rate that has ``left`` unrefunded."""
+    whole = sold.net + sold.tax
+    tax = _share(sold.tax, whole - left, gross, whole)
+    return Tax(sold.rate, gross - tax, tax)
+
+
+def _share(amount: int, before: int, count: int, whole: int) -> int:
+    """Return the share of ``count`` units in ``whole``, after ``before`` others."""
+    if count == 0:
+        return 0
+    return divide(amount * (before + count), whole) - divide(amount * before, whole)

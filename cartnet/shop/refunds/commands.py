@@ -1,0 +1,52 @@
+"""Log commands for refunds."""
+
+from __future__ import annotations
+
+from cartnet.base import versions
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.machines.locks import Lock
+from cartnet.shop.orders.commands import CommandWithNotes
+
+
+class RefundOrder(CommandWithNotes, frozen=True, tag="refund_order"):
+    """Refund a part of a placed order at the prices paid.
+
+    :ivar shipping: True for all of the shipping cost that is left, or an amount.
+    :ivar amount: Money on top of the lines and the shipping.
+    :ivar restock: Whether the lines go back into stock.
+    """
+
+    since = versions.V7
+    call = "refund_order"
+    key_fields = ("order", "lines", "shipping", "amount", "restock", "note")
+    locks = (Lock.ORDER,)
+
+    order: str
+    lines: tuple[RequestedLine, ...] = ()
+    shipping: bool | int = False
+    amount: int = 0
+    restock: bool = True
+    note: str | None = None
+    by: str | None = None
+    internal_note: str | None = None
+
+
+class UpdateRefund(Command, frozen=True, tag="update_refund"):
+    """Record the state of a refund at Stripe. Repeating the command has no effect.
+
+    :ivar outcome: ``pending``, ``succeeded`` or ``failed``.
+    :ivar refund: The id of the shop's refund that Stripe's refund names. If the order
+        does not have it, the refund was made at Stripe or lost in a restore.
+    :ivar reference: Stripe's id of the refund; null if Stripe refused to create one.
+    """
+
+    since = versions.V7
+    locks = (Lock.ORDER,)
+
+    order: str
+    amount: int
+    outcome: str
+    refund: str | None = None
+    reference: str | None = None
+    failure: str | None = None

@@ -1,0 +1,114 @@
+"""Reads an order's refunds, as they are now or as they were at one of its events."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.refunds.amounts import Refundable
+from cartnet.shop.refunds.results import Credit, Refund
+from cartnet.shop.refunds.tables import RefundRow
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.results import Change
+    from cartnet.shop.orders.tables import OrderRow
+
+CANCELLATION: Final = "cancellation"
+"""The id of the refund of a whole payment that staff owe after a cancellation.
+
+That refund has no row, because earlier releases create and confirm it too.
+"""
+
+BY_ORDER: Final = "order_index = ? ORDER BY refund"
+"""The SQL condition that selects all refunds of one order."""
+
+_decode_credit = msgspec.json.Decoder(Credit).decode
+_decode_history = msgspec.json.Decoder(list[tuple[int, str]]).decode
+
+
+def rows_of(tables: Tables, order: OrderRow) -> list[RefundRow]:
+    """Return an order's refunds, oldest first."""
+    if order.refunds == 0:
+        return []
+    rows: list[RefundRow] | None = tables.notes.get((RefundRow, order.log_index))
+    return tables.select(RefundRow, BY_ORDER, order.log_index) if rows is None else rows
+
+
+def cache(tables: Tables, order_index: int, rows: list[RefundRow]) -> None:
+    """Cache an order's refunds, which the caller has read with :data:`BY_ORDER`."""
+    tables.note((RefundRow, order_index), rows)
+    for row in rows:
+        tables.cache(row)
+
+
+def write(tables: Tables, row: RefundRow) -> None:
+    """Store a new or changed refund."""
+    tables.put(row)
+    cached = tables.notes.get((RefundRow, row.order_index))
+    if cached is not None:
+        rows = {each.refund: each for each in [*cached, row]}
+        tables.note((RefundRow, row.order_index), [rows[at] for at in sorted(rows)])
+
+
+def credit_of(row: RefundRow) -> Credit:
+    return _decode_credit(row.credit)
+
+
+def refundable(order: OrderRow, rows: Sequence[RefundRow]) -> Refundable:
+    """Return the parts of an order that its refunds have left."""
+    earlier = [credit_of(row) for row in rows]
+    return Refundable(order, decode_breakdown(order.breakdown), earlier)
+
+
+def with_status(row: RefundRow, status: str, change: int) -> RefundRow:
+    """Return a refund with the status that the order's change ``change`` gives it."""
+    history = [*_decode_history(row.history), (change, status)]
+    return replace(row, status=status, history=msgspec.json.encode(history).decode())
+
+
+def after_changes(
+    tables: Tables, order: OrderRow, changes: Sequence[Change]
+) -> tuple[list[Refund], list[Change]]:
+    """Return an order's refunds as they were after the given part of its history.
+
+    :return: The refunds, and the changes with the id of the refund that each concerns.
+    """
+    refunds, named = [], list(changes)
+    for row in rows_of(tables, order):
+        history = _decode_history(row.history)
+        past = [
+            (change, status) for change, status in history if change <= len(changes)
+        ]
+        for change, _ in past:
+            named[change - 1] = replace(named[change - 1], refund=str(row.refund))
+        if past:
+            refunds.append(
+                Refund(
+                    **asdict(credit_of(row)),
+                    id=str(row.refund),
+                    status=past[-1][1],
+                    at=row.at,
+                    restock=row.restock is not None,
+                    reference=row.reference if past == history else None,
+                    failure=row.failure if past == history else None,
+                )
+            )
+    return refunds, named
+
+
+def of_cancellation(order: OrderRow, changes: Sequence[Change]) -> Refund:
+    """Describe the refund :data:`CANCELLATION` of a paid and cancelled order."""
+    causes = ("cancelled", "paid", "settled")
+    is_done = any(change.what == "refunded" for change in changes)
+    return Refund(
+        **asdict(refundable(order, []).everything()),
+        id=CANCELLATION,
+        status="done" if is_done else "due",
+        at=max([change.at for change in changes if change.what in causes]),
+    )

@@ -1,0 +1,54 @@
+"""Results and API responses for refunds."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.pricing.results import Tax
+
+
+class RefundedLine(msgspec.Struct, frozen=True):
+    """Some units of an order's line, and the amount that was paid for them."""
+
+    item: str
+    quantity: int
+    amount: int
+
+
+class Credit(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The amounts of a refund, all with tax.
+
+    :ivar amount: The money that goes back to the customer. It is more than the lines
+        and the shipping if staff added an amount, and less if earlier refunds left too
+        little.
+    :ivar tax: The tax included in ``amount``; null if the order has none.
+    :ivar taxes: The tax for each rate. It is empty if the order has no rates recorded.
+    """
+
+    amount: int
+    lines: tuple[RefundedLine, ...]
+    shipping: int
+    tax: int | None
+    taxes: tuple[Tax, ...]
+
+
+class Refund(Credit, frozen=True, omit_defaults=True):
+    """A refund of a part of an order. Amounts include tax.
+
+    :ivar id: Identifies the refund within its order. It is ``cancellation`` for the
+        whole payment of an order that was cancelled without earlier refunds.
+    :ivar status: ``due`` while staff have to pay it, ``pending`` while Stripe is paying
+        it, then ``done``.
+    :ivar at: The time of its creation, in Unix seconds.
+    :ivar restock: Whether its lines go back into stock. It is null for the refund
+        ``cancellation``.
+    :ivar reference: Stripe's id of the refund.
+    :ivar failure: The reason why Stripe could not pay it.
+    """
+
+    id: str
+    status: str
+    at: int
+    restock: bool | None = None
+    reference: str | None = None
+    failure: str | None = None

@@ -1,0 +1,324 @@
+"""Creates and completes refunds in a shard's state machine.
+
+An order's refunds never add up to more than its total. Every function here records at
+most one order event, because PostgreSQL can number only one in each transaction.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.replication.objects import group
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.checkout.commands import RequestedLine
+from cartnet.shop.checkout.results import RestockBegun
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.orders.events import record
+from cartnet.shop.orders.tables import OrderRow, PaymentRow
+from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds.tables import RefundRow
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.commands import ConfirmRefund
+    from cartnet.shop.refunds.amounts import Refundable
+    from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
+    from cartnet.shop.refunds.results import Credit
+
+REFUNDS_MAX: Final = 20
+"""The most refunds that staff can make for one order, apart from cancelling it."""
+
+STRIPE: Final = "stripe"
+"""The provider of card payments, and the author of the changes that it causes."""
+
+NOT_CHARGED: Final = stored_rejection(
+    "conflict", "This order has not been paid, so there is nothing to refund."
+)
+CANCELLED: Final = stored_rejection(
+    "conflict", "This order is cancelled, so there is nothing more to refund."
+)
+NOTHING_LEFT: Final = stored_rejection(
+    "conflict", "That part of the order has been refunded already, or cost nothing."
+)
+TOO_MANY: Final = stored_rejection(
+    "too_large", f"An order can have at most {REFUNDS_MAX} refunds."
+)
+UNKNOWN: Final = stored_rejection("not_found", "This order has no such refund.")
+PAID_BY_STRIPE: Final = stored_rejection(
+    "conflict", "Stripe is paying this refund, so it needs no confirmation."
+)
+
+NAME_THE_REFUND: Final = stored_rejection(
+    "conflict", "Not all of this payment is due: give the id of the refund to confirm."
+)
+
+_STATUS_BY_OUTCOME: Final = {"pending": "pending", "succeeded": "done", "failed": "due"}
+
+
+def refund(
+    tables: Tables, index: int, now: int, order: OrderRow, command: RefundOrder
+) -> CommandRejected | None:
+    """Refund a part of a placed order, or return the reason for rejecting that."""
+    if order.status == "cancelled":
+        return CANCELLED
+    if not _is_charged(tables, order):
+        return NOT_CHARGED
+    if order.refunds >= REFUNDS_MAX:
+        return TOO_MANY
+    credit = _credit(history.refundable(order, history.rows_of(tables, order)), command)
+    if isinstance(credit, CommandRejected):
+        return credit
+    status = _first_status(tables, order, credit)
+    order = _add(tables, index, now, order, credit, status, restock=command.restock)
+    notes = command.note, command.internal_note
+    record(tables, now, order, f"refund_{status}", command.by, *notes)
+    return None
+
+
+def _is_charged(tables: Tables, order: OrderRow) -> bool:
+    """Return whether an order is paid, or belongs to a shop that tracks no payments."""
+    if order.status == "unpaid":
+        return False
+    breakdown = decode_breakdown(order.breakdown)
+    if breakdown is None or breakdown.payment_method is None:
+        return True
+    return tables.get(PaymentRow, order.log_index) is not None
+
+
+def _credit(left: Refundable, command: RefundOrder) -> Credit | CommandRejected:
+    units = {line.item: line.quantity for line in command.lines}
+    for item, count in units.items():
+        if count > left.units.get(item, 0):
+            return _too_much("lines", f"units of {item}", left.units.get(item, 0))
+    shipping = left.shipping if command.shipping is True else int(command.shipping)
+    if shipping > left.shipping:
+        return _too_much("shipping", "of the shipping cost", left.shipping)
+    room = left.amount - left.credit(units, shipping, 0).amount
+    if command.amount > room:
+        return _too_much("amount", "more", room)
+    credit = left.credit(units, shipping, command.amount)
+    return credit if credit.amount or credit.lines else NOTHING_LEFT
+
+
+def _too_much(field: str, noun: str, most: int) -> CommandRejected:
+    return stored_rejection(
+        "conflict",
+        f"Only {most} {noun} can be refunded.",
+        {"field": field, "most": most},
+    )
+
+
+def _first_status(tables: Tables, order: OrderRow, credit: Credit) -> str:
+    if credit.amount == 0:
+        return "done"
+    return "pending" if _is_paid_through_stripe(tables, order) else "due"
+
+
+def _is_paid_through_stripe(tables: Tables, order: OrderRow) -> bool:
+    payment = tables.get(PaymentRow, order.log_index)
+    return payment is not None and payment.provider == STRIPE
+
+
+def _add(
+    tables: Tables,
+    index: int,
+    now: int,
+    order: OrderRow,
+    credit: Credit,
+    status: str,
+    *,
+    restock: bool = False,
+    reference: str | None = None,
+) -> OrderRow:
+    """Store a new refund, and return the order that the caller's event must record."""
+    row = RefundRow(
+        order.log_index,
+        index,
+        group.to_wall_time(tables, now),
+        credit.amount,
+        msgspec.json.encode(credit).decode(),
+        status,
+        history="[]",
+        restock="pending" if restock and credit.lines else None,
+        reference=reference,
+    )
+    history.write(tables, history.with_status(row, status, order.changes + 1))
+    return replace(order, refunds=order.refunds + 1)
+
+
+# --- Cancellations -------------------------------------------------------------------
+
+
+def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
+    """Return whether cancelling an order must go through :func:`refund_remainder`."""
+    return order.refunds > 0 or _is_paid_through_stripe(tables, order)
+
+
+def refund_remainder(
+    tables: Tables, index: int, now: int, order: OrderRow, *, restock: bool
+) -> OrderRow:
+    """Refund all that is left of an order, and return the order to record."""
+    credit = history.refundable(order, history.rows_of(tables, order)).everything()
+    if not (credit.amount or credit.lines):
+        return order
+    status = _first_status(tables, order, credit)
+    return _add(tables, index, now, order, credit, status, restock=restock)
+
+
+def update_due_flag(tables: Tables, order: OrderRow) -> None:
+    """Mark a payment as due exactly if staff owe all of it for a cancelled order."""
+    payment = tables.get(PaymentRow, order.log_index)
+    if payment is not None and order.refunds:
+        owed = [
+            row.amount for row in history.rows_of(tables, order) if row.status == "due"
+        ]
+        is_due = order.status == "cancelled" and sum(owed) == payment.amount > 0
+        tables.put(replace(payment, due=int(is_due)))
+
+
+# --- Completion ----------------------------------------------------------------------
+
+
+def confirm(
+    tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
+) -> CommandRejected | None:
+    """Record that staff have paid the refund that the command names."""
+    row = _find(history.rows_of(tables, order), command.refund)
+    if row is None:
+        return UNKNOWN
+    if row.status == "pending":
+        return PAID_BY_STRIPE
+    if row.status == "due":
+        notes = command.note, command.internal_note
+        _change_status(tables, now, order, row, "done", command.by, *notes)
+    return None
+
+
+def has_open(tables: Tables, order: OrderRow) -> bool:
+    """Return whether any of an order's stored refunds is not done yet."""
+    return any(row.status != "done" for row in history.rows_of(tables, order))
+
+
+def confirm_all(tables: Tables, order: OrderRow) -> None:
+    """Mark all due refunds as done. The caller records the event."""
+    for row in history.rows_of(tables, order):
+        if row.status == "due":
+            history.write(tables, history.with_status(row, "done", order.changes + 1))
+
+
+def update(
+    tables: Tables, index: int, now: int, order: OrderRow, command: UpdateRefund
+) -> None:
+    """Record the state of one of Stripe's refunds.
+
+    Reports can repeat and arrive in any order. At Stripe, a refund goes from pending to
+    succeeded, and can fail in either state. A failure is final.
+    """
+    if not _is_paid_through_stripe(tables, order):
+        return
+    rows, reference = history.rows_of(tables, order), command.reference
+    row = next(
+        (each for each in rows if reference and each.reference == reference), None
+    )
+    if row is None:
+        row = _find(rows, command.refund)
+        if row is None:
+            if command.outcome == "succeeded":
+                _record_outside_refund(tables, index, now, order, command)
+            return
+        if row.reference is not None or row.status != "pending":
+            return  # The report concerns an attempt that has been superseded.
+    if row.failure is not None or (command.outcome == "pending" and row.reference):
+        return
+    failure = (command.failure or "unknown") if command.outcome == "failed" else None
+    changed = replace(row, reference=reference, failure=failure)
+    status = _STATUS_BY_OUTCOME[command.outcome]
+    if status == row.status:
+        history.write(tables, changed)
+    else:
+        _change_status(tables, now, order, changed, status, STRIPE)
+
+
+def _record_outside_refund(
+    tables: Tables, index: int, now: int, order: OrderRow, command: UpdateRefund
+) -> None:
+    """Record a refund that was made in Stripe's dashboard, or lost in a restore."""
+    rows = history.rows_of(tables, order)
+    for status in ("due", "pending"):
+        for row in rows:
+            is_unsent = row.status == "due" or row.reference is None
+            if row.status == status and is_unsent and row.amount == command.amount:
+                paid = replace(row, reference=command.reference, failure=None)
+                _change_status(tables, now, order, paid, "done", STRIPE)
+                return
+    left = history.refundable(order, rows)
+    payment = tables.get(PaymentRow, order.log_index)
+    if order.status == "cancelled" and not rows and payment and not payment.due:
+        return  # Staff have confirmed the whole refund already.
+    if command.amount > left.amount or order.changes >= 2 * ORDER_CHANGES_MAX:
+        return
+    credit = left.credit({}, 0, command.amount)
+    order = _add(tables, index, now, order, credit, "done", reference=command.reference)
+    if order.status == "cancelled" and command.amount < left.amount:
+        # The whole payment was due, so the rest still is. The order's own index is
+        # free as an id, because its command created no refund.
+        rest = history.refundable(order, history.rows_of(tables, order)).everything()
+        order = _add(tables, order.log_index, now, order, rest, "due")
+    update_due_flag(tables, order)
+    record(tables, now, order, "refund_done", STRIPE)
+
+
+def _change_status(
+    tables: Tables,
+    now: int,
+    order: OrderRow,
+    row: RefundRow,
+    status: str,
+    by: str | None,
+    *notes: str | None,
+) -> None:
+    history.write(tables, history.with_status(row, status, order.changes + 1))
+    update_due_flag(tables, order)
+    record(tables, now, order, f"refund_{status}", by, *notes)
+
+
+def _find(rows: Sequence[RefundRow], refund_id: str | None) -> RefundRow | None:
+    return next((row for row in rows if str(row.refund) == refund_id), None)
+
+
+# --- Restocks ------------------------------------------------------------------------
+
+
+def pending_restock(tables: Tables, order: OrderRow) -> RestockBegun | None:
+    """Return the latest of an order's refunds whose lines are not back in stock yet."""
+    rows = [row for row in history.rows_of(tables, order) if row.restock == "pending"]
+    return _to_restock_begun(order, rows[-1]) if rows else None
+
+
+def pending_restocks(tables: Tables, count_max: int) -> list[RestockBegun]:
+    """Return some of the shard's refunds whose lines are not back in stock yet."""
+    condition = "restock = 'pending' ORDER BY order_index, refund LIMIT ?"
+    return [
+        _to_restock_begun(order, row)
+        for row in tables.select(RefundRow, condition, count_max)
+        if (order := tables.get(OrderRow, row.order_index)) is not None
+    ]
+
+
+def _to_restock_begun(order: OrderRow, row: RefundRow) -> RestockBegun:
+    lines = [RequestedLine(ln.item, ln.quantity) for ln in history.credit_of(row).lines]
+    return RestockBegun(order.order_id, order.log_index, row.refund, tuple(lines))
+
+
+def finish_restock(tables: Tables, order: OrderRow, refund_id: int) -> None:
+    """Record that the inventory group has restocked a refund's lines."""
+    row = tables.get(RefundRow, (order.log_index, refund_id))
+    if row is not None and row.restock == "pending":
+        history.write(tables, replace(row, restock="done"))

@@ -1,0 +1,43 @@
+"""The table of a shard's refunds."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.replication.objects.layout import stored
+
+
+@stored(
+    "refunds",
+    "order_index",
+    "refund",
+    indexes=(
+        "refunds_open ON refunds (status, order_index) WHERE status <> 'done'",
+        "refunds_to_restock ON refunds (order_index) WHERE restock = 'pending'",
+    ),
+)
+class RefundRow(msgspec.Struct, frozen=True, gc=False):
+    """A refund of a part of an order.
+
+    :ivar refund: The log index of the command that created it. A restore skips indexes,
+        so no id is ever used twice.
+    :ivar credit: Its lines, shipping and taxes, as JSON.
+    :ivar status: ``due``, ``pending`` or ``done``.
+    :ivar history: Each status that it has had, as JSON pairs of the order's ``changes``
+        at that time and the status.
+    :ivar restock: ``pending`` until the inventory group has restocked its lines, then
+        ``done``; null if they stay out of stock.
+    :ivar reference: Stripe's id of the refund.
+    :ivar failure: The reason why Stripe could not pay it.
+    """
+
+    order_index: int
+    refund: int
+    at: int
+    amount: int
+    credit: str
+    status: str
+    history: str
+    restock: str | None
+    reference: str | None = None
+    failure: str | None = None

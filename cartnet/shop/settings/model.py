@@ -1,0 +1,184 @@
+"""The shop's settings. Amounts are in minor units, and rates are percentages."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Literal
+
+import msgspec
+
+from cartnet.base.currencies import iso_decimals
+from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
+from cartnet.shop.api.responses import ShopPage
+
+if TYPE_CHECKING:
+    from cartnet.config.shop import ShopConfig
+
+STANDARD_CLASS: Final = "standard"
+"""The tax class of an item that has none, or whose class has no rate."""
+
+OTHER_COUNTRIES: Final = "*"
+"""Stands for every country that no shipping method names."""
+
+TAX_LIKE_GOODS: Final = "goods"
+NO_TAX: Final = "none"
+
+PaymentMethodId = Literal["stripe", "bank_transfer", "on_delivery", "outside"]
+
+
+class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
+    """The tax rate of one class of goods in a country, or in one of its regions.
+
+    :ivar rate: A percentage with up to four decimals, such as ``8.875``.
+    """
+
+    country: str
+    region: str | None = None
+    tax_class: str = msgspec.field(name="class")
+    rate: str
+
+
+class ShippingMethod(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A way to get an order to the customer.
+
+    :ivar countries: The countries that it serves. ``*`` stands for every country that
+        no other method names.
+    :ivar free_from: It is free if the items cost at least this much after a discount.
+    :ivar pickup: Whether the customer collects the order, and so needs no address.
+    :ivar instructions: Text for the customer, such as where to collect the order.
+    """
+
+    id: str
+    name: str
+    price: int
+    countries: tuple[str, ...] = ()
+    free_from: int | None = None
+    max_weight_grams: int | None = None
+    pickup: bool = False
+    instructions: str | None = None
+
+
+class PaymentMethod(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A way to pay for an order.
+
+    :ivar name: The label that customers see; null for the usual one.
+    :ivar instructions: Text for the customer, such as the shop's bank account.
+    :ivar days: For ``bank_transfer``, the time that the customer has to pay.
+    :ivar minimum: The smallest total that can be paid this way.
+    """
+
+    id: PaymentMethodId
+    name: str | None = None
+    instructions: str | None = None
+    days: int | None = None
+    minimum: int | None = None
+
+
+class Seller(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The shop's details on an invoice."""
+
+    name: str
+    address: str | None = None
+    tax_number: str | None = None
+
+
+class Settings(msgspec.Struct, frozen=True):
+    """The shop's settings.
+
+    :ivar version: The number of times that the settings have been saved. While it is 0,
+        they come from the configuration file.
+    :ivar address: The seller's postal address, which may span lines.
+    :ivar country: The shop's country. Together with ``region``, it decides the tax on
+        pickups. If it is null, the place of the first tax rate is used.
+    :ivar pages: Links to the imprint, the terms and similar pages.
+    :ivar accept: The name of the page that a customer must accept, or null.
+    :ivar guests: Whether customers may buy without an account.
+    :ivar ask: The ``contact`` fields that the checkout form asks for.
+    :ivar unpaid_pieces: The most units of an item that one customer may have in unpaid
+        orders.
+    :ivar low_stock: The overview lists the items that have this much stock or less.
+    :ivar tax: The tax rate of all orders, while ``tax_rates`` is empty.
+    :ivar shipping_tax: How ``tax_rates`` apply to shipping: ``goods`` for the rates of
+        the shipped items in proportion, ``none``, or the name of a tax class.
+    :ivar shipping: The shipping cost of all orders, while ``shipping_methods`` is
+        empty. Shipping is then free from the subtotal in ``shipping_free_from``.
+    :ivar payment: While ``payment_methods`` is empty: ``outside`` if orders wait for a
+        payment, or else ``none``.
+    :ivar payment_minutes: The time to pay through Stripe or an outside provider.
+    :ivar payment_url: The outside provider's page. The order's id is appended to it.
+    :ivar payment_text: The instructions for paying the outside provider.
+    """
+
+    version: int = 0
+    name: str = "cartnet"
+    address: str | None = None
+    tax_number: str | None = None
+    country: str | None = None
+    region: str | None = None
+    timezone: str = "UTC"
+    currency: str | None = None
+    decimals: int = 2
+    pages: tuple[ShopPage, ...] = ()
+    accept: str | None = None
+    guests: bool = True
+    ask: tuple[str, ...] = ()
+    unpaid_pieces: int | None = None
+    low_stock: int = 5
+    prices_include_tax: bool = True
+    tax: str | None = None
+    tax_rates: tuple[TaxRate, ...] = ()
+    shipping_tax: str = TAX_LIKE_GOODS
+    shipping: int | None = None
+    shipping_free_from: int | None = None
+    shipping_methods: tuple[ShippingMethod, ...] = ()
+    payment: Literal["none", "outside"] = "none"
+    payment_minutes: int = PAYMENT_MINUTES_DEFAULT
+    payment_url: str | None = None
+    payment_text: str | None = None
+    payment_methods: tuple[PaymentMethod, ...] = ()
+
+    @property
+    def seller(self) -> Seller:
+        return Seller(self.name, self.address, self.tax_number)
+
+    @property
+    def required_fields(self) -> tuple[str, ...]:
+        """The ``contact`` fields that every checkout must have.
+
+        If the shop has shipping methods, the chosen method decides whether an address
+        is needed.
+        """
+        optional = ("note", "address") if self.shipping_methods else ("note",)
+        return tuple(name for name in self.ask if name not in optional)
+
+    @property
+    def has_unpaid_orders(self) -> bool:
+        """Whether an order can hold stock while it waits for a payment."""
+        if not self.payment_methods:
+            return self.payment == "outside"
+        return any(method.id != "on_delivery" for method in self.payment_methods)
+
+
+def settings_from_file(shop: ShopConfig) -> Settings:
+    """Return the settings that apply until they are first saved."""
+    terms = shop.terms
+    return Settings(
+        name=shop.name,
+        address=shop.address,
+        timezone=shop.timezone,
+        currency=shop.currency,
+        decimals=iso_decimals(shop.currency)
+        if shop.decimals is None
+        else shop.decimals,
+        pages=tuple([ShopPage(*page) for page in shop.pages]),
+        accept=shop.accept,
+        guests=shop.guests,
+        ask=shop.ask,
+        unpaid_pieces=shop.unpaid_pieces,
+        tax=None if terms.tax is None else format_tax_rate(terms.tax),
+        shipping=terms.shipping,
+        shipping_free_from=terms.shipping_free_from,
+        payment="outside" if terms.payment_seconds else "none",
+        payment_minutes=terms.payment_seconds // 60 or PAYMENT_MINUTES_DEFAULT,
+        payment_url=shop.payment_url,
+        payment_text=shop.payment_text,
+    )

@@ -1,0 +1,48 @@
+"""Reads and saves the shop's settings in the inventory's state machine."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from typing import TYPE_CHECKING
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.replication.objects import group
+from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.settings.model import Settings
+from cartnet.shop.settings.tables import SettingsRow
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.commands import CommandRejected
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.settings.commands import SaveSettings
+
+
+def saved(tables: Tables) -> Settings | None:
+    """Return the saved settings, or None while the configuration file applies."""
+    if group.version(tables) < versions.V7:
+        return None
+    row = tables.get(SettingsRow, 1)
+    return None if row is None else _decode(row)
+
+
+@lru_cache(maxsize=1)
+def _decode(row: SettingsRow) -> Settings:
+    settings = msgspec.json.decode(row.settings, type=Settings)
+    return replace(settings, version=row.version)
+
+
+def save(tables: Tables, command: SaveSettings) -> CommandRejected | None:
+    """Save the settings, or return the reason for rejecting the command."""
+    row = tables.get(SettingsRow, 1)
+    version = 0 if row is None else row.version
+    if command.expected_version != version:
+        return stored_rejection(
+            "conflict",
+            "The settings have changed since you read them; nothing was saved.",
+            {"version": version},
+        )
+    tables.put(SettingsRow(1, version + 1, command.settings))
+    return None
