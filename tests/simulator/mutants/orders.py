@@ -9,7 +9,7 @@ import msgspec
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.accounts.rights import RightsChecker
-from cartnet.shop.checkout import allocation
+from cartnet.shop.checkout import allocation, restocks
 from cartnet.shop.checkout.commands import Restock
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.tables import RestockRow, ShardProgressRow
@@ -29,7 +29,7 @@ def _(replace: Replace) -> None:
             tables.remove(known)
         return original(tables, index, now, command)
 
-    original = replace(allocation, "restock", restock)
+    original = replace(restocks, "restock", restock)
 
 
 @mutant("M93", "an order expires by each replica's own clock")

@@ -210,6 +210,7 @@ class InventoryModel(LogModel):
         shipping: int | None = None,
         shipping_free_from: int | None = None,
         tax: int | None = None,
+        itemised: bool = False,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
