@@ -1,0 +1,289 @@
+// Printable invoices and credit notes. They show the amounts that the order has stored, so they
+// never change with the shop's settings. The page must include css/invoice.css.
+
+import { h } from "./dom.js";
+import { formatInteger, formatMoney } from "./format.js";
+import { gettext, interpolate } from "./i18n.js";
+
+/** Return whether an order has an invoice. One that was cancelled before any payment has none. */
+export function hasInvoice({ status, payment, refunds = [] }) {
+  if (status === "cancelled") return Boolean(payment) || refunds.length > 0;
+  return status !== "pending";
+}
+
+/**
+ * Print an order's invoice.
+ *
+ * @param shop the response of GET /shop, for its time zone, and for an order that has no seller
+ */
+export function printInvoice(order, shop) {
+  const number = invoiceNumber(order);
+  printInsteadOfPage(interpolate(gettext("Invoice %(number)s"), { number }), [
+    parties(order, shop, [
+      [gettext("Invoice number"), number],
+      [gettext("Date"), formatDay(order.placed_at, shop)],
+      [gettext("Shipping method"), order.shipping_method?.name],
+      [gettext("Payment method"), order.payment_method && paymentMethodName(order.payment_method)],
+    ]),
+    invoiceLines(order),
+    taxTable(order, order.total, order),
+    paymentTerms(order, shop),
+  ]);
+}
+
+/** Print the credit note for one of `order.refunds`. */
+export function printCreditNote(order, refund, shop) {
+  const number = creditNoteNumber(order, refund);
+  printInsteadOfPage(interpolate(gettext("Credit note %(number)s"), { number }), [
+    parties(order, shop, [
+      [gettext("Credit note number"), number],
+      [gettext("Date"), formatDay(refund.at, shop)],
+      [gettext("Invoice number"), invoiceNumber(order)],
+      [gettext("Invoice date"), formatDay(order.placed_at, shop)],
+    ]),
+    creditLines(order, refund),
+    taxTable(refund, refund.amount, order),
+  ]);
+}
+
+/** Return a credit note's number: "1024-2" for the second refund of order 1024. */
+export function creditNoteNumber(order, refund) {
+  return `${invoiceNumber(order)}-${order.refunds.findIndex(({ id }) => id === refund.id) + 1}`;
+}
+
+/** Return the label of a payment method: the shop's own, or else the usual one. */
+export function paymentMethodName({ id, name }) {
+  const usualNames = {
+    stripe: gettext("Card"),
+    bank_transfer: gettext("Bank transfer"),
+    on_delivery: gettext("Payment on delivery"),
+    outside: gettext("Online payment"),
+  };
+  return name ?? usualNames[id] ?? id;
+}
+
+/**
+ * Return the steps from an order's lines to its total, as pairs of label and amount that add up to
+ * the total. The list is empty if the total is simply the sum of the lines.
+ */
+export function totalParts(order) {
+  const { lines, discount = 0, discount_code: code, shipping, taxes = [] } = order;
+  const parts = [];
+  if (discount > 0 || code) {
+    const label = code
+      ? interpolate(gettext("Discount (%(code)s)"), { code })
+      : gettext("Discount");
+    parts.push([label, -discount]);
+  }
+  if (Number.isInteger(shipping)) parts.push([gettext("Shipping"), shipping]);
+  if (order.prices_include_tax === false) {
+    for (const { rate, tax } of taxes) {
+      parts.push([interpolate(gettext("Tax %(rate)s"), { rate: formatRate(rate) }), tax]);
+    }
+  }
+  const subtotal = sum(lines.map(({ price, quantity }) => price * quantity));
+  return parts.length > 0 ? [[gettext("Subtotal"), subtotal], ...parts] : [];
+}
+
+/** Format a tax rate, such as "8.875", as a percentage. */
+export function formatRate(rate) {
+  return interpolate(gettext("%(rate)s\u00a0%"), { rate });
+}
+
+// --- Parts of a document -------------------------------------------------------------------------
+
+function parties(order, shop, facts) {
+  const seller = order.seller ?? shop ?? {};
+  const { name, address, email } = order.contact ?? {};
+  const buyer = postalLines(name, address) || email;
+  const shownFacts = [...facts, [gettext("Seller's tax number"), seller.tax_number]];
+  return h(
+    "div",
+    { class: "invoice-parties" },
+    h("p", { class: "invoice-seller", dir: "auto" }, postalLines(seller.name, seller.address)),
+    h(
+      "div",
+      { class: "invoice-buyer" },
+      buyer ? [h("h2", {}, gettext("Customer")), h("p", { dir: "auto" }, buyer)] : null,
+    ),
+    h(
+      "dl",
+      {},
+      shownFacts
+        .filter(([, value]) => value)
+        .map(([label, value]) => [h("dt", {}, label), h("dd", {}, h("bdi", {}, value))]),
+    ),
+  );
+}
+
+/** Join a name and an address, unless the address has the name on one of its lines. */
+export function postalLines(name, address) {
+  const hasName = address?.split("\n").includes(name);
+  return [!hasName && name, address].filter(Boolean).join("\n");
+}
+
+function invoiceLines(order) {
+  const money = (amount) => formatMoney(amount, order);
+  const hasRates = order.taxes?.length > 0;
+  return table(
+    "invoice-lines",
+    [
+      gettext("Product"),
+      gettext("Quantity"),
+      order.prices_include_tax === false && hasRates ? gettext("Net price") : gettext("Price"),
+      hasRates && gettext("Tax rate"),
+      gettext("Amount"),
+    ],
+    order.lines.map((line) => [
+      product(line),
+      formatInteger(line.quantity),
+      money(line.price),
+      hasRates && rateOf(line),
+      money(line.price * line.quantity),
+    ]),
+    [...totalParts(order), [gettext("Total"), order.total]].map(([label, amount]) => [
+      label,
+      money(amount),
+    ]),
+  );
+}
+
+function creditLines(order, refund) {
+  const money = (amount) => formatMoney(amount, order);
+  const hasRates = order.taxes?.length > 0;
+  const rest = refund.amount - refund.shipping - sum(refund.lines.map(({ amount }) => amount));
+  const otherRow = (label, amount) => amount !== 0 && [label, "", hasRates && "", money(amount)];
+  return table(
+    "invoice-lines",
+    [
+      gettext("Refunded"),
+      gettext("Quantity"),
+      hasRates && gettext("Tax rate"),
+      refund.tax ? gettext("Amount with tax") : gettext("Amount"),
+    ],
+    [
+      ...refund.lines.map(({ item, quantity, amount }) => {
+        const line = order.lines.find((each) => each.item === item);
+        return [product(line), formatInteger(quantity), hasRates && rateOf(line), money(amount)];
+      }),
+      otherRow(gettext("Shipping"), refund.shipping),
+      otherRow(rest > 0 ? gettext("Price reduction") : gettext("Refunded earlier"), rest),
+    ].filter(Boolean),
+    [[gettext("Total refund"), money(refund.amount)]],
+  );
+}
+
+/** Create the table of net amounts and taxes of an order or a refund, which adds up to `gross`. */
+function taxTable({ tax = null, taxes = [] }, gross, order) {
+  if (tax === null) return null;
+  const rows = taxes.map((each) => [formatRate(each.rate), each.net, each.tax]);
+  const rest = gross - sum(taxes.map((each) => each.net + each.tax));
+  // An order from before release 0.6.0 has the amount of its tax, but no rates.
+  if (!order.taxes?.length) rows.push([gettext("All rates"), gross - tax, tax]);
+  else if (rest > 0) rows.push([gettext("No tax"), rest, 0]);
+  if (rows.length === 0) return null;
+  return table(
+    "invoice-taxes",
+    [gettext("Tax rate"), gettext("Net"), gettext("Tax"), gettext("Gross")],
+    rows.map(([label, net, amount]) => [
+      label,
+      ...[net, amount, net + amount].map((each) => formatMoney(each, order)),
+    ]),
+  );
+}
+
+function paymentTerms(order, shop) {
+  const { payment_method: method, pay_by: payBy, changes = [] } = order;
+  const paid = changes.find(({ what }) => what === "paid" || what === "settled");
+  const dated = (message, at) => h("p", {}, interpolate(message, { date: formatDay(at, shop) }));
+  if (paid) return dated(gettext("Paid on %(date)s."), paid.at);
+  return [
+    payBy ? dated(gettext("Payment is due by %(date)s."), payBy) : null,
+    method?.instructions && h("p", { dir: "auto" }, method.instructions),
+  ];
+}
+
+function product({ item, name }) {
+  return [h("bdi", {}, name), h("bdi", { class: "invoice-sku" }, item)];
+}
+
+function rateOf({ tax_rate: rate }) {
+  return rate ? formatRate(rate) : "–";
+}
+
+/** Create a table. Headings and cells that are false are left out, together with their column. */
+function table(className, allHeadings, rows, totals = []) {
+  const headings = allHeadings.filter(Boolean);
+  const row = ([label, ...cells], colspan = null) =>
+    h(
+      "tr",
+      {},
+      h("th", { scope: "row", colspan }, label),
+      cells.map((cell) => cell !== false && h("td", {}, cell)),
+    );
+  return h(
+    "table",
+    { class: className },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        headings.map((heading) => h("th", { scope: "col" }, heading)),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      rows.map((cells) => row(cells)),
+    ),
+    totals.length > 0 &&
+      h(
+        "tfoot",
+        {},
+        totals.map((cells) => row(cells, headings.length - 1)),
+      ),
+  );
+}
+
+function invoiceNumber({ number, id }) {
+  return String(number ?? id);
+}
+
+function formatDay(seconds, shop) {
+  const format = new Intl.DateTimeFormat(undefined, {
+    dateStyle: "long",
+    timeZone: shop?.timezone,
+  });
+  return format.format(new Date(seconds * 1000));
+}
+
+function sum(amounts) {
+  return amounts.reduce((total, amount) => total + amount, 0);
+}
+
+// --- Printing ------------------------------------------------------------------------------------
+
+/**
+ * Print a document. It stays in the page, hidden on screen, until the user does something else,
+ * because browsers on phones render the preview only after `print()` has returned.
+ */
+function printInsteadOfPage(title, content) {
+  document.querySelector(".invoice")?.remove();
+  const element = h("article", { class: "invoice" }, h("h1", {}, title), content);
+  document.body.append(element);
+  const listeners = new AbortController();
+  const remove = () => {
+    element.remove();
+    listeners.abort();
+  };
+  for (const type of ["click", "keydown", "hashchange"]) {
+    addEventListener(type, remove, { capture: true, signal: listeners.signal });
+  }
+  // Browsers name a saved PDF file after the title.
+  const pageTitle = document.title;
+  document.title = title;
+  print();
+  document.title = pageTitle;
+}
