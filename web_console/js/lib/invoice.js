@@ -12,13 +12,13 @@ export function hasInvoice({ status, payment, refunds = [] }) {
 }
 
 /**
- * Print an order's invoice.
+ * Create an order's invoice.
  *
  * @param shop the response of GET /shop, for its time zone, and for an order that has no seller
  */
-export function printInvoice(order, shop) {
+export function invoice(order, shop) {
   const number = invoiceNumber(order);
-  printInsteadOfPage(interpolate(gettext("Invoice %(number)s"), { number }), [
+  return sheet(interpolate(gettext("Invoice %(number)s"), { number }), [
     parties(order, shop, [
       [gettext("Invoice number"), number],
       [gettext("Date"), formatDay(order.placed_at, shop)],
@@ -31,10 +31,10 @@ export function printInvoice(order, shop) {
   ]);
 }
 
-/** Print the credit note for one of `order.refunds`. */
-export function printCreditNote(order, refund, shop) {
+/** Create the credit note for one of `order.refunds`. */
+export function creditNote(order, refund, shop) {
   const number = creditNoteNumber(order, refund);
-  printInsteadOfPage(interpolate(gettext("Credit note %(number)s"), { number }), [
+  return sheet(interpolate(gettext("Credit note %(number)s"), { number }), [
     parties(order, shop, [
       [gettext("Credit note number"), number],
       [gettext("Date"), formatDay(refund.at, shop)],
@@ -92,6 +92,10 @@ export function formatRate(rate) {
 
 // --- Parts of a document -------------------------------------------------------------------------
 
+function sheet(title, content) {
+  return h("article", { class: "invoice" }, h("h2", {}, title), content);
+}
+
 function parties(order, shop, facts) {
   const seller = order.seller ?? shop ?? {};
   const { name, address, email } = order.contact ?? {};
@@ -104,7 +108,7 @@ function parties(order, shop, facts) {
     h(
       "div",
       { class: "invoice-buyer" },
-      buyer ? [h("h2", {}, gettext("Customer")), h("p", { dir: "auto" }, buyer)] : null,
+      buyer ? [h("h3", {}, gettext("Customer")), h("p", { dir: "auto" }, buyer)] : null,
     ),
     h(
       "dl",
@@ -221,7 +225,7 @@ function table(className, allHeadings, rows, totals = []) {
       h("th", { scope: "row", colspan }, label),
       cells.map((cell) => cell !== false && h("td", {}, cell)),
     );
-  return h(
+  const element = h(
     "table",
     { class: className },
     h(
@@ -245,6 +249,8 @@ function table(className, allHeadings, rows, totals = []) {
         totals.map((cells) => row(cells, headings.length - 1)),
       ),
   );
+  // On a narrow screen the table scrolls, which must also work with a keyboard.
+  return h("div", { class: "invoice-table", tabindex: "0" }, element);
 }
 
 function invoiceNumber({ number, id }) {
@@ -266,16 +272,17 @@ function sum(amounts) {
 // --- Printing ------------------------------------------------------------------------------------
 
 /**
- * Print a document. It stays in the page, hidden on screen, until the user does something else,
- * because browsers on phones render the preview only after `print()` has returned.
+ * Print an invoice or a credit note instead of the page.
+ *
+ * It stays in the page, hidden on screen, until the user does something else, because browsers on
+ * phones render the preview only after `print()` has returned.
  */
-function printInsteadOfPage(title, content) {
-  document.querySelector(".invoice")?.remove();
-  const element = h("article", { class: "invoice" }, h("h1", {}, title), content);
-  document.body.append(element);
+export function printDocument(content) {
+  const printout = h("div", { class: "printout" }, content);
+  document.body.append(printout);
   const listeners = new AbortController();
   const remove = () => {
-    element.remove();
+    printout.remove();
     listeners.abort();
   };
   for (const type of ["click", "keydown", "hashchange"]) {
@@ -283,7 +290,7 @@ function printInsteadOfPage(title, content) {
   }
   // Browsers name a saved PDF file after the title.
   const pageTitle = document.title;
-  document.title = title;
+  document.title = content.querySelector("h2").textContent;
   print();
   document.title = pageTitle;
 }
