@@ -2,9 +2,12 @@
 
 Read in this order::
 
-    model.py     the settings, with tax rates, shipping methods and payment methods
-    tables.py    the row that stores them
-    commands.py  the command that saves them
-    rules.py     reads and saves them in the state machine
-    cache.py     a process's copy of them
+    model.py       the settings, with tax rates, shipping methods and payment methods
+    calls.py       the API calls and their arguments
+    validation.py  merges changes into the settings, and validates the result
+    tables.py      the row that stores the settings
+    commands.py    the command that saves them
+    rules.py       reads and saves them in the state machine
+    handlers.py    the inventory group's handlers
+    cache.py       a process's copy of the settings
 """

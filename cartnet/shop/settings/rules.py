@@ -39,10 +39,15 @@ def save(tables: Tables, command: SaveSettings) -> CommandRejected | None:
     row = tables.get(SettingsRow, 1)
     version = 0 if row is None else row.version
     if command.expected_version != version:
-        return stored_rejection(
-            "conflict",
-            "The settings have changed since you read them; nothing was saved.",
-            {"version": version},
-        )
+        return version_conflict(version)
     tables.put(SettingsRow(1, version + 1, command.settings))
     return None
+
+
+def version_conflict(version: int) -> CommandRejected:
+    """Return the rejection of a change that did not expect the current ``version``."""
+    return stored_rejection(
+        "conflict",
+        "The settings have changed since you read them; nothing was saved.",
+        {"version": version},
+    )

@@ -1,0 +1,71 @@
+"""The inventory group's handlers for the shop's settings."""
+
+from __future__ import annotations
+
+from hashlib import sha256
+from typing import TYPE_CHECKING
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.shop.settings import rules
+from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.validation import apply_changes
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.dispatcher import Dispatcher
+    from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.pricing.shop_currency import ShopCurrency
+    from cartnet.shop.settings.model import Settings
+
+
+class SettingsHandlers:
+    """Reads and changes the settings. A balancer has checked the caller's right.
+
+    :param from_file: The settings that apply until they are first saved.
+    :param currency: Determines the decimals that the configuration file implies.
+    :param has_stripe: Whether Stripe's keys are configured.
+    """
+
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        from_file: Settings,
+        currency: ShopCurrency,
+        *,
+        has_stripe: bool,
+    ) -> None:
+        self._dispatcher = dispatcher
+        self._from_file = from_file
+        self._currency = currency
+        self._has_stripe = has_stripe
+        dispatcher.add_internal(
+            {"get_settings": self._current, "change_settings": self._change}
+        )
+
+    async def _current(self, context: RequestContext) -> Settings:
+        saved = await self._dispatcher.read_linearizable(context, rules.saved)
+        if saved is not None:
+            return saved
+        currency = await self._currency.get(context.deadline)
+        return replace(self._from_file, decimals=currency.decimals)
+
+    async def _change(self, context: RequestContext) -> object:
+        changes = msgspec.to_builtins(context.args)
+        expected, by = changes.pop("expected_version"), changes.pop("by", "")
+        settings = await self._current(context)
+        if expected > settings.version:
+            rules.version_conflict(settings.version).raise_()
+        # With an older version the command saves nothing. It is still proposed, because
+        # it may be a retry whose idempotency key has a stored outcome.
+        if expected == settings.version:
+            settings = apply_changes(settings, changes, has_stripe=self._has_stripe)
+        command = SaveSettings(
+            None,
+            context.request.key,
+            expected,
+            msgspec.json.encode(replace(settings, version=expected + 1)).decode(),
+            sha256(msgspec.json.encode(changes)).hexdigest(),
+            by,
+        )
+        return await self._dispatcher.propose(command, context.deadline)

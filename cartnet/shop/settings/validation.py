@@ -1,0 +1,232 @@
+"""Merges changes into the settings, and validates the result as a whole.
+
+This depends on the host's time zones, address data and Stripe keys, so it runs on the
+leader and never in a state machine.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final, NoReturn
+from zoneinfo import ZoneInfo
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.currencies import iso_decimals
+from cartnet.base.errors import ApiError
+from cartnet.base.escapes import quote_value
+from cartnet.shop.addresses.countries import (
+    address_form,
+    country_codes,
+    normalise_place,
+)
+from cartnet.shop.pricing.arithmetic import normalise_percent
+from cartnet.shop.pricing.tax import depends_on_region
+from cartnet.shop.settings.model import (
+    NO_TAX,
+    OTHER_COUNTRIES,
+    STANDARD_CLASS,
+    TAX_LIKE_GOODS,
+    Settings,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Hashable, Iterable, Mapping
+
+    from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, TaxRate
+
+BANK_TRANSFER_DAYS_DEFAULT: Final = 14
+"""The default time allowed for paying by bank transfer."""
+
+
+def apply_changes(
+    current: Settings, changes: Mapping[str, Any], *, has_stripe: bool
+) -> Settings:
+    """Return the changed settings in their standard form.
+
+    :param changes: The given settings as JSON values. Each has the right type.
+    :param has_stripe: Whether Stripe's keys are configured.
+    :raises ApiError: ``bad_request`` with the detail ``field``.
+    """
+    settings = _merge(current, changes)
+    _check_timezone(settings.timezone)
+    _check_pages(settings)
+    _reject_duplicates("ask.{}", settings.ask, "is listed twice")
+    settings = replace(
+        settings,
+        tax=settings.tax and _flat_rate(settings.tax),
+        tax_rates=_tax_rates(settings),
+        shipping_methods=_shipping_methods(settings),
+        payment_methods=_payment_methods(settings),
+    )
+    _check_shipping_tax(settings)
+    return _with_home(settings)
+
+
+def _merge(current: Settings, changes: Mapping[str, Any]) -> Settings:
+    defaults = msgspec.to_builtins(Settings())
+    merged = msgspec.to_builtins(current)
+    for name, value in changes.items():
+        stripped = _strip(value, name)
+        merged[name] = defaults[name] if stripped is None else stripped
+    follows_currency = "decimals" in changes or merged["currency"] != current.currency
+    if follows_currency and changes.get("decimals") is None:
+        merged["decimals"] = iso_decimals(merged["currency"])
+    for rate in merged["tax_rates"]:
+        rate.setdefault("class", STANDARD_CLASS)
+    return msgspec.convert(merged, Settings)
+
+
+def _strip(value: Any, field: str) -> Any:
+    """Strip the white space around all text in a value. Blank text becomes None."""
+    if isinstance(value, dict):
+        return {name: _strip(each, f"{field}.{name}") for name, each in value.items()}
+    if isinstance(value, list | tuple):
+        return [_strip(each, f"{field}.{at}") for at, each in enumerate(value)]
+    if not isinstance(value, str):
+        return value
+    if not value.strip() and field.endswith("name"):
+        _reject(field, "must not be blank")
+    return value.strip() or None
+
+
+def _check_timezone(name: str) -> None:
+    try:
+        ZoneInfo(name)
+    except (KeyError, ValueError, OSError):
+        _reject(
+            "timezone",
+            f"must be a time zone, such as Europe/Berlin, not {quote_value(name)}",
+        )
+
+
+def _check_pages(settings: Settings) -> None:
+    names = [page.name for page in settings.pages]
+    _reject_duplicates("pages.{}.name", names, "is the name of another page")
+    if settings.accept is not None and settings.accept not in names:
+        _reject(
+            "accept",
+            f"must be the name of one of the pages, not {quote_value(settings.accept)}",
+        )
+
+
+def _with_home(settings: Settings) -> Settings:
+    """Normalise the shop's own country and region."""
+    if settings.country is None:
+        if settings.region is not None:
+            _reject("country", "is missing: a region needs its country")
+        return settings
+    country, region = normalise_place(settings.country, settings.region, "")
+    has_pickup = any(method.pickup for method in settings.shipping_methods)
+    if region is None and has_pickup and depends_on_region(settings, country):
+        _reject("region", "is missing: it decides the tax on orders that are picked up")
+    return replace(settings, country=country, region=region)
+
+
+# --- Tax -----------------------------------------------------------------------------
+
+
+def _flat_rate(rate: str) -> str:
+    """Format a rate with at least two decimals, as ``get_shop`` always has."""
+    whole, _, decimals = normalise_percent(rate).partition(".")
+    return f"{whole}.{decimals:0<2}"
+
+
+def _tax_rates(settings: Settings) -> tuple[TaxRate, ...]:
+    rates = [
+        _tax_rate(rate, f"tax_rates.{at}.")
+        for at, rate in enumerate(settings.tax_rates)
+    ]
+    _reject_duplicates(
+        "tax_rates.{}.class",
+        [(rate.country, rate.region, rate.tax_class) for rate in rates],
+        "already has a rate in this place",
+    )
+    return tuple(rates)
+
+
+def _tax_rate(rate: TaxRate, prefix: str) -> TaxRate:
+    country, region = normalise_place(rate.country, rate.region, prefix)
+    if rate.region is not None and not address_form(country).regions:
+        _reject(
+            f"{prefix}region",
+            f"must be empty: customers in {country} do not choose a region from a list",
+        )
+    if rate.tax_class in (TAX_LIKE_GOODS, NO_TAX):
+        _reject(
+            f"{prefix}class",
+            f"must not be {rate.tax_class}, which has a special meaning for the tax on"
+            " shipping",
+        )
+    return replace(
+        rate, country=country, region=region, rate=normalise_percent(rate.rate)
+    )
+
+
+def _check_shipping_tax(settings: Settings) -> None:
+    classes = {STANDARD_CLASS, *[rate.tax_class for rate in settings.tax_rates]}
+    if settings.shipping_tax not in {TAX_LIKE_GOODS, NO_TAX, *classes}:
+        _reject(
+            "shipping_tax",
+            f"must be {TAX_LIKE_GOODS}, {NO_TAX} or a class that has a tax rate, not"
+            f" {quote_value(settings.shipping_tax)}",
+        )
+
+
+# --- Shipping and payment ------------------------------------------------------------
+
+
+def _shipping_methods(settings: Settings) -> tuple[ShippingMethod, ...]:
+    methods = settings.shipping_methods
+    ids = [method.id for method in methods]
+    _reject_duplicates("shipping_methods.{}.id", ids, "is the id of another method")
+    return tuple(
+        replace(each, countries=_destinations(each, f"shipping_methods.{at}.countries"))
+        for at, each in enumerate(methods)
+    )
+
+
+def _destinations(method: ShippingMethod, field: str) -> tuple[str, ...]:
+    if method.pickup:
+        return ()
+    if not method.countries:
+        _reject(field, "is empty: a delivery needs at least one country")
+    codes = tuple(dict.fromkeys(country.upper() for country in method.countries))
+    for code in codes:
+        if code != OTHER_COUNTRIES and code not in country_codes():
+            _reject(field, f"contains {code}, which is not a country code")
+    return codes
+
+
+def _payment_methods(settings: Settings) -> tuple[PaymentMethod, ...]:
+    methods = settings.payment_methods
+    ids = [method.id for method in methods]
+    _reject_duplicates("payment_methods.{}.id", ids, "is listed twice")
+    return tuple(
+        _payment_method(method, f"payment_methods.{at}.")
+        for at, method in enumerate(methods)
+    )
+
+
+def _payment_method(method: PaymentMethod, prefix: str) -> PaymentMethod:
+    if method.id == "bank_transfer":
+        return replace(method, days=method.days or BANK_TRANSFER_DAYS_DEFAULT)
+    if method.days is not None:
+        _reject(f"{prefix}days", "applies only to bank_transfer")
+    return method
+
+
+# --- Errors --------------------------------------------------------------------------
+
+
+def _reject_duplicates(field: str, keys: Iterable[Hashable], problem: str) -> None:
+    """Reject the first repeated key. Its position replaces ``{}`` in ``field``."""
+    seen = set()
+    for at, key in enumerate(keys):
+        if key in seen:
+            _reject(field.format(at), problem)
+        seen.add(key)
+
+
+def _reject(field: str, problem: str) -> NoReturn:
+    raise ApiError("bad_request", f"{field} {problem}", {"field": field})
