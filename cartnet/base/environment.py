@@ -21,6 +21,8 @@ if TYPE_CHECKING:
         IStreamServerEndpoint,
     )
 
+    from cartnet.shop.payments.stripe.api import StripeApi
+
 
 class Cursor(Protocol):
     """The subset of a DB-API cursor that state machines and storage use."""
@@ -122,6 +124,7 @@ class Environment:
     :ivar token_bytes: returns ``n`` cryptographically secure random bytes.
     :ivar in_thread: runs a CPU-intensive function outside the reactor thread.
     :ivar server_tls: the TLS settings of this process's ports, or None without TLS.
+    :ivar stripe: the Stripe account that takes card payments, or None.
     """
 
     clock: IReactorTime
@@ -134,3 +137,4 @@ class Environment:
     disk: Disk
     in_thread: Callable[..., Deferred[Any]]
     server_tls: ServerTls | None = None
+    stripe: StripeApi | None = None

@@ -10,6 +10,7 @@ Read in this order::
     configuration.py   the whole configuration
     shop.py            the [shop] section
     notifications.py   the [mail] and [webhook:NAME] sections
+    stripe.py          the [stripe] section
     bind_addresses.py  the [cluster] listen setting, for containers and NAT
     printer.py         prints the effective configuration
     cli_options.py     the command-line options

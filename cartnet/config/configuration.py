@@ -7,11 +7,12 @@ group's replicas. An invalid file is rejected with a one-line error.
 
 from __future__ import annotations
 
+import os
 import re
 from dataclasses import dataclass, field, replace
 from ipaddress import ip_network
 from pathlib import Path
-from typing import Annotated, Any, Final, Literal, cast
+from typing import TYPE_CHECKING, Annotated, Any, Final, Literal, cast
 
 from cartnet.base.limits import (
     PASSWORD_CHARACTERS_MAX,
@@ -52,6 +53,7 @@ from cartnet.config.settings import (
     seconds,
 )
 from cartnet.config.shop import ShopConfig, parse_shop
+from cartnet.config.stripe import StripeConfig, parse_stripe
 from cartnet.replication.cluster.address import is_loopback, normalise_address, split
 from cartnet.replication.cluster.endpoint_strings import parse_endpoint
 from cartnet.replication.cluster.tls_settings import TlsSettings
@@ -63,6 +65,9 @@ from cartnet.replication.cluster.topology import (
     Topology,
     group_of_addresses,
 )
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
 
 CONFIGURATION_BYTES_MAX: Final = 1024 * 1024
 """The largest configuration file."""
@@ -195,6 +200,7 @@ class Configuration:
     :ivar shop: the ``[shop]`` section.
     :ivar webhooks: the webhooks that receive order events.
     :ivar mail: the outgoing mail settings, or None.
+    :ivar stripe: the Stripe account that takes card payments, or None.
     :ivar backups: the settings for scheduled backups, or None.
     :ivar listen: the replicas' bind addresses, or None to bind the advertised ones.
     :ivar source: the file's name, for messages.
@@ -241,6 +247,7 @@ class Configuration:
     shop: ShopConfig = field(default_factory=ShopConfig)
     webhooks: tuple[Webhook, ...] = ()
     mail: Mail | None = None
+    stripe: StripeConfig | None = None
     backups: Backups | None = None
     source: str = FILE_NAME
     warnings: tuple[str, ...] = field(default=(), compare=False)
@@ -291,7 +298,7 @@ KEYS: Final = {
     "backup": list_keys(Backups, "backup"),
     "mail": list_keys(Mail, "mail"),
 }
-"""The valid keys of each section that has a fixed name."""
+"""The valid keys of each section that is always present, if only with defaults."""
 
 
 def load(path: Path | None = None) -> Configuration:
@@ -318,7 +325,7 @@ def load(path: Path | None = None) -> Configuration:
         text = decode(content)
     except ValueError as error:
         raise ConfigurationError(f"{path}: {error}") from None
-    return parse(text, str(path))
+    return parse(text, str(path), os.environ)
 
 
 def reload_configuration(configuration: Configuration) -> Configuration:
@@ -338,9 +345,12 @@ def reload_configuration(configuration: Configuration) -> Configuration:
     return renewed
 
 
-def parse(text: str, source: str) -> Configuration:
+def parse(
+    text: str, source: str, variables: Mapping[str, str] | None = None
+) -> Configuration:
     """Parse the text of an ini file. ``source`` names the file in errors.
 
+    :param variables: the environment variables, which may supply Stripe's secrets.
     :raises ConfigurationError: with the file, section, key, value and expected form.
     """
     sections = _split_sections(text, source)
@@ -357,6 +367,7 @@ def parse(text: str, source: str) -> Configuration:
         shop=parse_shop(sections["shop"]),
         webhooks=parse_webhooks(sections),
         mail=parse_mail(sections["mail"]),
+        stripe=_stripe(sections, variables or {}),
         backups=Backups(**backups) if "folder" in backups else None,
         source=source,
     )
@@ -375,6 +386,8 @@ def _split_sections(text: str, source: str) -> dict[str, Section]:
     for name, values in read_ini(with_line_feeds(text), source).items():
         if name in KEYS:
             keys = KEYS[name]
+        elif name == "stripe":
+            keys = list_keys(StripeConfig, name)
         elif _SHARD_SECTION.fullmatch(name):
             keys = _GROUP_KEYS
         elif _WEBHOOK_SECTION.fullmatch(name):
@@ -383,7 +396,7 @@ def _split_sections(text: str, source: str) -> dict[str, Section]:
             expected = ", ".join(f"[{each}]" for each in KEYS)
             raise ConfigurationError(
                 f"{source}: [{printable(name)}]: unknown section; expected {expected},"
-                " [webhook:NAME], or [shard:s1], [shard:s2], ..."
+                " [stripe], [webhook:NAME], or [shard:s1], [shard:s2], ..."
             )
         sections[name] = Section(source, name, values)
         sections[name].reject_unknown_keys(keys)
@@ -421,6 +434,18 @@ def _postgres_groups(sections: dict[str, Section]) -> tuple[Group, ...]:
         *(Group(name.removeprefix("shard:"), "shard", ()) for name in shards),
         Group(INVENTORY, "inventory", ()),
     )
+
+
+def _stripe(
+    sections: dict[str, Section], variables: Mapping[str, str]
+) -> StripeConfig | None:
+    if "stripe" not in sections:
+        return None
+    if not sections["shop"].has("url"):
+        sections["shop"].reject(
+            "url", "expected the shop's address, to which Stripe sends customers back"
+        )
+    return parse_stripe(sections["stripe"], variables)
 
 
 def _timing(section: Section) -> Timing:

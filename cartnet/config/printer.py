@@ -32,6 +32,8 @@ def to_ini(configuration: Configuration) -> str:
         sections.append(_settings("backup", configuration.backups))
     if configuration.mail is not None:
         sections.append(_settings("mail", configuration.mail))
+    if configuration.stripe is not None:
+        sections.append(_settings("stripe", configuration.stripe))
     return "\n".join(sections)
 
 

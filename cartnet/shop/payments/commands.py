@@ -48,10 +48,7 @@ class RecordUnmatchedPayment(Command, frozen=True, tag="record_unmatched_payment
 class ResolveUnmatchedPayment(
     KeyedCommand, frozen=True, tag="resolve_unmatched_payment"
 ):
-    """Record that an unmatched payment is no longer due.
-
-    :ivar status: ``refunded`` or ``matched``.
-    """
+    """Record that an unmatched payment is no longer due."""
 
     since = versions.V7
     call = "resolve_unmatched_payment"
@@ -59,5 +56,4 @@ class ResolveUnmatchedPayment(
 
     order: str
     reference: str
-    status: str = "refunded"
     by: str | None = None

@@ -49,5 +49,5 @@ def resolve(
     if payment is None:
         return UNKNOWN
     if payment.status == "due":
-        tables.put(replace(payment, status=command.status))
+        tables.put(replace(payment, status="resolved"))
     return NoResult()

@@ -1,0 +1,60 @@
+"""The ``[stripe]`` section: the account that takes card payments."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Annotated, Final
+
+from cartnet.config.sections import Section
+from cartnet.config.settings import URL, Setting, mask_secret, parse_fields
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+VARIABLES: Final = {
+    "secret_key": "STRIPE_SECRET_KEY",
+    "webhook_secret": "STRIPE_WEBHOOK_SECRET",
+}
+"""The environment variable that supplies each secret that the file omits."""
+
+
+def _secret_key(section: Section, key: str) -> str:
+    expected = "expected a secret key (sk_...) or a restricted key (rk_...)"
+    return section.matching(key, r"[sr]k_\w+", expected)
+
+
+def _webhook_secret(section: Section, key: str) -> str:
+    expected = "expected the endpoint's signing secret (whsec_...)"
+    return section.matching(key, r"whsec_[!-~]+", expected)
+
+
+@dataclass(frozen=True)
+class StripeConfig:
+    """The ``[stripe]`` section.
+
+    :ivar secret_key: None if neither the file nor the environment has it. Only a server
+        needs it, so the tools work without the server's environment.
+    :ivar webhook_secret: the secret that signs Stripe's webhook requests, or None.
+    :ivar api_base: the address of Stripe's API, or of an imitation of it.
+    """
+
+    secret_key: Annotated[str | None, Setting(_secret_key, mask_secret)] = field(
+        default=None, repr=False
+    )
+    webhook_secret: Annotated[str | None, Setting(_webhook_secret, mask_secret)] = (
+        field(default=None, repr=False)
+    )
+    api_base: Annotated[str, URL] = "https://api.stripe.com"
+
+
+def parse_stripe(section: Section, variables: Mapping[str, str]) -> StripeConfig:
+    """Parse ``[stripe]``, and take the secrets that it omits from the environment.
+
+    :raises cartnet.config.sections.ConfigurationError: if a value is invalid.
+    """
+    fields = parse_fields(StripeConfig, section)
+    for key, name in VARIABLES.items():
+        if key not in fields and variables.get(name):
+            inherited = Section(f"${name}", section.name, {key: variables[name]})
+            fields |= parse_fields(StripeConfig, inherited)
+    return StripeConfig(**fields)

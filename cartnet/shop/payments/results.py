@@ -1,0 +1,67 @@
+"""Results and API responses for payments."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.orders.results import Order
+from cartnet.shop.payments.tables import PaymentSessionRow
+
+
+class PaymentPage(msgspec.Struct, frozen=True):
+    """The page at Stripe on which the customer pays."""
+
+    url: str
+
+
+class UnmatchedPayment(msgspec.Struct, frozen=True):
+    """Money that could not pay for its order, and so is due to be refunded.
+
+    :ivar order: The id of the order that the payment named. It may not exist.
+    :ivar currency: The ISO 4217 code of ``amount``; null for the shop's currency.
+    :ivar provider: ``stripe``, or null if ``confirm_payment`` reported the payment.
+    :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
+    """
+
+    order: str
+    reference: str
+    amount: int
+    currency: str | None
+    provider: str | None
+    reason: str
+    received_at: int
+
+
+class UnmatchedPayments(msgspec.Struct, frozen=True):
+    """The unmatched payments that are still due, oldest first."""
+
+    payments: tuple[UnmatchedPayment, ...]
+
+
+class PaymentState(msgspec.Struct, frozen=True):
+    """An order, and its latest Stripe session."""
+
+    order: Order
+    session: PaymentSessionRow | None
+
+
+class StripeTask(msgspec.Struct, frozen=True):
+    """A session to close, or a refund to send or to follow.
+
+    :ivar refund: The refund's id; null for a session.
+    :ivar reference: Stripe's id of the session or refund; null for an unsent refund.
+    """
+
+    order: str
+    refund: int | None
+    reference: str | None
+
+
+class StripeTasks(msgspec.Struct, frozen=True):
+    """A page of a shard's tasks.
+
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
+    """
+
+    tasks: tuple[StripeTask, ...]
+    next: int | None

@@ -1,0 +1,135 @@
+"""The part of Stripe's API that the shop uses. Amounts are in Stripe's minor units."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Literal, Protocol
+
+import msgspec
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from twisted.internet.defer import Deferred
+
+
+class StripeRefusedError(Exception):
+    """Stripe did not carry out a request, and would refuse it again.
+
+    The exception's text is Stripe's explanation.
+    """
+
+
+class OrderLabel(msgspec.Struct, frozen=True):
+    """The metadata that ties a session to an order.
+
+    :ivar shop: The shop's URL, because several shops may share a Stripe account.
+    :ivar decimals: The number of decimals of the order's amounts.
+    """
+
+    shop: str
+    order: str
+    decimals: int
+
+
+class NewSession(msgspec.Struct, frozen=True):
+    """The parameters of a Checkout Session.
+
+    :ivar currency: An ISO 4217 code in upper case.
+    :ivar title: The text that Stripe's page shows beside the amount.
+    :ivar email: The customer's address, so that the page need not ask for it again.
+    """
+
+    label: OrderLabel
+    amount: int
+    currency: str
+    title: str
+    email: str | None
+    success_url: str
+    cancel_url: str
+    expires_at: int
+
+
+class Session(msgspec.Struct, frozen=True):
+    """The state of a Checkout Session.
+
+    :ivar label: Null if another application created the session.
+    :ivar status: ``open``, ``complete`` or ``expired``.
+    :ivar currency: An ISO 4217 code in upper case.
+    :ivar url: The address of its page, while it is open.
+    :ivar payment: The id of its PaymentIntent, once its ``payment_status`` is ``paid``.
+    """
+
+    id: str
+    label: OrderLabel | None
+    status: str
+    amount: int
+    currency: str
+    url: str | None = None
+    payment: str | None = None
+
+
+class StripeRefund(msgspec.Struct, frozen=True):
+    """The state of a refund at Stripe.
+
+    :ivar refund: The id of the shop's refund; null if it was made in the dashboard.
+    :ivar failure: Stripe's reason, if it failed.
+    """
+
+    id: str
+    amount: int
+    outcome: Literal["pending", "succeeded", "failed"]
+    refund: str | None = None
+    failure: str | None = None
+
+
+class SessionEvent(msgspec.Struct, frozen=True):
+    """A hint that a session has changed."""
+
+    session: str
+    label: OrderLabel
+
+
+class RefundEvent(msgspec.Struct, frozen=True):
+    """A hint that one of a payment's refunds has changed."""
+
+    payment: str
+
+
+Event = SessionEvent | RefundEvent
+
+
+class StripeApi(Protocol):
+    """One Stripe account.
+
+    A request fails with :class:`StripeRefusedError`, or with the ``ApiError``
+    ``unavailable`` if it should be repeated later. In the second case it may have been
+    carried out. Stripe carries out only the first request with an idempotency ``key``,
+    but forgets keys after a day.
+    """
+
+    def create_session(self, session: NewSession, key: str) -> Deferred[Session]: ...
+
+    def get_session(self, session: str) -> Deferred[Session]: ...
+
+    def expire_session(self, session: str) -> Deferred[Session]:
+        """End a session. Stripe refuses this unless the session is open."""
+
+    def find_session(self, payment: str) -> Deferred[Session | None]:
+        """Return the session that took a payment, if there is one."""
+
+    def create_refund(
+        self, payment: str, amount: int, refund: str, key: str
+    ) -> Deferred[StripeRefund]:
+        """Refund a part of a payment, and label it with the shop's id ``refund``."""
+
+    def list_refunds(self, payment: str) -> Deferred[Sequence[StripeRefund]]:
+        """Return all refunds of a payment, including those that failed."""
+
+    def list_events(self, since: int) -> Deferred[Sequence[Event]]:
+        """Return the events since a Unix time, whether or not they were delivered."""
+
+    def parse_event(self, body: bytes, signature: str | None) -> Event | None:
+        """Verify a webhook request. Return None if its event is of no interest.
+
+        :raises ApiError: ``bad_request`` if its signature is invalid or too old.
+        """
