@@ -136,6 +136,7 @@ def test_calls() -> None:
         definitions.ACCOUNTS,
         definitions.CATALOGUE,
         definitions.ORDERS,
+        definitions.SETTINGS,
         CONSOLE_CALLS,
     )
     head = "| call | args | ok | description | access | specific errors |"

@@ -54,7 +54,7 @@ class GoodArgumentsTests(SynchronousTestCase):
             ("remove_from_cart", {"item": "A"},
              CALLS["remove_from_cart"].arguments("A")),
             ("checkout", {}, CheckoutArgs()),
-            ("checkout", {"expected_total": 0}, CheckoutArgs(0)),
+            ("checkout", {"expected_total": 0}, CheckoutArgs(expected_total=0)),
             ("list_orders", {}, ListOrdersArgs()),
             ("list_orders", {"limit": 1000, "before": "g-7"},
              ListOrdersArgs(1000, "g-7")),

@@ -35,6 +35,7 @@ from cartnet.shop.orders.commands import (
     MarkOrder,
 )
 from cartnet.shop.orders.results import Change, Order, Paid, ShownLine
+from cartnet.shop.refunds.results import Refund, RefundedLine
 from tests import examples
 from tests.shop.log_fixture import shard
 
@@ -294,6 +295,13 @@ class OrderLifecycle(RuleBasedStateMachine):
     ) -> None:
         assert current.changes is not None
         change = Change(self.group.time, by, what, note)
+        if current.payment is not None and current.payment.refund is not None:
+            at = current.refunds[0].at if current.refunds else self.group.time
+            lines = (RefundedLine("A", 2, 14),)
+            whole = Refund(
+                14, lines, 0, None, (), "cancellation", current.payment.refund, at
+            )
+            current = replace(current, refunds=(whole,))
         order.current = replace(current, changes=(*current.changes, change))
         self.events.append(order.current)
 

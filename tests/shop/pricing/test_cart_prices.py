@@ -10,6 +10,7 @@ from cartnet.config.shop import ShopConfig, Terms
 from cartnet.shop.carts.results import Cart, CartLine, PricedCart
 from cartnet.shop.catalogue.results import Item
 from cartnet.shop.pricing.cart_prices import price_cart
+from cartnet.shop.settings.model import settings_from_file
 from tests import examples
 from tests.shop.api import groups_fixture
 from tests.shop.api.test_shard_handlers import ShardTestCase
@@ -24,7 +25,12 @@ def cart_of(
     """Return a priced cart with ``quantity`` units of one item."""
     lines = (CartLine(item, quantity),) if quantity else ()
     bare = msgspec.Raw(msgspec.json.encode(Cart(1, lines, None)))
-    return price_cart(bare, {"LAMP": LAMP}, terms, versions.NEWEST)
+    return price_cart(
+        bare,
+        {"LAMP": LAMP},
+        settings_from_file(ShopConfig(terms=terms)),
+        versions.NEWEST,
+    )
 
 
 class ShippingTests(SynchronousTestCase):
@@ -65,7 +71,9 @@ class OrderedTests(ShardTestCase):
         bare = self.ok("add_to_cart", line, session=session)
         items = {"A": Item("A", "Item A", 100, 100)}
         raw = msgspec.Raw(msgspec.json.encode(bare))
-        cart = price_cart(raw, items, terms, versions.NEWEST)
+        cart = price_cart(
+            raw, items, settings_from_file(ShopConfig(terms=terms)), versions.NEWEST
+        )
 
         expected = {"expected_total": cart.total}
         order = self.ok("checkout", expected, session=session, key="k")

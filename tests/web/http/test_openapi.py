@@ -24,6 +24,8 @@ SAMPLES = {
     "{group}": "s1",
     "{batch}": "spring",
     "{user}": "ann",
+    "{country}": "DE",
+    "{code}": "SPRING",
 }
 BODIES: dict[str, Any] = {
     "create_account": {"username": "ann", "password": PASSWORD},
@@ -33,6 +35,10 @@ BODIES: dict[str, Any] = {
     "add_to_cart": {"item": "A", "quantity": 1},
     "set_quantity": {"quantity": 2},
     "checkout": {},
+    "quote": {},
+    "put_discount": {"percent": "10"},
+    "refund_order": {"amount": 1},
+    "extend_payment": {"pay_by": 1},
     "transfer": {"to": "s1r1"},
     "mark_order": {"delivery": "packed"},
     "confirm_payment": {"amount": 1, "reference": "r1"},
