@@ -41,9 +41,11 @@ from cartnet.shop.api.field_types import (
     SingleLine,
     Stock,
     Tax,
+    TaxClassOrEmpty,
     Timestamp,
     Total,
     Tracking,
+    Weight,
 )
 from cartnet.shop.machines import commands
 from cartnet.shop.notifications.mail_addresses import encode_address
@@ -66,6 +68,9 @@ FIELD_TYPES: Final[Mapping[str, Any]] = {
     "description": Description,
     "picture": Picture,
     "tax": Tax,
+    "tax_class": TaxClassOrEmpty,
+    "weight_grams": Weight,
+    "requires_shipping": Flag,
     "batch": Batch,
     "part": PartNumber,
     "parts": PartCount,

@@ -33,6 +33,12 @@ ORDER_ID_CHARACTERS_MAX: Final = 128
 CATEGORY_CHARACTERS_MAX: Final = 100
 """The longest category name."""
 
+TAX_CLASS_CHARACTERS_MAX: Final = 32
+"""The longest name of a tax class."""
+
+WEIGHT_GRAMS_MAX: Final = 100_000_000
+"""The greatest weight of an item, in grams."""
+
 ORDERS_PER_PAGE_MAX: Final = 1_000
 """The most orders in one page of results."""
 
@@ -98,6 +104,21 @@ Tax = Annotated[
     Meta(
         pattern=r"\A([0-9]{1,2}([.,][0-9]{1,2})?)?\Z",
         description="a percentage, such as 8.1",
+    ),
+]
+TaxClassOrEmpty = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[a-z0-9_-]{{0,{TAX_CLASS_CHARACTERS_MAX}}}\Z",
+        description=f"at most {TAX_CLASS_CHARACTERS_MAX} characters of a-z 0-9 _ -",
+    ),
+]
+Weight = Annotated[
+    int,
+    Meta(
+        ge=0,
+        le=WEIGHT_GRAMS_MAX,
+        description=f"an integer from 0 to {WEIGHT_GRAMS_MAX}",
     ),
 ]
 Batch = Annotated[
