@@ -31,7 +31,7 @@ WEBSOCKET_FRAME_BYTES_MAX: Final = 64 * 1024
 code 1009. Larger responses are fragmented.
 """
 
-JSON_DELIMITERS_MAX: Final = 2_000
+JSON_DELIMITERS_MAX: Final = 10_000
 """The most quotes, commas and brackets in one request. More are a ``bad_request``."""
 
 INTEGER_MAX: Final = 2**53
@@ -410,7 +410,7 @@ STOP_SECONDS_MAX: Final = 4.0
 
 # --- Relations between the limits -----------------------------------------------------
 
-# The largest request is a checkout's list of lines, sent to the inventory.
+# A checkout's list of lines must fit in one request to the inventory.
 assert 12 * CART_LINES_MAX < JSON_DELIMITERS_MAX
 assert UNAUTHENTICATED_LINE_BYTES_MAX < LINE_BYTES_MAX
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from types import GenericAlias
-from typing import Annotated, Any, Final, get_args
+from typing import Annotated, Any, Final, Literal, get_args, get_origin
 
 import msgspec
 from msgspec import Meta
@@ -222,14 +222,20 @@ def check_email(name: str, address: str | None) -> None:
         ) from None
 
 
-def fields_of(field_type: Any) -> dict[str, Any]:
-    """Return the types of an object type's fields, or ``{}`` for any other type."""
-    for part in get_args(field_type):
-        if isinstance(part, type) and issubclass(part, Arguments):
-            return {each.name: each.type for each in msgspec.structs.fields(part)}
-        if inner := fields_of(part):
-            return inner
-    return {}
+def fields_of(field_type: Any) -> dict[str, msgspec.structs.FieldInfo]:
+    """Return an object type's fields by their JSON names; ``{}`` for any other type."""
+    if isinstance(field_type, type) and issubclass(field_type, Arguments):
+        return {each.encode_name: each for each in msgspec.structs.fields(field_type)}
+    parts = () if get_origin(field_type) is tuple else get_args(field_type)
+    return next(filter(None, map(fields_of, parts)), {})
+
+
+def element_of(field_type: Any) -> Any:
+    """Return the type of a list type's elements, or None for any other type."""
+    parts = get_args(field_type)
+    if get_origin(field_type) is tuple:
+        return parts[0] if parts[-1] is ... else None
+    return next(filter(None, map(element_of, parts)), None)
 
 
 def describe_type(field_type: Any) -> str:
@@ -240,4 +246,8 @@ def describe_type(field_type: Any) -> str:
     for part in getattr(field_type, "__args__", ()):
         if part is not type(None) and hasattr(part, "__metadata__"):
             return describe_type(part)
+    if fields := fields_of(field_type):
+        return f"an object with {', '.join(fields)}"
+    if get_origin(field_type) is Literal:
+        return f"one of {', '.join(get_args(field_type))}"
     return "a list of {item, quantity}"

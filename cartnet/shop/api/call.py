@@ -18,7 +18,13 @@ from cartnet.replication.rpc.strict_json import (
     parse_strictly,
 )
 from cartnet.shop.accounts.staff_rules import Right
-from cartnet.shop.api.arguments import TRUSTED_FIELDS, describe_type, fields_of
+from cartnet.shop.api.arguments import (
+    TRUSTED_FIELDS,
+    describe_type,
+    element_of,
+    fields_of,
+)
+from cartnet.shop.api.field_types import is_valid
 from cartnet.shop.machines.commands import KeyedCommand
 
 Access = Literal["anyone", "shopper", "user", "staff", "operator", "replica"]
@@ -157,9 +163,7 @@ class Call:
                 name: field_types[name]
                 for name in field_types.keys() - self.trusted_fields
             }
-        problem = self._first_problem(given, field_types)
-        if problem is not None:
-            raise ApiError("bad_request", problem)
+        self._check_fields(given, field_types)
         try:
             return msgspec.convert(given, self.arguments)
         except msgspec.ValidationError as error:
@@ -167,9 +171,7 @@ class Call:
             # callers.
             raise ApiError("bad_request", str(error)) from None
 
-    def _first_problem(
-        self, given: dict[str, Any], field_types: dict[str, Any]
-    ) -> str | None:
+    def _check_fields(self, given: dict[str, Any], field_types: dict[str, Any]) -> None:
         for name in given:
             if name not in field_types:
                 known = (
@@ -177,33 +179,44 @@ class Call:
                     or "none"
                 )
                 problem = f"{self.name} has no argument {quote_value(name)}"
-                return f"{problem}; it takes: {known}"
+                raise ApiError("bad_request", f"{problem}; it takes: {known}")
         for name in (name for name in self._field_types if name in field_types):
-            if name not in given:
-                if name not in self._optional:
-                    field_type = describe_type(field_types[name])
-                    return f"{name} is missing; it must be {field_type}"
-                continue
-            try:
-                msgspec.convert(given[name], field_types[name])
-            except msgspec.ValidationError:
-                return _describe_invalid(name, given[name], field_types[name])
-        return None
+            if name in given:
+                _check_value(name, given[name], field_types[name])
+            elif name not in self._optional:
+                raise _missing(name, field_types[name])
 
 
-def _describe_invalid(name: str, value: Any, field_type: Any) -> str:
-    """Describe an invalid value. For an object, describe its first invalid field."""
-    if isinstance(value, dict) and (inner := fields_of(field_type)):
-        for field in value:
-            if field not in inner:
-                known = ", ".join(inner)
-                return f"{name} has no field {quote_value(field)}; it takes: {known}"
-            try:
-                msgspec.convert(value[field], inner[field])
-            except msgspec.ValidationError:
-                return _describe_invalid(f"{name}.{field}", value[field], inner[field])
-    message = f"{name} must be {describe_type(field_type)}"
-    return message if name in _SECRET_FIELDS else f"{message}, not {quote_value(value)}"
+def _check_value(path: str, value: Any, field_type: Any) -> None:
+    """Raise an error that names the innermost invalid field, if there is one."""
+    if is_valid(value, field_type):
+        return
+    if isinstance(value, dict) and (fields := fields_of(field_type)):
+        for name, inner in value.items():
+            if name not in fields:
+                known = ", ".join(fields)
+                raise _invalid(
+                    path, f"has no field {quote_value(name)}; it takes: {known}"
+                )
+            _check_value(f"{path}.{name}", inner, fields[name].type)
+        for name, field in fields.items():
+            if field.required and name not in value:
+                raise _missing(f"{path}.{name}", field.type)
+    elif isinstance(value, list) and (element := element_of(field_type)):
+        for at, inner in enumerate(value):
+            _check_value(f"{path}.{at}", inner, element)
+    problem = f"must be {describe_type(field_type)}"
+    if path not in _SECRET_FIELDS:
+        problem += f", not {quote_value(value)}"
+    raise _invalid(path, problem)
+
+
+def _missing(path: str, field_type: Any) -> ApiError:
+    return _invalid(path, f"is missing; it must be {describe_type(field_type)}")
+
+
+def _invalid(path: str, problem: str) -> ApiError:
+    return ApiError("bad_request", f"{path} {problem}", {"field": path})
 
 
 def by_name(*calls: Call) -> dict[str, Call]:

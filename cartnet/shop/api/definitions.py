@@ -35,6 +35,7 @@ from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
 from cartnet.shop.pricing import calls as pricing
 from cartnet.shop.refunds import calls as refunds
+from cartnet.shop.settings import calls as settings
 
 _GENERAL: Final = by_name(
     Call(
@@ -88,7 +89,7 @@ SHOPPING: Final = (
 ACCOUNTS: Final = accounts.CALLS
 CATALOGUE: Final = catalogue.CALLS
 ORDERS: Final = orders.CALLS | refunds.CALLS | notifications.CALLS
-SETTINGS: Final = discounts.CALLS
+SETTINGS: Final = settings.CALLS | discounts.CALLS
 
 INTERNAL: Final = (
     accounts.INTERNAL_CALLS
@@ -98,6 +99,7 @@ INTERNAL: Final = (
     | orders.INTERNAL_CALLS
     | pricing.INTERNAL_CALLS
     | refunds.INTERNAL_CALLS
+    | settings.INTERNAL_CALLS
     | _CLUSTER
 )
 """The calls that only the cluster's own processes may make."""

@@ -22,6 +22,7 @@ from cartnet.shop.notifications.handlers import SubscriberHandlers
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
 from cartnet.shop.pricing.handlers import QuoteHandlers
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
+from cartnet.shop.settings.handlers import SettingsHandlers
 from cartnet.shop.settings.model import settings_from_file
 
 if TYPE_CHECKING:
@@ -56,6 +57,7 @@ class InventoryHandlers:
     :param leader_task: An additional task to run while this replica is the leader.
     :param receivers: The names of the configured subscribers to the order feed.
     :param shop: The shop's settings, for the currency and the idle timeout of sessions.
+    :param has_stripe: Whether Stripe's keys are configured.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
 
@@ -73,6 +75,7 @@ class InventoryHandlers:
         leader_task: LeaderTask | None = None,
         receivers: tuple[str, ...] = (),
         shop: ShopConfig | None = None,
+        has_stripe: bool = False,
     ) -> None:
         shop = shop or ShopConfig()
         self._clock = environment.clock
@@ -100,7 +103,10 @@ class InventoryHandlers:
         StaffHandlers(dispatcher)
         AllocationHandlers(dispatcher)
         DiscountHandlers(dispatcher)
-        QuoteHandlers(dispatcher, settings_from_file(shop))
+        from_file = settings_from_file(shop)
+        currency = ShopCurrency(shop, self._first_version)
+        QuoteHandlers(dispatcher, from_file)
+        SettingsHandlers(dispatcher, from_file, currency, has_stripe=has_stripe)
         self._catalogue = CatalogueHandlers(dispatcher)
         self._subscribers = SubscriberHandlers(dispatcher, receivers)
         self._offsets = OffsetHandlers(dispatcher, self._subscribers)
@@ -110,7 +116,6 @@ class InventoryHandlers:
                 "reset_operator_password": self._reset_operator_password,
             }
         )
-        currency = ShopCurrency(shop, self._first_version)
         recorder = CurrencyRecorder(
             currency, store, self._clock, request_timeout, logger
         )
