@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from cartnet.postgres import restores
 from cartnet.postgres.dialect import GroupCursor
-from cartnet.postgres.locks import lock, lock_items, prefetch
+from cartnet.postgres.locks import lock, lock_for_checkout, lock_for_restock, prefetch
 from cartnet.postgres.objects import NEXT_EVENT_NUMBER, TransactionObjects
 from cartnet.replication.objects.commands import (
     CommandRejected,
@@ -26,10 +26,11 @@ from cartnet.replication.objects.commands import (
 from cartnet.replication.objects.group import GroupRow, group_id
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.checkout import allocation, messages
-from cartnet.shop.checkout.commands import Decision, FinishRestock
+from cartnet.shop.checkout.commands import BeginCheckout, Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.machines.factory import machine_for
-from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow, ShardCountersRow
+from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
+from cartnet.shop.payments.tables import PaymentSessionRow
 
 if TYPE_CHECKING:
     from cartnet.config.shop import Terms
@@ -108,6 +109,8 @@ class CommandRunner:
         prefetch(objects, command)
         index = fetch_index()
         objects.cache(ShardCountersRow(events=NEXT_EVENT_NUMBER - 1))
+        if isinstance(command, BeginCheckout):
+            objects.cache_absent(PaymentSessionRow, index)
         participant = _Participant(self._machine, objects, index, now)
         result = participant.apply(command)
         if isinstance(result, CheckoutBegun | RestockBegun):
@@ -151,7 +154,7 @@ class CommandRunner:
             "a shard must have an id before it begins a checkout"
         )
         fetch_number = stock.cursor.queue_nextval("order_number")
-        lock_items(stock, [line.item for line in begun.lines])
+        lock_for_checkout(stock, begun)
         stock.cache(InventoryCountersRow(numbers=fetch_number() - 1))
         allocation.cache_no_decisions(stock, shard_id)
         decision = inventory.apply(
@@ -190,10 +193,9 @@ class CommandRunner:
 def _restock(
     begun: RestockBegun, shard: _Participant, inventory: _Participant
 ) -> CommandResult:
-    order = shard.objects.get(OrderRow, begun.index)
-    assert order is not None, "the order was cancelled in this transaction"
-    lock_items(inventory.objects, [line.item for line in order.lines])
-    result = inventory.apply(messages.restock_command(begun))
+    command = messages.restock_command(begun)
+    lock_for_restock(inventory.objects, command)
+    result = inventory.apply(command)
     if isinstance(result, CommandRejected):
         result.raise_()
     return shard.apply(FinishRestock(begun.order, begun.refund))

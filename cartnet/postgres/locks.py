@@ -1,46 +1,50 @@
 """Row locks for commands, always taken in the same order to prevent deadlocks.
 
 Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. Accounts and
-API tokens are locked first, then items, sorted by id. The counters come last: a shard's
-event numbers, the catalogue's revision (:mod:`cartnet.postgres.objects`) and the last
-feed offset (:mod:`cartnet.postgres.command_runner`).
+API tokens are locked first, then the terms of sale, a discount code, and items sorted
+by id. The counters come last: a shard's event numbers, the catalogue's revision
+(:mod:`cartnet.postgres.objects`) and the last feed offset
+(:mod:`cartnet.postgres.command_runner`).
 """
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, assert_never
-
-from msgspec.structs import replace
+from typing import TYPE_CHECKING, Any, Final, assert_never
 
 from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
-from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.tables import CartLineRow, CartRow
 from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout.commands import BeginCheckout
+from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
+from cartnet.shop.discounts.tables import DiscountRow
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
 from cartnet.shop.machines.locks import Lock
-from cartnet.shop.machines.shard import CartCommand, OrderCommand
+from cartnet.shop.machines.shard import BackgroundCommand, CartCommand, OrderCommand
 from cartnet.shop.orders import events as order_events
-from cartnet.shop.orders.commands import ExpireOrder
 from cartnet.shop.orders.rules import parse_log_index
 from cartnet.shop.orders.tables import (
     HoldRow,
     OrderEventRow,
-    OrderLineRow,
     OrderRow,
     PaymentRow,
 )
+from cartnet.shop.payments.tables import PaymentSessionRow, UnmatchedPaymentRow
 from cartnet.shop.pricing.tables import CurrencyRow
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.settings.tables import SettingsRow
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
 
     from cartnet.base.environment import Cursor
     from cartnet.postgres.objects import TransactionObjects
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.checkout.commands import Restock
+    from cartnet.shop.checkout.results import CheckoutBegun
     from cartnet.shop.machines.registry import (
         DirectoryCommand,
         InventoryCommand,
@@ -48,6 +52,17 @@ if TYPE_CHECKING:
     )
 
     AnyCommand = DirectoryCommand | ShardCommand | InventoryCommand
+
+_TERMS: Final = int.from_bytes(b"cartnetT")
+"""The id of the advisory lock on the terms of sale: the settings and discount codes.
+
+Checkouts share it, and a change takes it exclusively. So a checkout never commits at
+terms that a finished change has replaced. A row lock would not do: the settings have no
+row until they are first saved, and a steady stream of checkouts could starve a change.
+"""
+
+_LOCK_TERMS: Final = f"SELECT pg_advisory_xact_lock({_TERMS})"
+_SHARE_TERMS: Final = f"SELECT pg_advisory_xact_lock_shared({_TERMS})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _SESSION_COLUMNS = """
@@ -66,7 +81,7 @@ WHERE s.session = ? ORDER BY l.added_index
 _BY_ORDER = "username = (SELECT username FROM orders WHERE log_index = ?)"
 
 
-def lock(tables: Tables, command: AnyCommand) -> None:
+def lock(tables: TransactionObjects, command: AnyCommand) -> None:
     """Lock the rows that a command declares, so that conflicting commands wait."""
     if isinstance(command, InitGroup | RecordClockSkew):
         return  # The command runner locks the group's row before it reads it.
@@ -77,7 +92,7 @@ def lock(tables: Tables, command: AnyCommand) -> None:
         _lock_rows(tables, rows, command)
 
 
-def _lock_rows(tables: Tables, rows: Lock, command: Any) -> None:
+def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
     cursor = tables.cursor
     match rows:
         case Lock.NAMED_ACCOUNT:
@@ -104,19 +119,15 @@ def _lock_rows(tables: Tables, rows: Lock, command: Any) -> None:
                 "SELECT log_index FROM orders WHERE log_index = ? FOR UPDATE", (index,)
             )
         case Lock.SETTINGS:
-            cursor.execute("SELECT id FROM settings FOR UPDATE")
+            cursor.execute(_LOCK_TERMS)
         case Lock.DISCOUNT:
-            cursor.execute(
-                "SELECT code FROM discounts WHERE code = ? FOR UPDATE", (command.code,)
-            )
+            cursor.execute(_LOCK_TERMS)
+            tables.queue_get(DiscountRow, command.code, lock=True)()
         case Lock.UNMATCHED_PAYMENT:
-            cursor.execute(
-                "SELECT status FROM unmatched_payments"
-                " WHERE order_id = ? AND reference = ? FOR UPDATE",
-                (command.order, command.reference),
-            )
+            key = command.order, command.reference
+            tables.queue_get(UnmatchedPaymentRow, key, lock=True)()
         case Lock.ITEM:
-            lock_items(tables, [command.item])
+            _lock_items(tables, [command.item])
         case Lock.ALL_ITEMS:
             _lock_and_cache_items(tables, "TRUE", [])
         case Lock.SUBSCRIBER:
@@ -131,7 +142,43 @@ def _lock_rows(tables: Tables, rows: Lock, command: Any) -> None:
             assert_never(rows)
 
 
-def lock_items(tables: Tables, items: Iterable[str]) -> None:
+def lock_for_checkout(inventory: TransactionObjects, begun: CheckoutBegun) -> None:
+    """Lock and cache the settings, discount code and items, in one round trip."""
+    inventory.cursor.execute(_SHARE_TERMS)
+    fetch_settings = inventory.queue_get(SettingsRow, 1)
+    code = None if begun.choice is None else begun.choice.discount_code
+    _lock_code_and_items(inventory, code, [line.item for line in begun.lines])
+    fetch_settings()
+
+
+def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:
+    """Lock and cache the restocked items, and the code whose use may be returned.
+
+    The caller's lock on the order protects the order's allocation.
+    """
+    order = command.group_id, command.index
+    fetch_allocation = inventory.queue_get(AllocationRow, order)
+    fetch_restock = inventory.queue_get(RestockRow, order)
+    if command.refund is not None:
+        inventory.queue_get(PartialRestockRow, (*order, command.refund))()
+    fetch_restock()
+    if (allocation := fetch_allocation()) is not None:
+        items = [line.item for line in command.lines or allocation.lines]
+        _lock_code_and_items(inventory, allocation.discount_code, items)
+
+
+def _lock_code_and_items(
+    inventory: TransactionObjects, code: str | None, items: Iterable[str]
+) -> None:
+    if code is None:
+        _lock_items(inventory, items)
+        return
+    fetch_code = inventory.queue_get(DiscountRow, code, lock=True)
+    _lock_items(inventory, items)
+    fetch_code()
+
+
+def _lock_items(tables: Tables, items: Iterable[str]) -> None:
     """Lock the items that are about to be sold or changed, and cache their rows."""
     ids = sorted(items)
     placeholders = ", ".join("?" * len(ids))
@@ -151,20 +198,18 @@ def _lock_and_cache_items(tables: Tables, condition: str, items: list[str]) -> N
 
 def prefetch(tables: TransactionObjects, command: AnyCommand) -> None:
     """Read the rows that a command needs in one round trip. Call this after locking."""
-    if not isinstance(command, OrderCommand | ExpireOrder | BeginCheckout):
-        _prefetch_rows(tables, command)
-        return
-    # An order without a currency of its own is shown in the recorded one.
-    currency = tables.cursor.queue(LAYOUTS[CurrencyRow].find, (1,))
-    _prefetch_rows(tables, command)
-    tables.cache_absent(CurrencyRow, 1)
-    for row in currency():
-        tables.cache(CurrencyRow(*row))
+    fetches: list[Callable[[], object]] = []
+    if isinstance(command, OrderCommand | BackgroundCommand | BeginCheckout):
+        # An order without a currency of its own is shown in the recorded one.
+        fetches.append(tables.queue_get(CurrencyRow, 1))
+    if isinstance(command, OrderCommand | BackgroundCommand):
+        fetches += _queue_order(tables, command.order)
+    _prefetch_session(tables, command)
+    for fetch in fetches:
+        fetch()
 
 
-def _prefetch_rows(tables: TransactionObjects, command: AnyCommand) -> None:
-    if isinstance(command, OrderCommand | ExpireOrder):
-        _prefetch_order(tables, command.order)
+def _prefetch_session(tables: TransactionObjects, command: AnyCommand) -> None:
     if not isinstance(command, KeyedCommand) or command.session is None:
         return
     needs_cart = isinstance(command, CartCommand)
@@ -189,27 +234,26 @@ def _prefetch_rows(tables: TransactionObjects, command: AnyCommand) -> None:
         tables.cache(CartRow(username, version, pending, tuple(lines)))
 
 
-def _prefetch_order(tables: TransactionObjects, order: str) -> None:
+def _queue_order(tables: TransactionObjects, order: str) -> list[Callable[[], object]]:
+    """Queue the reads of an order's rows, and return the functions that cache them.
+
+    Otherwise the state machine would search for events and refunds. A search flushes
+    first, which would lock the event counter before the items.
+    """
     index = parse_log_index(order)
     if index is None:
-        return
-    layout, queue = LAYOUTS[OrderRow], tables.cursor.queue
-    kinds: tuple[Any, ...] = (OrderRow, HoldRow, PaymentRow)
-    pending_rows = [queue(LAYOUTS[kind].find, (index,)) for kind in kinds]
-    lines = queue(layout.find_lines, (index,))
-    events = queue(
-        f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", (index,)
-    )
-    for kind, rows in zip(kinds, pending_rows, strict=True):
-        tables.cache_absent(kind, index)
-        for row in rows():
-            found = kind(*row)
-            if kind is OrderRow:
-                found = replace(
-                    found, lines=tuple([OrderLineRow(*ln) for ln in lines()])
-                )
-            tables.cache(found)
-    order_events.cache(tables, index, [OrderEventRow(*row) for row in events()])
+        return []
+    kinds = (OrderRow, HoldRow, PaymentRow, PaymentSessionRow)
+    queue = tables.cursor.queue
+    events = queue(f"SELECT * FROM order_events WHERE {order_events.BY_ORDER}", [index])
+    refunds = queue(f"SELECT * FROM refunds WHERE {history.BY_ORDER}", [index])
+    return [
+        *[tables.queue_get(kind, index) for kind in kinds],
+        lambda: order_events.cache(
+            tables, index, [OrderEventRow(*r) for r in events()]
+        ),
+        lambda: history.cache(tables, index, [RefundRow(*row) for row in refunds()]),
+    ]
 
 
 def _lock_account(cursor: Cursor, condition: str, value: str | int | None) -> None:

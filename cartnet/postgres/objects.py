@@ -22,6 +22,8 @@ from cartnet.shop.orders.tables import (
 )
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from cartnet.base.environment import Cursor
     from cartnet.postgres.dialect import GroupCursor
     from cartnet.replication.objects.layout import Layout, Table
@@ -73,6 +75,34 @@ class TransactionObjects(Tables):
     def __init__(self, cursor: GroupCursor, group: GroupRow) -> None:
         super().__init__(cursor)
         self.cache(group)
+
+    def queue_get(
+        self, kind: type[S], key: Any, *, lock: bool = False
+    ) -> Callable[[], S | None]:
+        """Queue the read of an object, and return a function to fetch and cache it.
+
+        :param lock: whether to lock its row. A missing row cannot be locked, so its
+            absence is cached: if another transaction inserts it first, the insert here
+            fails, and this transaction is retried.
+        """
+        layout, queue = LAYOUTS[kind], self.cursor.queue
+        columns = layout.key_columns(key)
+        rows = queue(f"{layout.find} FOR UPDATE" if lock else layout.find, columns)
+        lines = None if layout.lines is None else queue(layout.find_lines, columns)
+
+        def fetch() -> S | None:
+            if not rows():
+                self.cache_absent(kind, key)
+                return None
+            found = kind(*rows()[0])
+            if lines is not None:
+                found = replace(
+                    found, lines=tuple([layout.line(*ln) for ln in lines()])
+                )
+            self.cache(found)
+            return found
+
+        return fetch
 
     @override
     def select_flushed(
