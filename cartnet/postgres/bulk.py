@@ -14,6 +14,7 @@ from psycopg.conninfo import conninfo_to_dict
 
 from cartnet.base.limits import DATABASE_CONNECT_SECONDS_MAX
 from cartnet.postgres import schema
+from cartnet.postgres.older_releases import DECLARE_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Generator, Iterable, Iterator
@@ -54,6 +55,7 @@ def open_database(target: str, *, writes: bool) -> Iterator[BulkDatabase]:
         ) as connection:
             connection.isolation_level = psycopg.IsolationLevel.REPEATABLE_READ
             connection.read_only = not writes
+            connection.execute(DECLARE_VERSION)
             yield BulkDatabase(connection)
     except psycopg.Error as error:
         raise DatabaseUnusable(f"the database cannot be used: {error}") from None

@@ -19,7 +19,7 @@ from cartnet.postgres.connection import (
     DatabaseLost,
     DatabaseReadOnly,
 )
-from cartnet.postgres.transaction import set_timeouts
+from cartnet.postgres.transaction import configure
 
 DATABASE_WRITERS_MAX: Final = 16
 """The most concurrent write transactions per process, each on its own connection."""
@@ -73,7 +73,7 @@ class ConnectionPool:
             with self._connect() as connection:
                 pid = connection.execute(BACKEND_PID).fetchone()
                 if pid == (connection.info.backend_pid,):  # There is no pooler.
-                    connection.execute(set_timeouts(local=False))
+                    connection.execute(configure(local=False))
                 job(connection)
                 (row,) = connection.execute(_CLOCK).fetchall()
                 return float(row[0])
@@ -175,7 +175,7 @@ class ConnectionPool:
         try:
             await connection.detect_pooler()
             if not connection.pooled:
-                await connection.execute([(set_timeouts(local=False), ())])
+                await connection.execute([(configure(local=False), ())])
         except Exception:
             connection.close()
             raise

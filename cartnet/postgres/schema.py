@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec.structs import replace
 
 from cartnet.base import versions
-from cartnet.postgres import restores
-from cartnet.postgres.transaction import set_timeouts
+from cartnet.postgres import older_releases, restores
+from cartnet.postgres.transaction import configure
 from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.shop.machines.factory import machine_for
@@ -50,7 +50,7 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
         # Migrate in one transaction per statement, so that others wait for only one
         # table at a time. Each sets its own timeouts, since a pooler keeps none for the
         # session.
-        steps = [[set_timeouts(local=True), each] for each in statements]
+        steps = [[configure(local=True), each] for each in statements]
         for step in steps if version else [statements]:
             with connection.transaction():
                 for statement in step:
@@ -117,6 +117,7 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
     if group.kind == "inventory":
         yield from restores.create_statements(group.name, new=not version)
+    yield from older_releases.create_statements(group.name, tables)
     # Write the version last, since it marks the schema as complete.
     row = replace(GroupRow(), version=versions.NEWEST)
     yield (

@@ -14,6 +14,7 @@ from twisted.python.failure import Failure
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DATABASE_RETRY_SECONDS
+from cartnet.postgres import older_releases
 from cartnet.postgres.command_runner import CommandRunner
 from cartnet.postgres.connection import DatabaseConnection, DatabaseLost
 from cartnet.postgres.heartbeat import commit_heartbeat
@@ -26,6 +27,7 @@ from cartnet.postgres.transaction import (
 )
 from cartnet.replication.objects.commands import RecordClockSkew
 from cartnet.replication.objects.group import time_at
+from cartnet.replication.objects.store import Versions
 from cartnet.shop.accounts import rules as accounts
 from cartnet.shop.accounts.commands import (
     CloseSession,
@@ -37,7 +39,7 @@ from cartnet.shop.catalogue.commands import ImportItems, SetStock, StageItems
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.machines import idempotency
 from cartnet.shop.machines.commands import KeyedCommand
-from cartnet.shop.machines.shard import OrderCommand
+from cartnet.shop.machines.shard import BackgroundCommand, OrderCommand
 from cartnet.shop.orders import rules as orders
 from cartnet.shop.orders.commands import (
     CancelOrder,
@@ -45,6 +47,7 @@ from cartnet.shop.orders.commands import (
     ConfirmRefund,
     ExpireOrder,
 )
+from cartnet.shop.payments.commands import ResolveUnmatchedPayment
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -123,6 +126,16 @@ class DatabaseStore:
         """The reason why the database does not accept writes, or None if it does."""
         return self._pool.not_ready_reason
 
+    def versions(self) -> Versions:
+        """Return the group's version. Other processes are not known here."""
+        return Versions(self.version)
+
+    def require_version(self, version: int) -> Deferred[None]:
+        """Make the database reject the writes of older processes."""
+        body = partial(older_releases.require_version, self.group.name, version)
+        job = partial(self._run_transaction, BEGIN_WRITE, body)
+        return self._run_with_timeout(job, idempotent=True, writes=True)
+
     def now(self) -> int:
         return self._pool.now()
 
@@ -139,7 +152,7 @@ class DatabaseStore:
 
     def _on_committed(self, result: CommandResult, command: Command) -> CommandResult:
         self._on_change(self.group)
-        if isinstance(command, BeginCheckout | OrderCommand | ExpireOrder):
+        if isinstance(command, BeginCheckout | OrderCommand | BackgroundCommand):
             self._on_change(self._topology.inventory)  # The stock or the feed changed.
         return result
 
@@ -224,10 +237,10 @@ class DatabaseStore:
         await self._run_with_timeout(self._delete_expired, idempotent=True, writes=True)
         if self.group.kind == "shard":
             now = self.now()
-            unpaid = await self.read(
-                lambda t: orders.due_for_restock(t, time_at(t, now))
-            )
-            for each in unpaid:
+            due = await self.read(lambda t: orders.due_for_restock(t, time_at(t, now)))
+            # The command also finishes one pending restock of an order that it does not
+            # cancel. Only a shop that was copied from replicas can have those.
+            for each in due:
                 with suppress(ApiError):  # The next clean-up tries again.
                     await self.propose(ExpireOrder(each.order))
 
@@ -305,6 +318,7 @@ def _is_idempotent(command: Command) -> bool:
         | StageItems
         | ImportItems
         | PutStaff
+        | ResolveUnmatchedPayment
     )
     return not isinstance(command, KeyedCommand) or (
         command.key is not None or isinstance(command, self_identifying)

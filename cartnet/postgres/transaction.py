@@ -12,8 +12,10 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar, cast
 from greenlet import getcurrent, greenlet
 from psycopg import errors
 
+from cartnet.base import versions
 from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost, DatabaseReadOnly
+from cartnet.postgres.older_releases import VERSION_SETTING
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -43,21 +45,24 @@ _COMMIT: Final = (b"COMMIT", ())
 _ROLLBACK: Final = (b"ROLLBACK", ())
 
 
-def set_timeouts(*, local: bool) -> bytes:
-    """Return SQL that sets timeouts, so that a dead process cannot hold locks forever.
+def configure(*, local: bool) -> bytes:
+    """Return SQL that sets timeouts, and declares this release's format version.
 
-    :param local: whether the timeouts apply to the current transaction only, instead of
+    The timeouts keep a dead process from holding locks forever.
+
+    :param local: whether the settings apply to the current transaction only, instead of
         the whole session.
     """
     settings = (
-        ("idle_in_transaction_session_timeout", DATABASE_SILENCE_SECONDS_MAX),
-        ("lock_timeout", DATABASE_LOCK_SECONDS_MAX),
+        ("idle_in_transaction_session_timeout", f"{DATABASE_SILENCE_SECONDS_MAX}s"),
+        ("lock_timeout", f"{DATABASE_LOCK_SECONDS_MAX}s"),
+        (VERSION_SETTING, versions.NEWEST),
     )
-    calls = [f"set_config('{name}', '{each}s', {local})" for name, each in settings]
+    calls = [f"set_config('{name}', '{each}', {local})" for name, each in settings]
     return f"SELECT {', '.join(calls)}".encode()
 
 
-_LOCAL_TIMEOUTS: Final = set_timeouts(local=True)
+_CONFIGURE_LOCALLY: Final = configure(local=True)
 
 
 def _suspend() -> None:
@@ -97,7 +102,7 @@ class Transaction:
         """
         committing = begun = False
         if connection.pooled:
-            self.queue(_LOCAL_TIMEOUTS)
+            self.queue(_CONFIGURE_LOCALLY)
         task = greenlet(body)
         try:
             result = task.switch(self)

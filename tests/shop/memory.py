@@ -17,7 +17,7 @@ from random import Random
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import msgspec
-from twisted.internet.defer import Deferred, execute, fail
+from twisted.internet.defer import Deferred, execute, fail, succeed
 from twisted.internet.task import Clock
 from twisted.logger import Logger, LogPublisher
 
@@ -28,6 +28,7 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.replication.cluster.topology import group_of_addresses
 from cartnet.replication.objects.commands import TimestampedCommand
 from cartnet.replication.objects.layout import create
+from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
 from cartnet.replication.storage import apply
 from cartnet.shop.machines.factory import machine_for
@@ -254,6 +255,13 @@ class MemoryLog:
     @property
     def leader(self) -> str | None:
         return self.name if self.is_stale_leader else self.memory.leader
+
+    def versions(self) -> Versions:
+        return Versions(self.version)
+
+    def require_version(self, version: int) -> Deferred[None]:
+        """Do nothing, because all processes in memory run this release."""
+        return succeed(None)
 
     def now(self) -> int:
         return EPOCH + int(self.memory.clock.seconds())

@@ -108,6 +108,12 @@ class LocalClient:
             f"{self.group.name} has no replicas: the shop runs on PostgreSQL",
         )
 
+    async def call_members(
+        self, call: str, *, timeout: float
+    ) -> list[msgspec.Raw | ApiError]:
+        """Run a call in this process, which stands for all members of the group."""
+        return [await self.call(call, resend=False)]
+
     def watch(
         self,
         call: str,

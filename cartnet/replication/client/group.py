@@ -5,7 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-from twisted.internet.defer import CancelledError, Deferred, fail, succeed
+from twisted.internet.defer import (
+    CancelledError,
+    Deferred,
+    fail,
+    gatherResults,
+    succeed,
+)
 from twisted.internet.task import deferLater
 from twisted.python.failure import Failure
 
@@ -273,6 +279,22 @@ class GroupClient:
             raise reply.error
         assert reply.ok is not None
         return reply.ok
+
+    async def call_members(
+        self, call: str, *, timeout: float
+    ) -> list[msgspec.Raw | ApiError]:
+        """Send a call to all current members at once, and return each one's outcome."""
+
+        async def call_one(name: str) -> msgspec.Raw | ApiError:
+            try:
+                return await self.call_member(name, call, timeout=timeout)
+            except ApiError as error:
+                return error
+
+        names = list(self._members.links)
+        return await gatherResults(
+            [Deferred.fromCoroutine(call_one(name)) for name in names]
+        )
 
     def watch(
         self,

@@ -30,6 +30,8 @@ class GroupRow(msgspec.Struct, frozen=True, gc=False):
         wall clocks.
     :ivar first_version: The format version at the group's first command; 0 if that was
         below 7.
+    :ivar minimum_version: The format version that every process must support to use the
+        group; 0 while processes of all releases may use it.
     """
 
     id: int = 1
@@ -38,6 +40,7 @@ class GroupRow(msgspec.Struct, frozen=True, gc=False):
     version: Annotated[int, Since(3)] = versions.FIRST
     ahead: Annotated[int, Since(3)] = 0
     first_version: Annotated[int, Since(7)] = 0
+    minimum_version: Annotated[int, Since(7)] = 0
 
 
 NOT_BOOTSTRAPPED: Final = CommandRejected(
@@ -100,6 +103,18 @@ def version(tables: Tables) -> int:
 def set_version(tables: Tables, new_version: int) -> None:
     """Record a new format version, after the tables have been migrated to it."""
     tables.put(replace(_group(tables), version=new_version))
+
+
+def minimum_version(tables: Tables) -> int:
+    """Return the format version that every process must support, or 0."""
+    return _group(tables).minimum_version
+
+
+def require_version(tables: Tables, minimum: int) -> None:
+    """Record that every process must support a format version from now on."""
+    group = _group(tables)
+    if minimum > group.minimum_version:
+        tables.put(replace(group, minimum_version=minimum))
 
 
 # --- Time ----------------------------------------------------------------------------

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol, TypeVar
 
+import msgspec
+
 if TYPE_CHECKING:
     from twisted.internet.defer import Deferred
 
@@ -18,6 +20,30 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
 
 T = TypeVar("T")
+
+
+class ClientProcess(msgspec.Struct, frozen=True):
+    """A process of the cluster that is connected to a member.
+
+    :ivar name: The name that it gave in its handshake, such as ``console``.
+    :ivar speaks: The newest format version that its release supports.
+    """
+
+    name: str
+    host: str
+    speaks: int
+
+
+class Versions(msgspec.Struct, frozen=True):
+    """The format versions of a group and of its clients, as one member knows them.
+
+    :ivar minimum: The version that clients are known to need; 0 for none.
+    :ivar older_clients: The connected processes that run an older release.
+    """
+
+    version: int
+    minimum: int = 0
+    older_clients: tuple[ClientProcess, ...] = ()
 
 
 class Store(Protocol):
@@ -49,6 +75,16 @@ class Store(Protocol):
     @property
     def atomic_checkout(self) -> bool:
         """Whether a whole checkout runs as one atomic command, instead of as a saga."""
+
+    def versions(self) -> Versions:
+        """Return the format versions of the group and of this member's clients."""
+
+    def require_version(self, version: int) -> Deferred[None]:
+        """Shut out, for good, all processes that do not support a format version.
+
+        The group must have that version already. Repeating the call has no effect.
+        Fails like :meth:`propose`.
+        """
 
     def now(self) -> int:
         """Return the timestamp that a command proposed now would get, in Unix seconds.

@@ -70,14 +70,20 @@ class Admission(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     file: str
 
 
-class Upgrade(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class Upgrade(
+    msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True
+):
     """A log command that migrates the group to a newer format version.
 
     The leader proposes it once every member supports that version
     (:mod:`cartnet.base.versions`). A duplicate from another leader has no effect.
+
+    :ivar required: whether the group's clients must support the version too. This is
+        set only once the group has that version, and only since version 7.
     """
 
     upgrade: int
+    required: bool = False
 
 
 class ClusterConfiguration(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -75,6 +75,11 @@ WATCHES_PER_TRUSTED_CONNECTION_MAX: Final = 4_096
 those of many users.
 """
 
+ACTIVE_SECONDS: Final = 30.0
+"""A process of an older release stops holding up new features once it has been silent
+for this long. Its host may have vanished without closing the connection.
+"""
+
 
 _CLIENT_LIMITS: Final = ConnectionLimits(
     REQUESTS_PER_CONNECTION_MAX, WATCHES_PER_CONNECTION_MAX
@@ -161,6 +166,24 @@ class InboundConnection(protocol.Protocol):
         return self._ended
 
     # --- used by the listener and the dispatcher --------------------------------------
+
+    @property
+    def client(self) -> Identity | None:
+        """The identity in the hello of a process that sends requests, or None.
+
+        It is authenticated only if the connection is :attr:`trusted`.
+        """
+        remote = None if self._handshake is None else self._handshake.peer
+        return (
+            None if self._closing or not remote or remote.purpose == "peer" else remote
+        )
+
+    @property
+    def is_active(self) -> bool:
+        """Whether the remote side has sent data lately, or awaits a reply or event."""
+        silent_seconds = self._listener.clock.seconds() - self._last_received_at
+        is_busy = self._dispatcher is not None and self._dispatcher.is_busy
+        return is_busy or silent_seconds < ACTIVE_SECONDS
 
     @property
     def writable(self) -> bool:

@@ -14,6 +14,7 @@ from twisted.internet.protocol import Factory
 from twisted.python.failure import Failure
 from typing_extensions import override
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import (
     CONNECTIONS_MAX,
@@ -23,6 +24,7 @@ from cartnet.base.limits import (
     UNAUTHENTICATED_WHEN_LOW_ON_DESCRIPTORS_MAX,
 )
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.replication.objects.store import ClientProcess
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.inbound_connection import InboundConnection
 from cartnet.replication.replica.rejection_log import RejectionLog
@@ -30,6 +32,8 @@ from cartnet.replication.rpc.direct_write import WriteBatcher
 from cartnet.replication.storage.owner import StartError
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     from twisted.internet.interfaces import (
         IAddress,
         IDelayedCall,
@@ -229,6 +233,27 @@ class Listener:
             previous.abort()
         self._rejection_log.forget(identity.replica)
         self.responder.on_inbound_peer(identity)
+
+    def older_clients(self) -> tuple[ClientProcess, ...]:
+        """Return the cluster's connected processes that run an older release."""
+        found = {
+            ClientProcess(client.replica, host, client.speaks): None
+            for connection, host in self._connections.items()
+            if connection.trusted
+            and connection.is_active
+            and (client := connection.client) is not None
+            and client.speaks < versions.NEWEST
+        }
+        return tuple(found)
+
+    def reject_clients(self, check: Callable[[Identity], str | None]) -> None:
+        """Disconnect each process for which ``check`` returns a reason.
+
+        This includes processes whose handshake is still under way.
+        """
+        for connection in list(self._connections):
+            if connection.client is not None and (reason := check(connection.client)):
+                connection.reject(reason)
 
     def log_rejection(self, source: str, reason: str) -> None:
         """Log a rejected connection, unless it repeats the last one from ``source``."""

@@ -11,12 +11,14 @@ from twisted.internet.defer import Deferred, DeferredList, succeed
 from twisted.internet.defer import TimeoutError as DeferredTimeoutError
 from twisted.python.failure import Failure
 
+from cartnet import __version__
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import DRAIN_SECONDS_MAX, PROPOSAL_BYTES_MAX, TICK_SECONDS
 from cartnet.replication.objects.commands import Command, TimestampedCommand
+from cartnet.replication.objects.store import Versions
 from cartnet.replication.objects.tables import Tables
-from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply
+from cartnet.replication.raft.messages import Heartbeat, HeartbeatReply, Upgrade
 from cartnet.replication.replica.backup_source import BackupSource
 from cartnet.replication.replica.fault_gate import FaultGate
 from cartnet.replication.replica.listener import Listener, listen_on
@@ -218,6 +220,7 @@ class Replica:
             last=recovered.last_index,
             applied=recovered.applied_index,
         )
+        self._reject_older_clients()
         components.driver.resume()
         components.sessions.start()
         self.on_membership_changed()
@@ -334,6 +337,16 @@ class Replica:
         components = self._components
         return versions.FIRST if components is None else components.upgrader.version
 
+    def versions(self) -> Versions:
+        minimum = self._storage.minimum_version
+        return Versions(self.version, minimum, self._listener.older_clients())
+
+    def require_version(self, version: int) -> Deferred[None]:
+        """See :meth:`cartnet.replication.objects.store.Store.require_version`."""
+        assert version <= self.version, "the group is upgraded before its clients"
+        entry = msgspec.Raw(_encode(Upgrade(version, required=True)))
+        return self._require_running().driver.propose(entry)
+
     def now(self) -> int:
         return self._log_time.now()
 
@@ -383,6 +396,7 @@ class Replica:
 
     def on_version(self, version: int) -> None:
         self._open_components.sessions.on_version(version)
+        self._reject_older_clients()
 
     def on_file_admitted(self, admitted: AppliedAdmission) -> None:
         self._open_components.sessions.on_file_admitted(admitted)
@@ -470,10 +484,24 @@ class Replica:
         :raises PeerNotReady: the database is not open yet.
         """
         if identity.purpose != "peer":
-            return None
+            return self._older_client_reason(identity)
         if self._components is None:
             raise PeerNotReady(f"{self.name} is still reading its database file")
         return self._components.sessions.rejection_reason(identity)
+
+    def _older_client_reason(self, identity: Identity) -> str | None:
+        minimum = self._storage.minimum_version
+        if identity.speaks >= minimum:
+            return None
+        return (
+            f"the shop uses features of format version {minimum}, but this client's "
+            f"release supports only version {identity.speaks}: restart the client with "
+            f"cartnet {__version__}"
+        )
+
+    def _reject_older_clients(self) -> None:
+        """Disconnect the clients that connected before they became too old."""
+        self._listener.reject_clients(self._older_client_reason)
 
     def on_inbound_peer(self, identity: Identity) -> None:
         self._open_components.sessions.on_inbound_peer(identity)

@@ -56,6 +56,12 @@ class AddReplica(Arguments, frozen=True):
     address: ReplicaAddress
 
 
+class RequireVersion(Arguments, frozen=True):
+    """Shuts out the processes that do not support the format version ``version``."""
+
+    version: Index
+
+
 class Supervise(Arguments, frozen=True):
     """A command for the supervisor of the process that runs this replica.
 

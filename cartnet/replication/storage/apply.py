@@ -28,6 +28,8 @@ def apply(
         return machine.apply(tables, index, msgspec.Raw(command))
     if isinstance(decoded, Upgrade):
         migrate(tables, decoded.upgrade)
+        if decoded.required:
+            group.require_version(tables, decoded.upgrade)
     return None
 
 

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from cartnet.replication.objects import group
 from cartnet.replication.storage import digest, journal, owner, schema
 from cartnet.replication.storage.apply import migrate
 
@@ -108,6 +109,7 @@ class IncomingSnapshot:
         schema.save_definitions(cursor)
         journal.replace(cursor, last_index, last_term)
         writer.version = max(writer.version, version)
+        writer.minimum_version = group.minimum_version(tables)
         writer.applied_index, writer.journal = last_index, None
         if founders:
             owner.save_founders(cursor, founders)

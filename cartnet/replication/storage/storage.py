@@ -327,6 +327,11 @@ class Storage:
         return self._writer_state.is_digest_due
 
     @property
+    def minimum_version(self) -> int:
+        """The format version that the group's clients must support, or 0."""
+        return self._writer_state.minimum_version
+
+    @property
     def flushed(self) -> bool:
         """Whether the tables contain all applied entries."""
         return self.flushed_index == self._writer_state.applied_index
@@ -610,6 +615,7 @@ class Storage:
         state = journal.state(cursor)
         writer.applied_index = state.applied_index
         writer.version = group.version(tables)
+        writer.minimum_version = group.minimum_version(tables)
         starts = owner.count_start(cursor)
         meta = owner.read(cursor)
         base_index, base_term = journal.base(cursor)

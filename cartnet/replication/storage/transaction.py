@@ -255,6 +255,7 @@ class WriterState:
     :ivar objects: the object cache.
     :ivar applied_index: the last entry applied to the cache.
     :ivar version: the group's format version at that index.
+    :ivar minimum_version: the format version that its clients must then support.
     :ivar is_digest_due: whether the digest at that index has yet to be recorded.
     :ivar journal: the journal's state and last ``(index, term)`` after the previous
         write, or None if they must be read.
@@ -270,6 +271,7 @@ class WriterState:
     def __init__(self) -> None:
         self.applied_index = 0
         self.version = versions.FIRST
+        self.minimum_version = 0
         self.is_digest_due = False
         self.missed_index = 0
         self.journal: tuple[journal.JournalState, tuple[int, int]] | None = None
@@ -519,4 +521,5 @@ def _apply(
         case Upgrade():
             schema.save_definitions(writer.cursor)
             effects.version = writer.version = group.version(tables)
+            writer.minimum_version = group.minimum_version(tables)
             effects.flush = True

@@ -86,19 +86,20 @@ class DirectoryHandlers:
         self._leader_tasks = LeaderTasks(
             store, environment, request_timeout, logger, on_fatal_error
         )
-        self._internal = {
-            "locate": self._locate,
-            "assign": self._assign,
-            "list_shards": self._list_shards,
-        }
         self._dispatcher = Dispatcher(
             store, environment, request_timeout, logger, on_fatal_error
         )
-        self._dispatcher.add_internal(self._internal)
+        self._dispatcher.add_internal(
+            {
+                "locate": self._locate,
+                "assign": self._assign,
+                "list_shards": self._list_shards,
+            }
+        )
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Handle one request. The Deferred fails with ``ApiError``."""
-        if request.call in self._internal:
+        if self._dispatcher.serves(request.call):
             return self._dispatcher.dispatch(request, caller)
         return self._router.call(request, caller)
 

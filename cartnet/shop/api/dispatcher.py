@@ -75,6 +75,17 @@ class Dispatcher:
         # A dict serves as an ordered set, so that cancellation order is deterministic.
         self._in_flight: dict[Deferred[object], None] = {}
         self._stopped = False
+        # Every group serves the calls of cartnet.shop.api.release_gate.
+        self.add_internal(
+            {
+                "get_versions": self._get_versions,
+                "require_version": self._require_version,
+            }
+        )
+
+    def serves(self, call: str) -> bool:
+        """Return whether a handler is registered for a call."""
+        return call in self._handlers
 
     def add_public(self, handlers: Mapping[str, Handler]) -> None:
         """Register handlers, by call name, that any client may call."""
@@ -160,6 +171,17 @@ class Dispatcher:
             self.logger.failure(f"an assertion failed while handling {call}", failure)
             self.on_fatal_error(failure)
         return failure
+
+    async def _get_versions(self, _: RequestContext) -> object:
+        return self.store.versions()
+
+    async def _require_version(self, context: RequestContext) -> object:
+        store, version = self.store, context.args.version
+        if version > store.version:
+            raise still_upgrading(store.group.name, "try again when that has finished")
+        required = store.require_version(version)
+        await self.wait_until(context.deadline, required, _outcome_unknown)
+        return {}
 
     # --- Writes and reads ------------------------------------------------------------
 

@@ -176,6 +176,10 @@ class MissingShard:
         """Fail with ``unavailable``."""
         return fail(self.error())
 
+    async def call_members(self, *_: Any, **__: Any) -> NoReturn:
+        """Raise ``unavailable``."""
+        raise self.error()
+
     def watch(self, *_: Any, **__: Any) -> NoReturn:
         """Raise ``unavailable``."""
         raise self.error()

@@ -1,0 +1,80 @@
+"""Makes the database reject the writes of older releases, once the shop needs that.
+
+Every process declares its format version in the setting ``cartnet.format_version``,
+which releases before 0.6.0 do not know. For a write without this release's version, a
+trigger compares the declared version with the group's ``minimum_version``. That is an
+ordinary column, so it survives a restore or a copy.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.postgres.dialect import GroupCursor
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Iterator
+
+    from cartnet.postgres.transaction import Transaction
+    from cartnet.replication.objects.layout import Table
+
+VERSION_SETTING: Final = "cartnet.format_version"
+
+DECLARE_VERSION: Final = f"SET LOCAL {VERSION_SETTING} = {versions.NEWEST}".encode()
+"""The SQL that declares this release's format version for one transaction."""
+
+_DECLARED: Final = (
+    f"COALESCE(NULLIF(current_setting('{VERSION_SETTING}', true), ''), '0')::int"
+)
+
+_LOCK_ID: Final = int.from_bytes(b"cartnetV")
+"""The id of an advisory lock that older writers share.
+
+Raising the minimum version takes it exclusively, and so waits for their commits.
+"""
+
+_CREATE_FUNCTION: Final = f"""
+CREATE OR REPLACE FUNCTION "{{group}}".reject_older_release() RETURNS trigger AS $$
+DECLARE
+  minimum bigint;
+BEGIN
+  PERFORM pg_advisory_xact_lock_shared({_LOCK_ID});
+  SELECT minimum_version INTO minimum FROM "{{group}}".machine;
+  IF {_DECLARED} < minimum THEN
+    RAISE 'the shop uses features of format version %, which this process''s release '
+      'of cartnet does not support: upgrade and restart the process', minimum
+      USING HINT = 'To change rows by hand, first run SET {VERSION_SETTING} = '
+        || minimum;
+  END IF;
+  RETURN NULL;
+END $$ LANGUAGE plpgsql
+"""
+
+# PostgreSQL 13 has no CREATE OR REPLACE TRIGGER.
+_CREATE_TRIGGER: Final = f"""
+DO $$ BEGIN
+  CREATE TRIGGER reject_older_release
+    BEFORE INSERT OR UPDATE OR DELETE ON "{{group}}".{{table}} FOR EACH STATEMENT
+    WHEN ({_DECLARED} < {versions.NEWEST})
+    EXECUTE FUNCTION "{{group}}".reject_older_release();
+EXCEPTION WHEN duplicate_object THEN
+END $$
+"""
+
+
+def create_statements(group: str, tables: Iterable[Table]) -> Iterator[str]:
+    """Yield the idempotent statements that put the trigger on a group's tables."""
+    yield _CREATE_FUNCTION.format(group=group)
+    for table in tables:
+        yield _CREATE_TRIGGER.format(group=group, table=table.name)
+
+
+def require_version(group: str, version: int, transaction: Transaction) -> None:
+    """Raise a group's minimum version, after the older writes that are under way."""
+    cursor = GroupCursor(transaction, group)
+    cursor.execute(f"SELECT pg_advisory_xact_lock({_LOCK_ID})")
+    cursor.execute(
+        "UPDATE machine SET minimum_version = ? WHERE minimum_version < ?",
+        (version, version),
+    )

@@ -1,0 +1,178 @@
+"""Shuts out older processes before the shop first uses a feature of format version 7.
+
+A group's upgrade does not wait for the processes that only call it, such as consoles.
+An older process would ignore the saved settings, and misread refunds. So the first call
+that needs version 7 waits until no older process is left, and then makes every group
+refuse them for good. To protect another call, add it to :data:`GATED`.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet import __version__
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
+from cartnet.replication.objects.store import Versions
+from cartnet.shop.api.definitions import CALLS
+from cartnet.shop.api.errors import still_upgrading
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.replication.cluster.topology import Topology
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.api.request_context import Handler, RequestContext
+
+GATE_SECONDS_MAX: Final = 2.0
+"""The longest that the first use of a new feature waits for an upgrade to finish."""
+
+POLL_SECONDS: Final = 0.25
+
+MEMBER_SECONDS_MAX: Final = 1.0
+"""The longest wait for a replica's list of the older processes connected to it."""
+
+_ITEM_FIELDS: Final = ("tax_class", "weight_grams", "requires_shipping")
+
+_decode_versions = msgspec.json.Decoder(Versions).decode
+
+
+def _has_new_item_field(item: Any) -> bool:
+    return any(getattr(item, name, None) is not None for name in _ITEM_FIELDS)
+
+
+GATED: Final[Mapping[str, Callable[[Any], bool]]] = {
+    "change_settings": lambda _: True,
+    "put_discount": lambda _: True,
+    "refund_order": lambda _: True,
+    "extend_payment": lambda _: True,
+    "confirm_refund": lambda args: args.refund is not None,
+    "put_item": _has_new_item_field,
+    "change_item": _has_new_item_field,
+    "stage_items": lambda args: any(map(_has_new_item_field, args.items)),
+}
+"""The staff calls that may need version 7, each with a test of its arguments."""
+
+
+class ReleaseGate:
+    """Makes sure that only processes which support version 7 can use the shop.
+
+    :param groups: A client for each configured group, by name.
+    """
+
+    def __init__(
+        self, topology: Topology, groups: Mapping[str, Client], clock: IReactorTime
+    ) -> None:
+        self._inventory = groups[topology.inventory.name]
+        # The inventory comes last, so its minimum version vouches for all groups.
+        ordered = (topology.balancers, *topology.shards, topology.inventory)
+        self._groups = [groups[group.name] for group in ordered]
+        self._clock = clock
+        self._passed = False
+
+    def wrap(
+        self, handlers: Mapping[str, Handler], rights: RightsChecker
+    ) -> dict[str, Handler]:
+        """Return the handlers, with the gate in front of those in :data:`GATED`."""
+        return {
+            name: partial(self._call, handler, rights) if name in GATED else handler
+            for name, handler in handlers.items()
+        }
+
+    async def _call(
+        self, handler: Handler, rights: RightsChecker, context: RequestContext
+    ) -> object:
+        request = context.request
+        if not self._passed and GATED[request.call](context.args):
+            right = CALLS[request.call].right
+            assert right is not None, "only staff can shut processes out"
+            await rights.require(request.session, right, context.deadline)
+            await self.require(context.deadline)
+        return await handler(context)
+
+    async def require(self, deadline: float) -> None:
+        """Shut out older processes, unless that has been done.
+
+        The search for older processes only avoids cutting off one that is in use. It
+        may miss a process that connects later, or only to a replica that does not
+        respond. Each replica disconnects such a process when it applies the change.
+
+        :raises ApiError: ``unavailable`` if a group or an older process is in the way.
+        """
+        if self._passed:
+            return
+        reports = await _ask_members(self._inventory)
+        if all(report.minimum < versions.V7 for report in reports):
+            await self._await_upgrade(deadline)
+            for group in self._groups:
+                await _require_version(group, deadline)
+        self._passed = True
+
+    async def _await_upgrade(self, deadline: float) -> None:
+        deadline = min(deadline, self._clock.seconds() + GATE_SECONDS_MAX)
+        while blocker := await self._find_blocker():
+            if self._clock.seconds() + POLL_SECONDS >= deadline:
+                raise still_upgrading(
+                    "the shop",
+                    f"this needs cartnet {__version__} everywhere, but {blocker}",
+                )
+            await pause(self._clock, POLL_SECONDS)
+
+    async def _find_blocker(self) -> str | None:
+        """Describe the groups that are not upgraded, or else the older processes."""
+        behind: list[str] = []
+        names_by_host: dict[str, set[str]] = {}
+        for group in self._groups:
+            reports = await _ask_members(group)
+            if all(report.version < versions.V7 for report in reports):
+                behind.append(f"group {group.group.name}")
+            for client in [each for report in reports for each in report.older_clients]:
+                if client.speaks < versions.V7:
+                    names_by_host.setdefault(client.host, set()).add(client.name)
+        if behind:
+            return (
+                f"the upgrade of {', '.join(behind)} has not finished "
+                "(`cartnet ctl list` shows why)"
+            )
+        hosts = [
+            f"{host} ({', '.join(sorted(names))})"
+            for host, names in sorted(names_by_host.items())
+        ]
+        return f"an older release still runs on {', '.join(hosts)}" if hosts else None
+
+
+async def _ask_members(group: Client) -> list[Versions]:
+    """Return the reports of those members of a group that run this release.
+
+    :raises ApiError: ``unavailable`` if no member of any release responds.
+    """
+    outcomes = await group.call_members("get_versions", timeout=MEMBER_SECONDS_MAX)
+    # An older release does not know the call.
+    if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
+        raise ApiError(
+            "unavailable", f"group {group.group.name} is not responding: try again"
+        )
+    return [
+        _decode_versions(each) for each in outcomes if isinstance(each, msgspec.Raw)
+    ]
+
+
+async def _require_version(group: Client, deadline: float) -> None:
+    try:
+        await group.call(
+            "require_version", {"version": versions.V7}, resend=True, deadline=deadline
+        )
+    except ApiError as error:
+        if error.code != "timeout":
+            raise
+        # The caller's own write has certainly not happened.
+        raise ApiError(
+            "unavailable", f"group {group.group.name} is not responding: try again"
+        ) from error
