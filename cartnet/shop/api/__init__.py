@@ -19,6 +19,7 @@ Read in this order::
     leader_tasks.py        background tasks of a group's leader
     router.py              routes every public call at a balancer
     forwarder.py           forwards a request to the group of its session
+    release_gate.py        shuts out older processes before a new feature is used
     missing_shards.py      detects shards that the configuration lacks
     audit.py               writes calls to the audit log
     rate_limits.py         the configured limits on calls per minute

@@ -18,6 +18,7 @@ from cartnet.replication.rpc.arguments import (
     Cancel,
     ReadCopy,
     RemoveReplica,
+    RequireVersion,
     Supervise,
     TakeCopy,
 )
@@ -74,6 +75,8 @@ _GENERAL: Final = by_name(
 _CLUSTER: Final = by_name(
     Call("list_shards", NoArguments, "replica", is_read=True),
     Call("get_origin", NoArguments, "replica", is_read=True),
+    Call("get_versions", NoArguments, "replica", is_read=True),
+    Call("require_version", RequireVersion, "replica"),
     Call("supervise", Supervise, "replica"),
     Call("members", NoArguments, "replica", is_read=True),
     Call("add_replica", AddReplica, "replica"),

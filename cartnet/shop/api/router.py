@@ -20,6 +20,7 @@ from cartnet.shop.api.call import Via
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.forwarder import Forwarder
 from cartnet.shop.api.rate_limits import CallRateLimits
+from cartnet.shop.api.release_gate import ReleaseGate
 from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.shop_info import shop_info
 from cartnet.shop.carts.results import PricedCart
@@ -133,6 +134,7 @@ class Router:
         handlers |= {
             name: guesses.wrap(handlers[name]) for name in ("quote", "checkout")
         }
+        handlers = ReleaseGate(topology, groups, self._clock).wrap(handlers, rights)
         self.users = users = SessionUserCache(self._session_user)
         audited = Audit(users, environment.clock, logger).wrap(handlers)
         self._handlers = CallRateLimits(
