@@ -17,7 +17,8 @@ if TYPE_CHECKING:
 _ORDER_CHECKS: Final = (
     (
         "has a total that is not the sum of its lines and shipping",
-        "SELECT log_index FROM orders o WHERE total <> COALESCE(shipping, 0) +"
+        "SELECT log_index FROM orders o WHERE breakdown IS NULL"
+        " AND total <> COALESCE(shipping, 0) +"
         " (SELECT COALESCE(SUM(quantity * price), 0) FROM order_lines l"
         " WHERE l.log_index = o.log_index)",
     ),
@@ -46,8 +47,25 @@ _ORDER_CHECKS: Final = (
     (
         "was paid and cancelled, but is neither refunded nor due a refund",
         "SELECT p.log_index FROM payments p JOIN orders o ON o.log_index = p.log_index"
-        " WHERE p.due = 0 AND o.status = 'cancelled' AND NOT EXISTS (SELECT 1 FROM"
-        " order_events e WHERE e.order_index = p.log_index AND e.what = 'refunded')",
+        " WHERE p.due = 0 AND o.status = 'cancelled' AND o.refunds = 0"
+        " AND NOT EXISTS (SELECT 1 FROM order_events e"
+        " WHERE e.order_index = p.log_index AND e.what = 'refunded')",
+    ),
+    (
+        "has a refund count that differs from its refunds",
+        "SELECT log_index FROM orders o WHERE refunds <>"
+        " (SELECT COUNT(*) FROM refunds r WHERE r.order_index = o.log_index)",
+    ),
+    (
+        "has refunds, but is unpaid or does not exist",
+        "SELECT DISTINCT order_index FROM refunds WHERE order_index NOT IN"
+        " (SELECT log_index FROM orders WHERE placed_at IS NOT NULL"
+        " AND status IS NOT 'unpaid')",
+    ),
+    (
+        "has a payment session, but does not exist",
+        "SELECT log_index FROM payment_sessions WHERE log_index NOT IN"
+        " (SELECT log_index FROM orders WHERE placed_at IS NOT NULL)",
     ),
     (
         "has a change count that differs from its events",

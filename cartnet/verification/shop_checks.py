@@ -94,9 +94,11 @@ def check_stock(inventory: ReplayedGroup, section: ReportSection) -> tuple[int, 
     items = inventory.rows(
         "SELECT i.item, i.stock, i.removed, i.initial_stock, i.operator_changes,"
         " COALESCE(t.sold, 0) FROM items i LEFT JOIN"
-        " (SELECT item, SUM(quantity) AS sold FROM taking_lines l WHERE NOT EXISTS"
+        " (SELECT item, SUM(quantity) AS sold FROM"
+        " (SELECT item, quantity FROM taking_lines l WHERE NOT EXISTS"
         " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
-        " AND r.order_index = l.order_index) GROUP BY item) t"
+        " AND r.order_index = l.order_index)"
+        " UNION ALL SELECT item, -quantity FROM partial_return_lines) GROUP BY item) t"
         " ON t.item = i.item ORDER BY i.item"
     )
     for item, stock, removed, initial, changes, sold in items:
@@ -129,13 +131,13 @@ class _OrderRecord:
     """An order or its stock allocation, in a form that lets the two be compared.
 
     :ivar at: the time of the allocation; None while the order is pending.
-    :ivar terms: the order number, shipping cost and tax.
+    :ivar terms: the order number, shipping cost, tax and breakdown.
     """
 
     index: int
     total: int | None
     at: int | None
-    terms: tuple[int | None, ...]
+    terms: tuple[int | str | None, ...]
     lines: tuple[Line, ...]
 
 
@@ -216,7 +218,7 @@ def _check_pair(
     elif order != allocation:
         difference = "different lines"
         if order.lines == allocation.lines:
-            difference = "a different total, time, number, shipping or tax"
+            difference = "a different total, time, number, shipping, tax or breakdown"
         problems.append(f"{name} is placed, but its allocation has {difference}")
 
 
@@ -284,7 +286,7 @@ def _pairs(
     orders = _order_records(
         shard,
         "SELECT o.log_index, o.total, o.placed_at, o.number, o.shipping, o.tax,"
-        " l.item, l.quantity, l.name, l.price FROM orders o"
+        " o.breakdown, l.item, l.quantity, l.name, l.price FROM orders o"
         " LEFT JOIN order_lines l ON l.log_index = o.log_index"
         " ORDER BY o.log_index, l.position",
     )
@@ -293,7 +295,7 @@ def _pairs(
         allocations = _order_records(
             inventory,
             "SELECT t.order_index, t.total, t.taken_at, t.number, t.shipping, t.tax,"
-            " l.item, l.quantity, l.name, l.price FROM takings t"
+            " t.breakdown, l.item, l.quantity, l.name, l.price FROM takings t"
             " LEFT JOIN taking_lines l"
             " ON l.group_id = t.group_id AND l.order_index = t.order_index"
             " WHERE t.group_id = ? ORDER BY t.order_index, l.position",
@@ -316,9 +318,9 @@ def _order_records(
     group_tables: ReplayedGroup, sql: str, *parameters: object
 ) -> Iterator[_OrderRecord]:
     rows = group_tables.cursor.connection.execute(sql, parameters)
-    for (index, total, at, *terms), lines in groupby(rows, key=lambda row: row[:6]):
+    for (index, total, at, *terms), lines in groupby(rows, key=lambda row: row[:7]):
         # A LEFT JOIN gives one row of nulls where there are no lines.
-        found = tuple(line[6:] for line in lines if line[6] is not None)
+        found = tuple(line[7:] for line in lines if line[7] is not None)
         yield _OrderRecord(index, total, at, tuple(terms), found)
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from cartnet.verification import order_checks, shop_checks
+from cartnet.verification import money_checks, order_checks, restock_checks, shop_checks
 from cartnet.verification.report import CheckReport, count
 
 if TYPE_CHECKING:
@@ -37,6 +37,8 @@ def check(
             items, allocations = shop_checks.check_stock(inventory, report["S7"])
             summary = f"{count(items, 'item')}, {count(allocations, 'allocation')}"
             report["S7"].summary = summary
+        restock_checks.check_inventory(inventory, report["S7"])
+        money_checks.check_codes(inventory, report["S8"])
     if not shards:
         return
     shard_names = ", ".join(shard.name for shard in shards)
@@ -48,6 +50,10 @@ def check(
         shards, inventory, report["S8"], all_shards=len(shards) == len(topology.shards)
     )
     order_checks.check(shards, inventory, report["S8"])
+    for shard in shards:
+        money_checks.check_orders(shard, report["S8"])
+        if inventory is not None:
+            restock_checks.check_refunds(shard, inventory, report["S8"])
     report["S8"].summary = (
         f"{count(placed, 'order')} placed and {pending} pending on {shard_names}"
         + ("" if inventory else "; no inventory to compare")

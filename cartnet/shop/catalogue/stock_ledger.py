@@ -1,14 +1,15 @@
 """Checks that stock is conserved (guarantee S7).
 
 For every item that has ever existed, ``initial_stock + operator_changes - stock`` must
-equal its units in all allocations that were not restocked. The check is incremental: it
-reads only the allocations, restocks and items that are new since the previous check.
+equal its allocated units minus its restocked units. The check is incremental: it reads
+only the allocations, restocks and items that are new since the previous check.
 """
 
 from __future__ import annotations
 
+from collections import Counter
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 
@@ -17,6 +18,16 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Cursor
     from cartnet.replication.objects.tables import Tables
+
+_SALES: Final = {
+    "taking_lines": "SELECT item, SUM(quantity) FROM taking_lines r",
+    "returns": "SELECT item, -SUM(quantity) FROM returns r"
+    " JOIN taking_lines USING (group_id, order_index)",
+    "partial_return_lines": "SELECT item, -SUM(quantity) FROM partial_return_lines r",
+}
+"""The tables that record sales and restocks, which only ever grow. Each has a query for
+the units that its rows ``r`` add to an item's sales.
+"""
 
 
 class Balance(msgspec.Struct, frozen=True):
@@ -38,16 +49,15 @@ class StockLedger:
     The ledger remembers the last rows that it has read. Installing a snapshot renumbers
     the rows, so the ledger must be discarded then.
 
+    :ivar last_rows: The last row that has been read from each table in ``_SALES``.
     :ivar gone: The units of each item that have left the stock; -1 if its stock is
         negative.
-    :ivar sold: The units of each item in the allocation lines up to ``through_row``,
-        minus those in the restocks up to ``through_return``.
+    :ivar sold: The allocated minus the restocked units of each item.
     :ivar wrong: The items for which ``gone`` and ``sold`` differ.
     """
 
     revision: int = 0
-    through_row: int = 0
-    through_return: int = 0
+    last_rows: Mapping[str, int] = field(default_factory=dict)
     gone: Mapping[str, int] = field(default_factory=dict)
     sold: Mapping[str, int] = field(default_factory=dict)
     wrong: frozenset[str] = frozenset()
@@ -67,37 +77,24 @@ def update(tables: Tables, before: StockLedger) -> StockLedger:
         (before.revision,),
     )
     changed = cursor.fetchall()
-    last_row, last_return = (
-        _last_row(cursor, table) for table in ("taking_lines", "returns")
-    )
-    if not changed and (last_row, last_return) == (
-        before.through_row,
-        before.through_return,
-    ):
+    last_rows = {table: _last_row(cursor, table) for table in _SALES}
+    if not changed and last_rows == before.last_rows:
         return before
-    cursor.execute(
-        "SELECT item, SUM(quantity) FROM taking_lines WHERE rowid > ? AND rowid <= ?"
-        " GROUP BY item ORDER BY item",
-        (before.through_row, last_row),
-    )
+    newly_sold: Counter[str] = Counter()
+    for table, query in _SALES.items():
+        cursor.execute(
+            f"{query} WHERE r.rowid > ? AND r.rowid <= ? GROUP BY item ORDER BY item",
+            (before.last_rows.get(table, 0), last_rows[table]),
+        )
+        newly_sold.update(dict(cursor.fetchall()))
     gone = {**before.gone, **{item: missing for item, missing, _ in changed}}
-    sold, newly_sold = dict(before.sold), dict(cursor.fetchall())
-    cursor.execute(
-        "SELECT l.item, SUM(l.quantity) FROM returns r JOIN taking_lines l"
-        " ON l.group_id = r.group_id AND l.order_index = r.order_index"
-        " WHERE r.rowid > ? AND r.rowid <= ? GROUP BY l.item ORDER BY l.item",
-        (before.through_return, last_return),
-    )
-    for item, quantity in cursor.fetchall():
-        newly_sold[item] = newly_sold.get(item, 0) - quantity
-    for item, quantity in newly_sold.items():
-        sold[item] = sold.get(item, 0) + quantity
+    sold = Counter(before.sold)
+    sold.update(newly_sold)
     to_check = {item for item, *_ in changed} | newly_sold.keys() | before.wrong
-    wrong = {item for item in to_check if gone.get(item, 0) != sold.get(item, 0)}
+    wrong = {item for item in to_check if gone.get(item, 0) != sold[item]}
     return StockLedger(
         changed[-1][2] if changed else before.revision,
-        last_row,
-        last_return,
+        last_rows,
         gone,
         sold,
         frozenset(wrong),

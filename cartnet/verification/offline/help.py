@@ -20,7 +20,9 @@ checks that need them are skipped.
          same index; a file that is behind is first caught up from the logs
   S6     no idempotency key took effect twice
   S7     for each item, initial stock + changes - current stock = units sold
-  S8     orders and the stock allocated to them match, in both directions
+  S8     orders and the stock allocated to them match, in both directions; the parts of
+         each total add up; refunds stay within their order and match their restocks;
+         each discount code's count equals its uses
   S9     each username is on one shard, the one that the directory assigns it to
 """
 CHECK_EPILOG: Final = """\
