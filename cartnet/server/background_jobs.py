@@ -1,4 +1,4 @@
-"""Background jobs: webhooks, mail and scheduled backups.
+"""Background jobs: webhooks, mail, card payments and scheduled backups.
 
 Except for password reset mails, the jobs run only in the process that leads the
 inventory group.
@@ -67,9 +67,38 @@ def make_leader_jobs(
     )
     if notifications is not None:
         jobs.append(notifications)
+    if environment.stripe is not None:
+        jobs.append(
+            _make_stripe_job(configuration, environment, clients, logger, shard_check)
+        )
     if schedule is not None:
         jobs.append(schedule.leader_task())
     return TaskGroup(*jobs) if jobs else None
+
+
+def _make_stripe_job(
+    configuration: Configuration,
+    environment: Environment,
+    clients: Mapping[str, Client],
+    logger: Logger,
+    shard_check: ShardCheck | None,
+) -> LeaderTask:
+    from cartnet.shop.orders.shard_ids import ShardIds
+    from cartnet.shop.payments.records import PaymentRecords
+    from cartnet.shop.payments.stripe.job import StripeJob
+    from cartnet.shop.payments.stripe.service import make_stripe_service
+
+    topology = configuration.topology
+    shards = {shard.name: clients[shard.name] for shard in topology.shards}
+    records = PaymentRecords(
+        clients[topology.inventory.name],
+        ShardIds(shards, shard_check),
+        environment.clock,
+        configuration.timing.request_timeout,
+    )
+    service = make_stripe_service(environment, records, configuration.shop.url, logger)
+    assert service is not None, "a shop that uses Stripe has a URL"
+    return StripeJob(service, records, list(shards.values()), environment, logger)
 
 
 def _make_notification_job(

@@ -134,6 +134,15 @@ class ConsoleDispatcher:
             )
         return result.addBoth(self._notify_listeners, request.call, started_at)
 
+    async def receive_stripe_event(self, body: bytes, signature: str | None) -> None:
+        """Handle a webhook request from Stripe. Return once its effect is durable."""
+        stripe = self._router.stripe
+        if stripe is None:
+            raise ApiError("not_found", "this shop does not use Stripe")
+        event = stripe.api.parse_event(body, signature)
+        if event is not None:
+            await stripe.handle_event(event)
+
     async def _dispatch(self, request: Request, caller: Caller) -> object:
         method = self._methods.get(request.call)
         if method is not None:

@@ -8,5 +8,8 @@ Read in this order::
     unmatched.py  records unmatched payments in the inventory's state machine
     results.py    their results and responses
     calls.py      the API calls
+    handlers.py   the groups' handlers for the internal calls
+    records.py    makes those calls from any process
+    routes.py     a balancer's routes for the public calls
     stripe/       talks to Stripe
 """

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.machines.results import NoResult
+from cartnet.shop.payments.results import UnmatchedPayment, UnmatchedPayments
 from cartnet.shop.payments.tables import UnmatchedPaymentRow
 
 if TYPE_CHECKING:
@@ -20,6 +21,9 @@ if TYPE_CHECKING:
         RecordUnmatchedPayment,
         ResolveUnmatchedPayment,
     )
+
+UNMATCHED_PAYMENTS_LISTED_MAX: Final = 200
+"""The most unmatched payments that are listed at once. The oldest come first."""
 
 UNKNOWN: Final = CommandRejected("not_found", "There is no such unmatched payment.")
 
@@ -51,3 +55,24 @@ def resolve(
     if payment.status == "due":
         tables.put(replace(payment, status="resolved"))
     return NoResult()
+
+
+def list_due(tables: Tables) -> UnmatchedPayments:
+    rows = tables.select(
+        UnmatchedPaymentRow,
+        "status = 'due' ORDER BY received_at, order_id, reference LIMIT ?",
+        UNMATCHED_PAYMENTS_LISTED_MAX,
+    )
+    return UnmatchedPayments(tuple(map(_to_response, rows)))
+
+
+def _to_response(row: UnmatchedPaymentRow) -> UnmatchedPayment:
+    return UnmatchedPayment(
+        row.order_id,
+        row.reference,
+        row.amount,
+        row.currency,
+        row.provider,
+        row.reason,
+        row.received_at,
+    )

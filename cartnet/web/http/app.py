@@ -69,6 +69,7 @@ OLD_SESSION_SECONDS_MAX: Final = 0.5
 PAGES: Final = {"/": SHOP, "/operator": "operator.html"}
 NOT_FOUND: Final = "404.html"
 FAVICON: Final = "icon.svg"
+STRIPE_WEBHOOK: Final = "/webhooks/stripe"
 
 _LITERAL_PATH_METHODS: Final = {b"/api/v1/inventory/reset": ("POST",)}
 
@@ -115,6 +116,7 @@ class HttpApp:
         self._add_route("POST", uploads.PICTURES, picture_store.upload)
         self._add_route("GET", "/pictures/{name}", picture_store.download)
         self._add_route("GET", f"{PREFIX}/openapi.json", self._openapi_document)
+        self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         for path in PAGES:
             self._add_route("GET", path, self._page)
         self._item_page = ItemPage(calls, pages, shop)
@@ -346,6 +348,16 @@ class HttpApp:
             httpOnly=True,
             sameSite="strict",
         )
+
+    async def _stripe_webhook(
+        self, request: HttpRequest, _: Mapping[str, str]
+    ) -> bytes:
+        """Take an event from Stripe, which signs it, and resends it after an error."""
+        assert request.content is not None, "the body has been received"
+        body: bytes = request.content.read()
+        signature = header(request, "Stripe-Signature")
+        await self._calls.receive_stripe_event(body, signature)
+        return respond(request, b"", 204)
 
     async def _openapi_document(
         self, request: HttpRequest, _: Mapping[str, str]

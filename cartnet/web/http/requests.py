@@ -40,6 +40,9 @@ class CallDispatcher(Protocol):
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
         """Fire with the call's result, or fail with ``ApiError``."""
 
+    async def receive_stripe_event(self, body: bytes, signature: str | None) -> None:
+        """Handle a webhook request from Stripe."""
+
 
 class HttpCaller:
     """The sender of an HTTP request, who is always an untrusted caller."""

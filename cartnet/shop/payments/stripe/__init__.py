@@ -4,4 +4,8 @@ Read in this order::
 
     amounts.py  converts amounts to and from Stripe's minor units
     api.py      the part of Stripe's API that the shop uses
+    library.py  implements that part with Stripe's own library
+    service.py  keeps orders in step with their sessions and refunds
+    tasks.py    finds a shard's sessions to end and refunds to send
+    job.py      the background job that runs those tasks and replays events
 """

@@ -17,20 +17,17 @@ _API_DECIMALS: Final = {
 }
 """The currencies whose amounts do not have two decimals in Stripe's API."""
 
-_WHOLE_UNITS_ONLY: Final = ("ISK", "UGX")
-"""The currencies whose amounts have two decimals in the API, both of them zero."""
-
 _MINIMUM_HUNDREDTHS: Final = {
     **dict.fromkeys(("AUD", "BRL", "CAD", "CHF", "EUR", "INR", "NZD", "SGD"), 50),
     **dict.fromkeys(("AED", "MYR", "PLN", "RON"), 200),
     **dict.fromkeys(("NOK", "SEK"), 300),
     **dict.fromkeys(("MXN", "THB"), 1000),
+    **dict.fromkeys(("JPY", "KRW"), 5000),
     "CZK": 1500,
     "DKK": 250,
     "GBP": 30,
     "HKD": 400,
     "HUF": 17500,
-    "JPY": 5000,
     "USD": 50,
 }
 
@@ -38,12 +35,13 @@ _MINIMUM_HUNDREDTHS: Final = {
 def is_supported(currency: Currency) -> bool:
     """Return whether Stripe can charge every amount in a currency without rounding.
 
-    Stripe never charges a third decimal. Whether an account may use the currency at all
-    depends on its country, and only Stripe knows that.
+    Stripe never charges a third decimal, or a fraction of an Icelandic krona. It
+    documents UGX both with and without decimals, and a wrong guess would charge a
+    hundred times too much. Only Stripe knows whether an account may use a currency.
     """
-    if currency.code is None:
+    if currency.code in (None, "UGX"):
         return False
-    if currency.code in _WHOLE_UNITS_ONLY:
+    if currency.code == "ISK":
         return currency.decimals == 0
     return currency.decimals <= min(2, _api_decimals(currency))
 

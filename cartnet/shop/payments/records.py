@@ -1,0 +1,171 @@
+"""Reads and writes the groups' payment records, from any process of the cluster."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.field_types import GroupId, is_valid
+from cartnet.shop.orders.fulfilment import UNKNOWN
+from cartnet.shop.orders.results import Order
+from cartnet.shop.payments.results import PaymentState, UnmatchedPayments
+
+if TYPE_CHECKING:
+    from twisted.internet.defer import Deferred
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.orders.shard_ids import ShardIds
+    from cartnet.shop.payments.results import UnmatchedPayment
+
+_ORDER: Final = msgspec.json.Decoder(Order)
+_STATE: Final = msgspec.json.Decoder(PaymentState)
+_UNMATCHED: Final = msgspec.json.Decoder(UnmatchedPayments)
+
+
+class Payment(msgspec.Struct, frozen=True):
+    """Money that has been received for an order.
+
+    :ivar currency: The ISO 4217 code; null for the order's own currency.
+    """
+
+    order: str
+    reference: str
+    amount: int
+    currency: str | None = None
+    provider: str | None = None
+
+
+class PaymentRecords:
+    """Makes the internal calls about payments. All of them can safely be repeated.
+
+    Each call has its own deadline, because its caller may have waited for Stripe.
+    """
+
+    def __init__(
+        self,
+        inventory: Client,
+        ids: ShardIds,
+        clock: IReactorTime,
+        request_timeout: float,
+    ) -> None:
+        self._inventory = inventory
+        self._ids = ids
+        self._clock = clock
+        self._request_timeout = request_timeout
+
+    def deadline(self) -> float:
+        """Return the deadline of a call that starts now."""
+        return self._clock.seconds() + self._request_timeout
+
+    def call(self, group: Client, call: str, /, **args: Any) -> Deferred[msgspec.Raw]:
+        return group.call(call, args, resend=True, deadline=self.deadline())
+
+    async def call_shard(self, call: str, /, order: str, **args: Any) -> msgspec.Raw:
+        """Make a call about an order to the shard that holds it."""
+        group_id, shard = order.rpartition("-")[0], None
+        if is_valid(group_id, GroupId):
+            shard = await self._ids.find(group_id, self.deadline())
+        if shard is None:
+            UNKNOWN.raise_()
+        return await self.call(shard, call, order=order, **args)
+
+    async def find_order(self, order: str) -> Order | None:
+        found = await self._read("get_order", order)
+        return None if found is None else _ORDER.decode(found)
+
+    async def find_state(self, order: str) -> PaymentState | None:
+        found = await self._read("get_payment_state", order)
+        return None if found is None else _STATE.decode(found)
+
+    async def _read(self, call: str, order: str) -> msgspec.Raw | None:
+        try:
+            return await self.call_shard(call, order)
+        except ApiError as error:
+            if error.code != "not_found":
+                raise
+            return None
+
+    # --- Payments that arrive --------------------------------------------------------
+
+    async def accept(self, payment: Payment) -> None:
+        """Record a provider's payment with its order, or else as unmatched."""
+        order = await self.find_order(payment.order)
+        if order is None:
+            await self._ids.confirm_lost(self.deadline())
+        if _mismatch(payment, order) is None:
+            try:
+                await self.call_shard(
+                    "confirm_payment",
+                    payment.order,
+                    amount=payment.amount,
+                    reference=payment.reference,
+                    by=payment.provider,
+                    provider=payment.provider,
+                )
+            except ApiError as error:
+                if error.code not in ("conflict", "not_found"):
+                    raise
+            else:
+                return
+        await self.record_if_unmatched(payment)
+
+    async def record_if_unmatched(self, payment: Payment) -> None:
+        """Record a payment as due, if it cannot pay for the order that it names."""
+        reason = _mismatch(payment, await self.find_order(payment.order))
+        if reason is not None:
+            fields = msgspec.structs.asdict(payment)
+            await self.call(
+                self._inventory, "record_unmatched_payment", reason=reason, **fields
+            )
+
+    async def resolve(self, order: str, reference: str, by: str) -> None:
+        """Record that an unmatched payment is no longer due."""
+        await self.call(
+            self._inventory,
+            "resolve_unmatched_payment",
+            order=order,
+            reference=reference,
+            by=by,
+        )
+
+    async def list_unmatched(self) -> UnmatchedPayments:
+        """Return the unmatched payments that are still due.
+
+        A provider may correct a wrong amount by confirming the same reference again.
+        Such payments are resolved here, so that ordinary confirmations need no call to
+        the inventory group.
+        """
+        listed = await self.call(self._inventory, "list_unmatched_payments")
+        due = []
+        for payment in _UNMATCHED.decode(listed).payments:
+            if await self._has_paid_its_order(payment):
+                await self.resolve(payment.order, payment.reference, by="cartnet")
+            else:
+                due.append(payment)
+        return UnmatchedPayments(tuple(due))
+
+    async def _has_paid_its_order(self, payment: UnmatchedPayment) -> bool:
+        if payment.reason != "wrong_amount":
+            return False
+        order = await self.find_order(payment.order)
+        return order is not None and is_paid_by(order, payment.reference)
+
+
+def is_paid_by(order: Order, reference: str) -> bool:
+    return order.payment is not None and order.payment.reference == reference
+
+
+def _mismatch(payment: Payment, order: Order | None) -> str | None:
+    """Return the reason why a payment cannot pay for an order, if there is one."""
+    if order is None:
+        return "unknown_order"
+    if order.status == "pending" or is_paid_by(order, payment.reference):
+        return None
+    if order.payment is not None:
+        return "already_paid"
+    if payment.amount != order.total or payment.currency not in (None, order.currency):
+        return "wrong_amount"
+    return None

@@ -1,0 +1,138 @@
+"""A balancer's routes for card payments and unmatched payments."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import with_timeout
+from cartnet.shop.api.errors import timed_out
+from cartnet.shop.payments.records import Payment
+from cartnet.shop.payments.stripe.service import not_payable
+
+if TYPE_CHECKING:
+    from collections.abc import Mapping
+
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.api.forwarder import Forwarder
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.orders.routes import OrderRoutes
+    from cartnet.shop.payments.records import PaymentRecords
+    from cartnet.shop.payments.stripe.service import StripeService
+
+CANCEL_WAIT_SECONDS_MAX: Final = 3.0
+"""The longest that a cancellation waits for Stripe to end the order's session."""
+
+
+class PaymentRoutes:
+    """Serves the payment calls, and adds to the order calls that involve money.
+
+    :ivar handlers: The handlers, by call name. Those of ``confirm_payment`` and
+        ``cancel_order`` wrap the ones in ``orders``.
+    :param stripe: None if the shop has no Stripe account.
+    """
+
+    def __init__(
+        self,
+        forwarder: Forwarder,
+        rights: RightsChecker,
+        orders: OrderRoutes,
+        records: PaymentRecords,
+        stripe: StripeService | None,
+        clock: IReactorTime,
+    ) -> None:
+        self._forwarder = forwarder
+        self._rights = rights
+        self._orders = orders
+        self._records = records
+        self._stripe = stripe
+        self._clock = clock
+        self.handlers: Mapping[str, Handler] = {
+            "start_payment": self._start,
+            "check_payment": self._check,
+            "cancel_order": self._cancel,
+            "confirm_payment": self._confirm,
+            "list_unmatched_payments": self._list_unmatched,
+        }
+
+    async def _start(self, context: RequestContext) -> object:
+        await self._read_own_order(context, context.args.access_key)
+        if self._stripe is None:
+            raise not_payable()
+        return {"url": await self._stripe.start_payment(context.args.order)}
+
+    async def _check(self, context: RequestContext) -> object:
+        order = await self._read_own_order(context, context.args.access_key)
+        if self._stripe is None:
+            return order
+        await self._stripe.check_session(context.args.order)
+        return await self._read_own_order(context, context.args.access_key)
+
+    async def _read_own_order(
+        self, context: RequestContext, access_key: str | None
+    ) -> msgspec.Raw:
+        """Return the order, if the caller is its customer or has its private link."""
+        order = context.args.order
+        if access_key is not None:
+            return await self._records.call_shard(
+                "view_order", order, access_key=access_key
+            )
+        return await self._forwarder.shard_of(context.request).call(
+            "get_order",
+            {"order": order},
+            session=context.request.session,
+            resend=True,
+            deadline=self._records.deadline(),
+        )
+
+    async def _cancel(self, context: RequestContext) -> object:
+        """End the order's session first, because the customer may just have paid.
+
+        If that fails, the order is cancelled anyway. The background job then ends the
+        session, and any money that it took is due.
+        """
+        if self._stripe is not None:
+            with suppress(ApiError):
+                ending = Deferred.fromCoroutine(self._end_session(context))
+                await with_timeout(
+                    self._clock, CANCEL_WAIT_SECONDS_MAX, ending, timed_out
+                )
+            context.deadline = self._records.deadline()
+        return await self._orders.handlers["cancel_order"](context)
+
+    async def _end_session(self, context: RequestContext) -> None:
+        assert self._stripe is not None
+        caller = await self._rights.find(context.request.session, context.deadline)
+        if "orders" not in caller.rights:
+            await self._read_own_order(context, None)
+        await self._stripe.end_session(context.args.order)
+
+    async def _confirm(self, context: RequestContext) -> object:
+        """Confirm a payment. If its order refuses it, record it before failing."""
+        try:
+            return await self._orders.forward(context)
+        except ApiError as refusal:
+            if refusal.code in ("conflict", "not_found"):
+                args = context.args
+                await self._record(Payment(args.order, args.reference, args.amount))
+            raise
+
+    async def _record(self, payment: Payment) -> None:
+        try:
+            await self._records.record_if_unmatched(payment)
+        except ApiError as error:
+            # Below format version 7 the inventory cannot store it. After any other
+            # error, the caller must repeat the confirmation.
+            if error.code != "bad_request" and not error.details.get("upgrading"):
+                raise
+
+    async def _list_unmatched(self, context: RequestContext) -> object:
+        session = context.request.session
+        await self._rights.require(session, "payments", context.deadline)
+        return await self._records.list_unmatched()

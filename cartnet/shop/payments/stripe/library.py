@@ -1,0 +1,275 @@
+"""Implements the shop's view of Stripe with Stripe's own library, an optional extra.
+
+The library blocks, so its requests run in threads of their own.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from threading import Thread
+from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
+
+import stripe
+from twisted.internet.defer import Deferred, fail
+from twisted.internet.threads import deferToThreadPool
+from twisted.python.threadpool import ThreadPool
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.api.field_types import OrderId, is_valid
+from cartnet.shop.payments.stripe.api import (
+    OrderLabel,
+    RefundEvent,
+    Session,
+    SessionEvent,
+    StripeRefund,
+    StripeRefusedError,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Mapping, Sequence
+
+    from stripe.params.checkout import SessionCreateParams
+    from twisted.logger import Logger
+
+    from cartnet.shop.payments.stripe.api import Event, NewSession
+
+T = TypeVar("T")
+
+STRIPE_TIMEOUT_SECONDS: Final = 10
+"""The longest wait for Stripe to accept a connection, or to send a response."""
+
+STRIPE_REQUESTS_AT_ONCE_MAX: Final = 8
+"""The most requests that one process has in progress at Stripe."""
+
+STRIPE_REQUESTS_QUEUED_MAX: Final = 64
+"""The most requests to Stripe that one process queues. Others get ``unavailable``."""
+
+SESSION_EVENTS: Final = (
+    "checkout.session.completed",
+    "checkout.session.async_payment_succeeded",
+)
+REFUND_EVENTS: Final = ("refund.created", "refund.updated", "refund.failed")
+
+_PAGE_SIZE: Final = 100
+_OUTCOMES: Final[Mapping[str, Literal["succeeded", "failed"]]] = {
+    "succeeded": "succeeded",
+    "failed": "failed",
+    "canceled": "failed",
+}
+
+
+class StripeLibrary:
+    """A :class:`~cartnet.shop.payments.stripe.api.StripeApi` that uses HTTP.
+
+    :param webhook_secret: None if the shop accepts no webhook requests.
+    """
+
+    def __init__(
+        self,
+        secret_key: str,
+        webhook_secret: str | None,
+        api_base: str,
+        reactor: Any,
+        logger: Logger,
+    ) -> None:
+        stripe.enable_telemetry = False  # It would write a file in the home folder.
+        self._api = stripe.StripeClient(
+            secret_key,
+            base_addresses={"api": api_base.rstrip("/")},
+            max_network_retries=1,
+            http_client=stripe.RequestsClient(timeout=STRIPE_TIMEOUT_SECONDS),
+        ).v1
+        self._webhook_secret = webhook_secret
+        self._reactor = reactor
+        self._logger = logger
+        self._threads = ThreadPool(0, STRIPE_REQUESTS_AT_ONCE_MAX, "stripe")
+        # Every request can be repeated, so the process may exit without waiting.
+        self._threads.threadFactory = partial(Thread, daemon=True)  # type: ignore[assignment]
+        self._threads.start()
+
+    def create_session(self, session: NewSession, key: str) -> Deferred[Session]:
+        def create() -> stripe.checkout.Session:
+            sessions, params = self._api.checkout.sessions, _to_params(session)
+            if session.email is not None:
+                try:
+                    return sessions.create(
+                        {**params, "customer_email": session.email},
+                        {"idempotency_key": f"{key}-email"},
+                    )
+                except stripe.InvalidRequestError as error:
+                    # If Stripe dislikes the address, its page asks for another.
+                    if error.code != "email_invalid":
+                        raise
+            return sessions.create(params, {"idempotency_key": key})
+
+        return self._request(lambda: _to_session(create()))
+
+    def get_session(self, session: str) -> Deferred[Session]:
+        return self._request(
+            lambda: _to_session(self._api.checkout.sessions.retrieve(session))
+        )
+
+    def expire_session(self, session: str) -> Deferred[Session]:
+        return self._request(
+            lambda: _to_session(self._api.checkout.sessions.expire(session))
+        )
+
+    def find_session(self, payment: str) -> Deferred[Session | None]:
+        def find() -> Session | None:
+            found = self._api.checkout.sessions.list({"payment_intent": payment}).data
+            return _to_session(found[0]) if found else None
+
+        return self._request(find)
+
+    def create_refund(
+        self, payment: str, amount: int, refund: str, key: str
+    ) -> Deferred[StripeRefund]:
+        def create() -> StripeRefund:
+            created = self._api.refunds.create(
+                {
+                    "payment_intent": payment,
+                    "amount": amount,
+                    "metadata": {"cartnet_refund": refund},
+                },
+                {"idempotency_key": key},
+            )
+            return _to_refund(created)
+
+        return self._request(create)
+
+    def list_refunds(self, payment: str) -> Deferred[Sequence[StripeRefund]]:
+        def read() -> Sequence[StripeRefund]:
+            pages = self._api.refunds.list(
+                {"payment_intent": payment, "limit": _PAGE_SIZE}
+            )
+            return [_to_refund(each) for each in pages.auto_paging_iter()][::-1]
+
+        return self._request(read)
+
+    def list_events(self, since: int) -> Deferred[Sequence[Event]]:
+        def read() -> Sequence[Event]:
+            pages = self._api.events.list(
+                {
+                    "types": [*SESSION_EVENTS, *REFUND_EVENTS],
+                    "created": {"gte": since},
+                    "limit": _PAGE_SIZE,
+                }
+            )
+            return [event for e in pages.auto_paging_iter() if (event := _to_event(e))]
+
+        return self._request(read)
+
+    def parse_event(self, body: bytes, signature: str | None) -> Event | None:
+        if self._webhook_secret is None:
+            raise ApiError("bad_request", "[stripe] webhook_secret is not configured")
+        try:
+            event = stripe.Webhook.construct_event(
+                body, signature, self._webhook_secret
+            )
+        except (stripe.SignatureVerificationError, ValueError):
+            raise ApiError(
+                "bad_request",
+                "the header Stripe-Signature is invalid or too old: check [stripe]"
+                " webhook_secret and this host's clock",
+            ) from None
+        return _to_event(event)
+
+    def _request(self, request: Callable[[], T]) -> Deferred[T]:
+        if self._threads.q.qsize() >= STRIPE_REQUESTS_QUEUED_MAX:
+            return fail(_unavailable())
+        return Deferred.fromCoroutine(self._run(request))
+
+    async def _run(self, request: Callable[[], T]) -> T:
+        try:
+            return await deferToThreadPool(self._reactor, self._threads, request)
+        except (stripe.InvalidRequestError, stripe.CardError) as error:
+            raise StripeRefusedError(error.user_message) from None
+        except stripe.StripeError as error:
+            # This includes a wrong key, which the owner can put right. Stripe's message
+            # may quote a part of the key, so it goes only to the log.
+            self._logger.warn(
+                "a request to Stripe failed: {why}", why=" ".join(str(error).split())
+            )
+            raise _unavailable() from None
+
+
+def _unavailable() -> ApiError:
+    message = "Stripe cannot be reached: try again in a moment."
+    return ApiError("unavailable", message, {"reason": "stripe_unavailable"})
+
+
+def _to_params(session: NewSession) -> SessionCreateParams:
+    label = session.label
+    return {
+        "mode": "payment",
+        # Cards, including Apple Pay and Google Pay, settle at once.
+        "allowed_payment_method_types": ["card"],
+        # The customer must pay the total that the shop showed, in its currency.
+        "adaptive_pricing": {"enabled": False},
+        "line_items": [
+            {
+                "quantity": 1,
+                "price_data": {
+                    "currency": session.currency.lower(),
+                    "unit_amount": session.amount,
+                    "product_data": {"name": session.title},
+                },
+            }
+        ],
+        "client_reference_id": label.order,
+        "metadata": {
+            "cartnet_shop": label.shop,
+            "cartnet_order": label.order,
+            "cartnet_decimals": str(label.decimals),
+        },
+        "payment_intent_data": {"description": session.title},
+        "success_url": session.success_url,
+        "cancel_url": session.cancel_url,
+        "expires_at": session.expires_at,
+    }
+
+
+def _to_label(session: Mapping[str, Any]) -> OrderLabel | None:
+    match session.get("metadata"):
+        case {
+            "cartnet_shop": str(shop),
+            "cartnet_order": str(order),
+            "cartnet_decimals": "0" | "1" | "2" as decimals,
+        } if is_valid(order, OrderId):
+            return OrderLabel(shop, order, int(decimals))
+        case _:
+            return None
+
+
+def _to_session(session: stripe.checkout.Session) -> Session:
+    fields = session.to_dict()
+    return Session(
+        session.id,
+        _to_label(fields),
+        fields["status"],
+        session.amount_total or 0,
+        (session.currency or "").upper(),
+        session.url,
+        fields["payment_intent"] if session.payment_status == "paid" else None,
+    )
+
+
+def _to_refund(refund: stripe.Refund) -> StripeRefund:
+    fields = refund.to_dict()
+    outcome = _OUTCOMES.get(fields["status"])
+    return StripeRefund(
+        refund.id,
+        refund.amount,
+        outcome or "pending",
+        (fields.get("metadata") or {}).get("cartnet_refund"),
+        fields.get("failure_reason", fields["status"]) if outcome == "failed" else None,
+    )
+
+
+def _to_event(event: stripe.Event) -> Event | None:
+    subject = event.to_dict()["data"]["object"]
+    if event.type in SESSION_EVENTS and (label := _to_label(subject)):
+        return SessionEvent(subject["id"], label)
+    if event.type in REFUND_EVENTS and subject.get("payment_intent"):
+        return RefundEvent(subject["payment_intent"])
+    return None

@@ -1,0 +1,355 @@
+"""Keeps the shop's orders in step with their sessions and refunds at Stripe.
+
+The service has no state. Every method reads the current state from the shard and from
+Stripe, so any process may call it, at any time and any number of times.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base.currencies import Currency, iso_decimals
+from cartnet.base.errors import ApiError
+from cartnet.shop.payments.records import Payment, is_paid_by
+from cartnet.shop.payments.stripe import amounts
+from cartnet.shop.payments.stripe.api import (
+    NewSession,
+    OrderLabel,
+    SessionEvent,
+    StripeRefusedError,
+)
+from cartnet.shop.payments.tables import PaymentSessionRow
+from cartnet.shop.refunds.rules import STRIPE
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.logger import Logger
+
+    from cartnet.base.environment import Environment
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.payments.records import PaymentRecords
+    from cartnet.shop.payments.results import PaymentState
+    from cartnet.shop.payments.stripe.api import (
+        Event,
+        Session,
+        StripeApi,
+        StripeRefund,
+    )
+    from cartnet.shop.refunds.results import Refund
+
+_SESSION_SECONDS_MIN: Final = 40 * 60
+_SESSION_SECONDS_MAX: Final = 23 * 3600
+"""Stripe allows 30 minutes to 24 hours. The margins cover rounding and clock skew."""
+
+_ROUNDING_SECONDS: Final = 5 * 60
+_FAILURE_CHARACTERS_MAX: Final = 200
+
+
+def make_stripe_service(
+    environment: Environment, records: PaymentRecords, url: str | None, logger: Logger
+) -> StripeService | None:
+    """Return the service for the shop at ``url``, or None if it does not use Stripe."""
+    if environment.stripe is None or url is None:
+        return None
+    return StripeService(environment.stripe, records, url, environment.wall, logger)
+
+
+def not_payable() -> ApiError:
+    message = "This order is not waiting for a card payment."
+    return ApiError("conflict", message, {"reason": "not_payable"})
+
+
+class StripeService:
+    """Takes card payments, and sends refunds.
+
+    A method that fails with ``ApiError`` should be called again later.
+
+    :param url: The shop's public address.
+    :param wall: Returns the Unix time.
+    """
+
+    def __init__(
+        self,
+        api: StripeApi,
+        records: PaymentRecords,
+        url: str,
+        wall: Callable[[], float],
+        logger: Logger,
+    ) -> None:
+        self.api = api
+        self._records = records
+        self._url = url.rstrip("/")
+        self._wall = wall
+        self._logger = logger
+
+    # --- Sessions --------------------------------------------------------------------
+
+    async def start_payment(self, order_id: str) -> str:
+        """Return the address of an order's one open session, creating it if need be.
+
+        The address is revealed only after the shard has recorded the session, so nobody
+        can pay through a session that the shop does not know.
+        """
+        await self.check_session(order_id)
+        state = await self._records.find_state(order_id)
+        if state is None or not self._is_payable(state.order):
+            raise not_payable()
+        last = state.session
+        if last is not None and last.is_open:
+            return last.url
+        attempt = 1 if last is None else last.attempt + 1
+        new = self._describe_session(state.order)
+        # Stripe rejects a key that comes again with other parameters.
+        key = f"cartnet-session-{order_id}-{attempt}-{new.expires_at}"
+        try:
+            session = await self.api.create_session(new, key)
+        except StripeRefusedError as refusal:
+            self._logger.error(
+                "Stripe refused a session for order {order}: {why}",
+                order=order_id,
+                why=str(refusal),
+            )
+            raise ApiError(
+                "conflict",
+                "This order cannot be paid by card: please contact the shop.",
+                {"reason": "stripe_refused"},
+            ) from None
+        recorded = await self._records.call_shard(
+            "open_payment_session",
+            order_id,
+            attempt=attempt,
+            session_id=session.id,
+            url=session.url,
+            expires_at=new.expires_at,
+        )
+        return msgspec.json.decode(recorded, type=PaymentSessionRow).url
+
+    def _is_payable(self, order: Order) -> bool:
+        return (
+            order.status == "unpaid"
+            and order.payment_method is not None
+            and order.payment_method.id == STRIPE
+            and amounts.is_supported(_currency_of(order))
+            and self._wall() < (order.pay_by or 0)
+        )
+
+    def _describe_session(self, order: Order) -> NewSession:
+        currency = _currency_of(order)
+        # Rounded, so that a retry has the same parameters.
+        now = int(self._wall()) // _ROUNDING_SECONDS * _ROUNDING_SECONDS
+        seconds = max(_SESSION_SECONDS_MIN, (order.pay_by or 0) - now)
+        page = f"{self._url}/#/orders/{order.id}"
+        return NewSession(
+            OrderLabel(self._url, order.id, currency.decimals),
+            amounts.to_stripe(order.total or 0, currency),
+            currency.code or "",
+            title=f"Order {order.number}",
+            email=order.contact.email if order.contact else None,
+            success_url=f"{page}?paid=1",
+            cancel_url=page,
+            expires_at=now + min(seconds, _SESSION_SECONDS_MAX),
+        )
+
+    async def check_session(self, order_id: str) -> None:
+        """Record the outcome of an order's session, if it has been paid or expired."""
+        await self._follow_session(order_id, expire=False)
+
+    async def end_session(self, order_id: str) -> None:
+        """Stop an order's session from taking money, and record any that it took."""
+        await self._follow_session(order_id, expire=True)
+
+    async def _follow_session(self, order_id: str, *, expire: bool) -> None:
+        state = await self._records.find_state(order_id)
+        if state is None or state.session is None or not state.session.is_open:
+            return
+        session_id, session = state.session.session_id, None
+        if expire:
+            with suppress(StripeRefusedError):  # It is paid or expired already.
+                session = await self.api.expire_session(session_id)
+        session = session or await self._get_session(session_id)
+        if session is None:
+            await self._close(order_id, session_id)
+        else:
+            await self._record_outcome(session, order_id, state)
+
+    async def _get_session(self, session_id: str) -> Session | None:
+        """Return a session, or None if it belongs to another account or mode."""
+        try:
+            return await self.api.get_session(session_id)
+        except StripeRefusedError as refusal:
+            self._logger.warn(
+                "Stripe does not know the session {session}: {why}",
+                session=session_id,
+                why=str(refusal),
+            )
+            return None
+
+    async def _record_outcome(
+        self, session: Session, order_id: str, state: PaymentState | None
+    ) -> None:
+        """Record a session's payment first, because closing it lets the order lapse."""
+        if session.payment is not None:
+            await self._records.accept(_to_payment(session, order_id))
+        if state is None or session.status == "open":
+            return
+        is_clearing = session.status == "complete" and session.payment is None
+        if not (is_clearing and state.order.status == "unpaid"):
+            await self._close(order_id, session.id)
+
+    async def _close(self, order_id: str, session_id: str) -> None:
+        await self._records.call_shard(
+            "close_payment_session", order_id, session_id=session_id
+        )
+
+    # --- Events ----------------------------------------------------------------------
+
+    async def handle_event(self, event: Event) -> None:
+        """Record the current state of the session or payment that an event names."""
+        if isinstance(event, SessionEvent):
+            await self._handle_session_event(event)
+        else:
+            await self._handle_refund_event(event.payment)
+
+    async def _handle_session_event(self, event: SessionEvent) -> None:
+        if event.label.shop != self._url:
+            return
+        state = await self._records.find_state(event.label.order)
+        if state is not None and _is_settled_by(state, event.session):
+            return
+        session = await self._get_session(event.session)
+        if session is not None:
+            await self._record_outcome(session, event.label.order, state)
+
+    async def _handle_refund_event(self, payment: str) -> None:
+        session = await self.api.find_session(payment)
+        if session is None or session.label is None or session.payment is None:
+            return
+        order_id = session.label.order
+        if session.label.shop == self._url:
+            # This event may have overtaken the one about the payment.
+            await self._records.accept(_to_payment(session, order_id))
+        order = await self._records.find_order(order_id)
+        if order is not None and is_paid_by(order, payment):
+            await self._record_refunds(order, payment)
+        elif session.label.shop == self._url:
+            refunds = await self.api.list_refunds(payment)
+            repaid = [each.amount for each in refunds if each.outcome == "succeeded"]
+            if sum(repaid) >= session.amount:
+                await self._records.resolve(order_id, payment, by=STRIPE)
+
+    # --- Refunds ---------------------------------------------------------------------
+
+    async def send_refunds(self, order_id: str) -> None:
+        """Send an order's new refunds to Stripe, and record the state of the others.
+
+        Stripe's refunds are listed first, because Stripe forgets idempotency keys and a
+        restored shop forgets refunds.
+        """
+        order = await self._records.find_order(order_id)
+        if order is None or order.payment is None:
+            return
+        payment = order.payment.reference
+        try:
+            known = await self._record_refunds(order, payment)
+        except StripeRefusedError as refusal:
+            for refund in filter(_is_unsent, order.refunds):
+                await self._record_refusal(order, refund, refusal)
+            return
+        order = await self._records.find_order(order_id) or order
+        references = {refund.reference for refund in order.refunds}
+        if any(r.outcome == "pending" and r.id not in references for r in known):
+            return  # Once it succeeds, it may turn out to have paid one of ours.
+        sent = {each.refund for each in known}
+        for refund in order.refunds:
+            if _is_unsent(refund) and refund.id not in sent:
+                await self._send_refund(order, payment, refund)
+
+    async def _send_refund(self, order: Order, payment: str, refund: Refund) -> None:
+        amount = amounts.to_stripe(refund.amount, _currency_of(order))
+        key = f"cartnet-refund-{order.id}-{refund.id}"
+        try:
+            created = await self.api.create_refund(payment, amount, refund.id, key)
+        except StripeRefusedError as refusal:
+            await self._record_refusal(order, refund, refusal)
+        else:
+            await self._record_refund(order, created)
+
+    async def _record_refunds(self, order: Order, payment: str) -> list[StripeRefund]:
+        """Record the state of all of a payment's refunds at Stripe, and return them."""
+        # The shop's own come first, because one that was made in the dashboard may
+        # replace one of them that failed.
+        listed = await self.api.list_refunds(payment)
+        refunds = sorted(listed, key=lambda each: each.refund is None)
+        by_id = {refund.id: refund for refund in order.refunds}
+        by_reference = {refund.reference: refund for refund in order.refunds}
+        for each in refunds:
+            if recorded := by_reference.get(each.id):
+                if _outcome_of(recorded) not in (each.outcome, "failed"):
+                    await self._record_refund(order, each)
+            elif (named := by_id.get(each.refund or "")) and _is_unsent(named):
+                await self._record_refund(order, each)
+            elif each.outcome == "succeeded":
+                await self._record_refund(order, replace(each, refund=None))
+        return refunds
+
+    async def _record_refund(self, order: Order, refund: StripeRefund) -> None:
+        await self._records.call_shard(
+            "update_refund",
+            order.id,
+            amount=amounts.from_stripe(refund.amount, _currency_of(order)),
+            outcome=refund.outcome,
+            refund=refund.refund,
+            reference=refund.id,
+            failure=refund.failure,
+        )
+
+    async def _record_refusal(
+        self, order: Order, refund: Refund, refusal: StripeRefusedError
+    ) -> None:
+        await self._records.call_shard(
+            "update_refund",
+            order.id,
+            amount=refund.amount,
+            outcome="failed",
+            refund=refund.id,
+            failure=" ".join(str(refusal).split())[:_FAILURE_CHARACTERS_MAX] or None,
+        )
+
+
+def _currency_of(order: Order) -> Currency:
+    return order.currency_or(Currency(None, 2))
+
+
+def _to_payment(session: Session, order_id: str) -> Payment:
+    assert session.payment is not None, "the session is paid"
+    code, label = session.currency, session.label
+    currency = Currency(code, label.decimals if label else iso_decimals(code))
+    amount = amounts.from_stripe(session.amount, currency)
+    return Payment(order_id, session.payment, amount, code, STRIPE)
+
+
+def _is_settled_by(state: PaymentState, session_id: str) -> bool:
+    """Return whether an order is paid by card, and a session of it has been closed."""
+    session, payment = state.session, state.order.payment
+    return (
+        session is not None
+        and (session.session_id, session.is_open) == (session_id, 0)
+        and payment is not None
+        and payment.provider == STRIPE
+    )
+
+
+def _is_unsent(refund: Refund) -> bool:
+    return refund.status == "pending" and refund.reference is None
+
+
+def _outcome_of(refund: Refund) -> str:
+    """Return the outcome that Stripe last reported for a refund."""
+    if refund.failure is not None:
+        return "failed"
+    return "succeeded" if refund.status == "done" else "pending"
