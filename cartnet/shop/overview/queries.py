@@ -1,0 +1,96 @@
+"""Counts a shard's orders, and adds up its sales.
+
+A shard runs its reads one after another, so each query here reads a limited number of
+rows, and finds them through an index.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import defaultdict
+from typing import TYPE_CHECKING, Final
+
+from cartnet.shop.orders.search import HAS_REFUND_DUE
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.overview.results import OrderCounts, SalesPart, Subtotal
+from cartnet.shop.pricing import rules as currencies
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+ORDERS_COUNTED_MAX: Final = 1000
+"""The number at which the overview stops counting orders to pack, unpaid orders and
+refunds due.
+"""
+
+ORDERS_PER_PART: Final = 2000
+"""The number of orders that one query adds up."""
+
+_TO_PACK: Final = (
+    "orders WHERE delivery IS NULL AND status IS NULL AND placed_at IS NOT NULL"
+)
+_UNPAID: Final = "holds WHERE ends_at > 0"
+_REFUND_DUE: Final = f"orders WHERE {HAS_REFUND_DUE}"
+
+_SALES: Final = (
+    "SELECT placed_at, log_index, currency, decimals, total,"
+    " (SELECT SUM(amount) FROM refunds WHERE order_index = orders.log_index),"
+    " status IS NULL AND (COALESCE(breakdown, '') NOT LIKE ?"
+    " OR EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index))"
+    " FROM orders WHERE placed_at >= ? AND placed_at < ?"
+    " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
+)
+"""Selects the next orders of a period. The last column is whether an order is paid.
+
+As for refunds, a placed order that has no payment method counts as paid.
+"""
+
+_HAS_PAYMENT_METHOD: Final = '%"payment_method":{%'
+
+
+def count_orders(tables: Tables) -> OrderCounts:
+    """Count the orders that need attention, each kind up to the limit."""
+
+    def count(rows: str) -> int:
+        tables.cursor.execute(
+            f"SELECT COUNT(*) FROM (SELECT 1 FROM {rows} LIMIT ?) AS counted",  # noqa: S608 (made of constants)
+            (ORDERS_COUNTED_MAX,),
+        )
+        return int(tables.cursor.fetchone()[0])
+
+    return OrderCounts(count(_TO_PACK), count(_UNPAID), count(_REFUND_DUE))
+
+
+def sum_sales(
+    tables: Tables, midnights: Sequence[int], after: tuple[int, int] | None
+) -> SalesPart:
+    """Add up the next orders of a period, by currency and day.
+
+    :param midnights: The start of each day, followed by the end of the last day.
+    :param after: The ``next`` of the previous part, or None for the first part.
+    """
+    since, last_index = after or (midnights[0], -1)
+    tables.cursor.execute(
+        _SALES,
+        (_HAS_PAYMENT_METHOD, since, midnights[-1], since, last_index, ORDERS_PER_PART),
+    )
+    rows = tables.cursor.fetchall()
+    paid: dict[tuple[str | None, int | None, int], list[tuple[int, int, int]]]
+    paid = defaultdict(list)
+    for placed_at, index, code, decimals, total, refunded, is_paid in rows:
+        if is_paid:
+            day = bisect_right(midnights, placed_at) - 1
+            paid[code, decimals, day].append((index, total, int(refunded or 0)))
+    subtotals = []
+    for (_, _, day), orders in paid.items():
+        indexes, totals, refunds = zip(*orders, strict=True)
+        sample = tables.get(OrderRow, indexes[0])
+        assert sample is not None, "placed orders are never deleted"
+        code, decimals = currencies.of_order(tables, sample)
+        subtotals.append(
+            Subtotal(code, decimals, day, len(orders), sum(totals), sum(refunds))
+        )
+    has_more = len(rows) == ORDERS_PER_PART
+    return SalesPart(tuple(subtotals), (rows[-1][0], rows[-1][1]) if has_more else None)

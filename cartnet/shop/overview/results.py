@@ -1,0 +1,104 @@
+"""The owner's overview, and each shard's part of it. Amounts are in minor units."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import msgspec
+
+
+class DaySales(msgspec.Struct, frozen=True):
+    """The paid orders that were placed on one day. Cancelled orders do not count.
+
+    :ivar date: The day in the shop's time zone, such as ``2026-12-31``.
+    :ivar since: The start of the day in Unix seconds. Together with ``until``, it
+        selects the day's orders in ``find_orders``.
+    :ivar amount: The orders' totals, with tax and shipping, less ``refunded``.
+    :ivar refunded: The refunds of these orders, whenever they were made.
+    """
+
+    date: str
+    since: int
+    until: int
+    orders: int
+    amount: int
+    refunded: int
+
+
+class Sales(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The sales in one currency.
+
+    :ivar days: Every day of the period, oldest first.
+    :ivar currency: As in an order.
+    :ivar decimals: As in an order.
+    """
+
+    days: tuple[DaySales, ...]
+    currency: str | None = None
+    decimals: int | None = None
+
+
+class LowItem(msgspec.Struct, frozen=True):
+    """An item that is for sale and low on stock."""
+
+    id: str
+    name: str
+    stock: int
+
+
+class LowStock(msgspec.Struct, frozen=True):
+    """The items that are for sale, and whose stock is ``threshold`` or less.
+
+    :ivar items: The 20 that have the least stock.
+    """
+
+    threshold: int
+    count: int
+    items: tuple[LowItem, ...]
+
+
+class OrderCounts(msgspec.Struct, frozen=True):
+    """The number of orders that need attention. Counting stops at 1,000.
+
+    :ivar refunds_due: The orders for which staff owe at least one refund.
+    """
+
+    to_pack: int
+    unpaid: int
+    refunds_due: int
+
+
+class Overview(OrderCounts, frozen=True):
+    """The state of the business. The counts of orders stop at 1,000.
+
+    :ivar sales: One entry for each currency in which the period has sales.
+    """
+
+    timezone: str
+    sales: tuple[Sales, ...]
+    low_stock: LowStock
+
+
+class Subtotal(NamedTuple):
+    """The sum of some paid orders that share a currency and a day.
+
+    :ivar day: The day's position in the period, from 0.
+    :ivar total: The orders' totals before refunds.
+    """
+
+    currency: str | None
+    decimals: int | None
+    day: int
+    orders: int
+    total: int
+    refunded: int
+
+
+class SalesPart(msgspec.Struct, frozen=True):
+    """A part of one shard's sales.
+
+    :ivar next: The time and log index of the last order read, or null at the end.
+    """
+
+    subtotals: tuple[Subtotal, ...]
+    next: tuple[int, int] | None

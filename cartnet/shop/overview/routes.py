@@ -1,0 +1,166 @@
+"""A balancer's route for the owner's overview."""
+
+from __future__ import annotations
+
+import heapq
+from collections import defaultdict
+from datetime import datetime, time, timedelta
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+from zoneinfo import ZoneInfo
+
+import msgspec
+from twisted.internet.defer import Deferred, FirstError, gatherResults
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.overview.handlers import shard_upgrading
+from cartnet.shop.overview.queries import ORDERS_COUNTED_MAX
+from cartnet.shop.overview.results import (
+    DaySales,
+    LowItem,
+    LowStock,
+    OrderCounts,
+    Overview,
+    Sales,
+    SalesPart,
+    Subtotal,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Iterable, Mapping, Sequence
+    from datetime import date
+
+    from cartnet.base.environment import Environment
+    from cartnet.replication.client.interfaces import Client
+    from cartnet.shop.accounts.rights import RightsChecker
+    from cartnet.shop.api.forwarder import Forwarder
+    from cartnet.shop.api.request_context import Handler, RequestContext
+    from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.catalogue.results import Item
+    from cartnet.shop.settings.cache import SettingsCache
+
+LOW_ITEMS_LISTED_MAX: Final = 20
+"""The most items that the overview lists as low on stock. It counts all of them."""
+
+T = TypeVar("T")
+
+
+class OverviewRoutes:
+    """Combines the shards' figures with the stock in this balancer's catalogue cache.
+
+    :ivar handlers: The handlers, by call name.
+    """
+
+    def __init__(
+        self,
+        forwarder: Forwarder,
+        rights: RightsChecker,
+        catalogue: CatalogueCache,
+        settings: SettingsCache,
+        environment: Environment,
+    ) -> None:
+        self._forwarder = forwarder
+        self._rights = rights
+        self._catalogue = catalogue
+        self._settings = settings
+        self._environment = environment
+        self.handlers: Mapping[str, Handler] = {"get_overview": self._get_overview}
+
+    async def _get_overview(self, context: RequestContext) -> Overview:
+        deadline = context.deadline
+        await self._rights.require(context.request.session, "orders", deadline)
+        if not await self._catalogue.wait_until_ready(
+            self._environment.clock, deadline
+        ):
+            raise ApiError("unavailable", "the catalogue is still loading: try again")
+        settings = self._settings.current
+        zone = ZoneInfo(settings.timezone)
+        today = datetime.fromtimestamp(self._environment.wall(), zone).date()
+        dates = [
+            today + timedelta(offset) for offset in range(1 - context.args.days, 2)
+        ]
+        midnights = [
+            max(0, int(datetime.combine(day, time(), zone).timestamp()))
+            for day in dates
+        ]
+        reads = [
+            Deferred.fromCoroutine(_read_shard(shard, midnights, deadline))
+            for shard in self._forwarder.shards.values()
+        ]
+        try:
+            shards = await gatherResults(reads, consumeErrors=True)
+        except FirstError as first:
+            first.subFailure.raiseException()
+        counts = [msgspec.structs.astuple(each) for each, _ in shards]
+        to_pack, unpaid, refunds_due = [
+            min(sum(kind), ORDERS_COUNTED_MAX) for kind in zip(*counts, strict=True)
+        ]
+        subtotals = [subtotal for _, each in shards for subtotal in each]
+        return Overview(
+            to_pack,
+            unpaid,
+            refunds_due,
+            settings.timezone,
+            _sales_by_currency(subtotals, dates[:-1], midnights),
+            _low_stock(self._catalogue.items.values(), settings.low_stock),
+        )
+
+
+async def _read_shard(
+    shard: Client, midnights: Sequence[int], deadline: float
+) -> tuple[OrderCounts, list[Subtotal]]:
+    """Read a shard's figures in parts, so that its other reads run in between."""
+
+    async def call(name: str, args: dict[str, Any], result: type[T]) -> T:
+        try:
+            response = await shard.call(name, args, resend=True, deadline=deadline)
+        except ApiError as error:
+            if error.code == "bad_request":  # An older release does not know the call.
+                raise shard_upgrading() from None
+            raise
+        return msgspec.json.decode(response, type=result)
+
+    counts = await call("count_orders", {}, OrderCounts)
+    subtotals: list[Subtotal] = []
+    after = None
+    while True:
+        args = {"midnights": midnights, "after": after}
+        part = await call("sum_sales", args, SalesPart)
+        subtotals += part.subtotals
+        if (after := part.next) is None:
+            return counts, subtotals
+
+
+def _sales_by_currency(
+    subtotals: Iterable[Subtotal], dates: Sequence[date], midnights: Sequence[int]
+) -> tuple[Sales, ...]:
+    by_currency: dict[tuple[str | None, int | None], list[list[Subtotal]]]
+    by_currency = defaultdict(lambda: [[] for _ in dates])
+    for each in subtotals:
+        by_currency[each.currency, each.decimals][each.day].append(each)
+
+    def day_sales(day: int, parts: Sequence[Subtotal]) -> DaySales:
+        refunded = sum([part.refunded for part in parts])
+        return DaySales(
+            dates[day].isoformat(),
+            since=midnights[day],
+            until=midnights[day + 1],
+            orders=sum([part.orders for part in parts]),
+            amount=sum([part.total for part in parts]) - refunded,
+            refunded=refunded,
+        )
+
+    sales = [
+        Sales(tuple([day_sales(*day) for day in enumerate(days)]), *currency)
+        for currency, days in by_currency.items()
+    ]
+    sales.sort(key=lambda each: (each.currency or "", each.decimals or 0))
+    return tuple(sales)
+
+
+def _low_stock(items: Iterable[Item], threshold: int) -> LowStock:
+    low = [item for item in items if item.stock <= threshold and not item.hidden]
+    lowest = heapq.nsmallest(
+        LOW_ITEMS_LISTED_MAX, low, key=lambda item: (item.stock, item.id)
+    )
+    listed = [LowItem(item.id, item.name, item.stock) for item in lowest]
+    return LowStock(threshold, len(low), tuple(listed))
