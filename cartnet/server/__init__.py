@@ -7,9 +7,9 @@ Read in this order::
     roles.py               creates the services of a process from its plan
     replicas.py            assembles a replica, or a gateway on PostgreSQL
     handlers.py            creates a group's call handlers, for both engines
-    clients.py             creates the clients of the groups, and sets up TLS
+    clients.py             creates the clients of the groups and of Stripe
     postgres_groups.py     creates the groups of a shop on PostgreSQL
-    background_jobs.py     webhooks, mail and scheduled backups
+    background_jobs.py     webhooks, mail, card payments and scheduled backups
     process.py             starts and stops one process
     system_environment.py  the real clock, randomness, network, disk and threads
     command_reactor.py     runs a reactor for the length of one command

@@ -1,9 +1,9 @@
-"""Creates the clients that call the cluster's groups, and their TLS settings."""
+"""Creates the clients of the cluster's groups and of Stripe, and sets up TLS."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
@@ -11,6 +11,8 @@ from cartnet.replication.storage.owner import StartError
 from cartnet.shop.api.definitions import CALL_TABLE
 
 if TYPE_CHECKING:
+    from twisted.logger import Logger
+
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
     from cartnet.replication.rpc.handshake import Purpose
@@ -69,3 +71,31 @@ def with_tls(
         environment.clock,
     )
     return replace(environment, network=network, server_tls=credentials)
+
+
+def with_stripe(
+    configuration: Configuration, environment: Environment, reactor: Any, logger: Logger
+) -> Environment:
+    """Return the environment with the shop's Stripe account, if that is configured.
+
+    :raises StartError: if the secret key or Stripe's library is missing.
+    """
+    stripe = configuration.stripe
+    if stripe is None:
+        return environment
+    if stripe.secret_key is None:
+        raise StartError(
+            f"{configuration.source}: [stripe] needs secret_key, or the environment "
+            "variable STRIPE_SECRET_KEY"
+        )
+    try:
+        from cartnet.shop.payments.stripe.library import StripeLibrary
+    except ImportError as error:
+        raise StartError(
+            f"[stripe] needs Stripe's library ({error}): run pip install '.[stripe]' "
+            "in cartnet's source directory"
+        ) from None
+    library = StripeLibrary(
+        stripe.secret_key, stripe.webhook_secret, stripe.api_base, reactor, logger
+    )
+    return replace(environment, stripe=library)

@@ -24,7 +24,7 @@ from cartnet.replication.client.discovery import Discovery, log_membership_chang
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.membership_view import MembershipView
 from cartnet.replication.storage.owner import StartError
-from cartnet.server.clients import group_clients, with_tls
+from cartnet.server.clients import group_clients, with_stripe, with_tls
 from cartnet.server.process import Process
 from cartnet.server.replicas import ReplicaFactory, log_file_error
 from cartnet.server.system_environment import system_environment
@@ -66,14 +66,13 @@ def make_service(plan: ProcessPlan, reactor: Any, *, background: bool) -> IServi
         logs = Logs(configuration.logs)
     except OSError as error:
         raise log_file_error(error) from None
-    plain_environment = system_environment(
-        reactor, plan.interfaces, plan.bind_addresses
-    )
+    logger = Logger("cartnet.process", observer=logs.process)
+    system = system_environment(reactor, plan.interfaces, plan.bind_addresses)
+    plain_environment = with_stripe(configuration, system, reactor, logger)
     membership = MembershipView(configuration.topology)
     environment = with_tls(
         configuration, plain_environment, (*plan.replicas, "console")[0], membership
     )
-    logger = Logger("cartnet.process", observer=logs.process)
     read_log = partial(environment.in_thread, logs.tail)
     health = _make_process_health(plan, reactor, environment, membership, logger)
     groups: DatabaseGroups | None = None

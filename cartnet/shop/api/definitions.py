@@ -34,6 +34,7 @@ from cartnet.shop.checkout import calls as checkout
 from cartnet.shop.discounts import calls as discounts
 from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
+from cartnet.shop.payments import calls as payments
 from cartnet.shop.pricing import calls as pricing
 from cartnet.shop.refunds import calls as refunds
 from cartnet.shop.settings import calls as settings
@@ -91,7 +92,7 @@ SHOPPING: Final = (
 )
 ACCOUNTS: Final = accounts.CALLS
 CATALOGUE: Final = catalogue.CALLS
-ORDERS: Final = orders.CALLS | refunds.CALLS | notifications.CALLS
+ORDERS: Final = orders.CALLS | payments.CALLS | refunds.CALLS | notifications.CALLS
 SETTINGS: Final = settings.CALLS | discounts.CALLS
 
 INTERNAL: Final = (
@@ -100,6 +101,7 @@ INTERNAL: Final = (
     | carts.INTERNAL_CALLS
     | checkout.INTERNAL_CALLS
     | orders.INTERNAL_CALLS
+    | payments.INTERNAL_CALLS
     | pricing.INTERNAL_CALLS
     | refunds.INTERNAL_CALLS
     | settings.INTERNAL_CALLS

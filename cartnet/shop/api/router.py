@@ -29,6 +29,9 @@ from cartnet.shop.discounts.guessing import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.payments.records import PaymentRecords
+from cartnet.shop.payments.routes import PaymentRoutes
+from cartnet.shop.payments.stripe.service import make_stripe_service
 from cartnet.shop.pricing.cart_prices import price_cart
 from cartnet.shop.pricing.routes import QuoteRoutes
 from cartnet.shop.pricing.shop_currency import ShopCurrency, first_version_from
@@ -52,6 +55,7 @@ class Router:
     """Validates each call, and routes it to the Raft group that has the data.
 
     :ivar users: A cache of the username behind each recently seen session.
+    :ivar stripe: The service for card payments, or None if the shop takes none.
     :param groups: A client for each configured group, by name.
     :param catalogue: This balancer's cache of the catalogue.
     :param request_timeout: The time limit for a request, in seconds.
@@ -105,6 +109,11 @@ class Router:
         orders = OrderRoutes(
             forwarder, ids, rights, self._feed, environment.clock, logger
         )
+        records = PaymentRecords(forwarder.inventory, ids, self._clock, request_timeout)
+        self.stripe = make_stripe_service(environment, records, self._shop.url, logger)
+        payments = PaymentRoutes(
+            forwarder, rights, orders, records, self.stripe, self._clock
+        )
         staff = StaffRoutes(forwarder, rights, accounts, environment)
         generic_routes: dict[Via, Handler] = {
             "session": self._forward_by_session,
@@ -122,6 +131,7 @@ class Router:
             **accounts.handlers,
             **self._items.handlers,
             **orders.handlers,
+            **payments.handlers,
             **staff.handlers,
             **QuoteRoutes(forwarder).handlers,
             "add_to_cart": self._add_items,

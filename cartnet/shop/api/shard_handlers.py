@@ -15,6 +15,7 @@ from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.orders.handlers import OrderHandlers
+from cartnet.shop.payments.handlers import PaymentSessionHandlers
 from cartnet.shop.pricing.shop_currency import (
     CurrencyRecorder,
     ShopCurrency,
@@ -105,6 +106,7 @@ class ShardHandlers:
             currency,
         )
         OrderHandlers(dispatcher, self._coordinator)
+        PaymentSessionHandlers(dispatcher, self._coordinator)
 
     # --- Called by the replica -------------------------------------------------------
 
