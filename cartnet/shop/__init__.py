@@ -13,6 +13,7 @@ Read in this order::
     orders/         orders, fulfilment and the order feed
     payments/       card payments, and payments that match no order
     refunds/        partial refunds
+    overview/       the owner's overview of sales, open orders and low stock
     notifications/  webhooks and mail
     machines/       the state machines, assembled from the features
     api/            the call registry, dispatch and routing

@@ -34,6 +34,7 @@ from cartnet.shop.checkout import calls as checkout
 from cartnet.shop.discounts import calls as discounts
 from cartnet.shop.notifications import calls as notifications
 from cartnet.shop.orders import calls as orders
+from cartnet.shop.overview import calls as overview
 from cartnet.shop.payments import calls as payments
 from cartnet.shop.pricing import calls as pricing
 from cartnet.shop.refunds import calls as refunds
@@ -92,7 +93,9 @@ SHOPPING: Final = (
 )
 ACCOUNTS: Final = accounts.CALLS
 CATALOGUE: Final = catalogue.CALLS
-ORDERS: Final = orders.CALLS | payments.CALLS | refunds.CALLS | notifications.CALLS
+ORDERS: Final = (
+    orders.CALLS | payments.CALLS | refunds.CALLS | overview.CALLS | notifications.CALLS
+)
 SETTINGS: Final = settings.CALLS | discounts.CALLS
 
 INTERNAL: Final = (
@@ -101,6 +104,7 @@ INTERNAL: Final = (
     | carts.INTERNAL_CALLS
     | checkout.INTERNAL_CALLS
     | orders.INTERNAL_CALLS
+    | overview.INTERNAL_CALLS
     | payments.INTERNAL_CALLS
     | pricing.INTERNAL_CALLS
     | refunds.INTERNAL_CALLS

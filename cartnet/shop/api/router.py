@@ -29,6 +29,7 @@ from cartnet.shop.discounts.guessing import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.overview.routes import OverviewRoutes
 from cartnet.shop.payments.records import PaymentRecords
 from cartnet.shop.payments.routes import PaymentRoutes
 from cartnet.shop.payments.stripe.service import make_stripe_service
@@ -115,6 +116,9 @@ class Router:
             forwarder, rights, orders, records, self.stripe, self._clock
         )
         staff = StaffRoutes(forwarder, rights, accounts, environment)
+        overview = OverviewRoutes(
+            forwarder, rights, catalogue, self._settings, environment
+        )
         generic_routes: dict[Via, Handler] = {
             "session": self._forward_by_session,
             "account": accounts.forward,
@@ -133,6 +137,7 @@ class Router:
             **orders.handlers,
             **payments.handlers,
             **staff.handlers,
+            **overview.handlers,
             **QuoteRoutes(forwarder).handlers,
             "add_to_cart": self._add_items,
             "set_quantity": self._add_items,

@@ -15,6 +15,7 @@ from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.handlers import CheckoutHandlers
 from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.orders.handlers import OrderHandlers
+from cartnet.shop.overview.handlers import OverviewHandlers
 from cartnet.shop.payments.handlers import PaymentSessionHandlers
 from cartnet.shop.pricing.shop_currency import (
     CurrencyRecorder,
@@ -107,6 +108,7 @@ class ShardHandlers:
         )
         OrderHandlers(dispatcher, self._coordinator)
         PaymentSessionHandlers(dispatcher, self._coordinator)
+        OverviewHandlers(dispatcher)
 
     # --- Called by the replica -------------------------------------------------------
 
