@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
-from twisted.internet.defer import FirstError, gatherResults
+from twisted.internet.defer import Deferred, FirstError, gatherResults
 
 from cartnet.base.errors import ApiError
 from cartnet.base.limits import ORDERS_PAGE_BYTES_MAX
@@ -171,7 +171,7 @@ class OrderRoutes:
         if "user" in filters:
             filters["user"] = _canonical_or_unchanged(filters["user"])
         calls = [
-            shard.call("find_orders", filters, resend=True, deadline=context.deadline)
+            Deferred.fromCoroutine(_find_in(shard, filters, context.deadline))
             for shard in self._forwarder.shards.values()
         ]
         try:
@@ -213,6 +213,19 @@ class OrderRoutes:
         return {
             "events": await self._feed.read(args.after, args.limit, context.deadline)
         }
+
+
+async def _find_in(
+    shard: Client, filters: dict[str, Any], deadline: float
+) -> msgspec.Raw:
+    try:
+        return await shard.call("find_orders", filters, resend=True, deadline=deadline)
+    except ApiError as error:
+        if error.code != "bad_request" or "any_refund" not in filters:
+            raise
+    # The shard runs an older release, where every refund is of a whole payment.
+    older = {name: value for name, value in filters.items() if name != "any_refund"}
+    return await _find_in(shard, {**older, "refund": True}, deadline)
 
 
 def _merge_pages(pages: list[_Page], limit: int) -> dict[str, object]:

@@ -96,13 +96,13 @@ def _credit(left: Refundable, command: RefundOrder) -> Credit | CommandRejected:
     units = {line.item: line.quantity for line in command.lines}
     for item, count in units.items():
         if count > left.units.get(item, 0):
-            return _too_much("lines", f"units of {item}", left.units.get(item, 0))
+            return _too_much("lines", f"item {item}", left.units.get(item, 0))
     shipping = left.shipping if command.shipping is True else int(command.shipping)
     if shipping > left.shipping:
-        return _too_much("shipping", "of the shipping cost", left.shipping)
+        return _too_much("shipping", "the shipping cost", left.shipping)
     room = left.amount - left.credit(units, shipping, 0).amount
     if command.amount > room:
-        return _too_much("amount", "more", room)
+        return _too_much("amount", "the order's total", room)
     credit = left.credit(units, shipping, command.amount)
     return credit if credit.amount or credit.lines else NOTHING_LEFT
 
@@ -110,7 +110,7 @@ def _credit(left: Refundable, command: RefundOrder) -> Credit | CommandRejected:
 def _too_much(field: str, noun: str, most: int) -> CommandRejected:
     return stored_rejection(
         "conflict",
-        f"Only {most} {noun} can be refunded.",
+        f"That is more of {noun} than is left to refund.",
         {"field": field, "most": most},
     )
 
