@@ -117,7 +117,7 @@ CALLS: Final = by_name(
         ChangeItemArgs,
         "staff",
         "Change only the given fields of an item. Omit `stock` to avoid overwriting"
-        " concurrent sales. An empty string clears a field",
+        " concurrent sales. An empty string clears a text, and 0 the weight",
         Items,
         http="PATCH /inventory/{item}",
         errors=("not_found", "conflict"),

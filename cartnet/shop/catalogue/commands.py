@@ -22,16 +22,20 @@ ITEM_DETAIL_FIELDS: Final = (
 )
 """The optional fields of an item, which format version 5 added."""
 
+ITEM_SHIPPING_AND_TAX_FIELDS: Final = ("tax_class", "weight_grams", "requires_shipping")
+"""The optional fields of an item, which format version 7 added."""
+
 
 class PutItem(StaffCommand, frozen=True, tag="put_item"):
     """Create an item, or set the name, price and stock of an existing one.
 
-    An optional field that is null keeps its value, and an empty string clears it.
+    An optional field that is null keeps its value. An empty string clears a text, and 0
+    clears the weight.
     """
 
     call = "put_item"
     key_fields = ("item", "name", "price", "stock")
-    optional_key_fields = ITEM_DETAIL_FIELDS
+    optional_key_fields = (*ITEM_DETAIL_FIELDS, *ITEM_SHIPPING_AND_TAX_FIELDS)
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
@@ -45,6 +49,9 @@ class PutItem(StaffCommand, frozen=True, tag="put_item"):
     tax: str | None = None
     group: str | None = None
     option: str | None = None
+    tax_class: str | None = None
+    weight_grams: int | None = None
+    requires_shipping: bool | None = None
     by: str | None = None
 
 
@@ -54,7 +61,7 @@ class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
     since = 3
     call = "change_item"
     key_fields = ("item", "name", "price", "stock")
-    optional_key_fields = ITEM_DETAIL_FIELDS
+    optional_key_fields = (*ITEM_DETAIL_FIELDS, *ITEM_SHIPPING_AND_TAX_FIELDS)
     locks = (Lock.SESSION_ACCOUNT, Lock.API_TOKEN, Lock.ITEM)
 
     item: str
@@ -68,6 +75,9 @@ class ChangeItem(StaffCommand, frozen=True, tag="change_item"):
     tax: str | None = None
     group: str | None = None
     option: str | None = None
+    tax_class: str | None = None
+    weight_grams: int | None = None
+    requires_shipping: bool | None = None
     by: str | None = None
 
 
@@ -98,6 +108,9 @@ class StagedItem(
     tax: str | None = None
     group: str | None = None
     option: str | None = None
+    tax_class: str | None = None
+    weight_grams: int | None = None
+    requires_shipping: bool | None = None
 
 
 class StageItems(StaffCommand, frozen=True, tag="stage_items"):

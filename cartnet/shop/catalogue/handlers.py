@@ -19,15 +19,18 @@ from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue import stock_ledger
 from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
+    ITEM_SHIPPING_AND_TAX_FIELDS,
     ChangeItem,
     PutItem,
     SetStock,
+    StagedItem,
+    StageItems,
 )
 from cartnet.shop.catalogue.feed import CatalogueFeed
 from cartnet.shop.machines import inventory
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterable
 
     from cartnet.replication.objects.commands import Command
     from cartnet.replication.objects.tables import Tables
@@ -180,8 +183,7 @@ class CatalogueHandlers:
         if context.request.session is not None or not (is_reset or context.args.by):
             session = self._dispatcher.session_hash(context)
         command = self._dispatcher.build_command(context, session)
-        if self._dispatcher.store.version < versions.V5_ITEM_DETAILS:
-            _reject_newer_fields(command)
+        _reject_newer_fields(command, self._dispatcher.store.version)
         return await self._dispatcher.propose(command, context.deadline)
 
     async def _set_stock(self, context: RequestContext) -> object:
@@ -218,11 +220,25 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
     return read
 
 
-def _reject_newer_fields(command: Command) -> None:
+def _reject_newer_fields(command: Command, version: int) -> None:
     """Reject item fields that a follower on an older release could not apply."""
-    if isinstance(command, PutItem | ChangeItem) and any(
-        getattr(command, name) is not None for name in (*ITEM_DETAIL_FIELDS, "by")
+    if version < versions.V5_ITEM_DETAILS and _sets_any(
+        command, (*ITEM_DETAIL_FIELDS, "by")
     ):
         raise still_upgrading(
             "the inventory", "items can only have a name, price and stock until then"
         )
+    items = command.items if isinstance(command, StageItems) else (command,)
+    if version < versions.V7 and any(
+        _sets_any(item, ITEM_SHIPPING_AND_TAX_FIELDS) for item in items
+    ):
+        raise still_upgrading(
+            "the inventory",
+            "tax_class, weight_grams and requires_shipping cannot be set until then",
+        )
+
+
+def _sets_any(change: Command | StagedItem, fields: Iterable[str]) -> bool:
+    return isinstance(change, PutItem | ChangeItem | StagedItem) and any(
+        getattr(change, name) is not None for name in fields
+    )

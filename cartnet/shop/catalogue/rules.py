@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
 
 import msgspec
 from msgspec.structs import asdict, replace
@@ -27,12 +27,15 @@ from cartnet.shop.catalogue.results import (
 )
 from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
+from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.catalogue.commands import ChangeItem, PutItem
+
+T = TypeVar("T", str, int)
 
 CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
 """The largest encoded size of the whole catalogue, without descriptions. The catalogue
@@ -65,7 +68,9 @@ since that revision, by id.
 """
 
 _ITEM_BYTES: Final = 150
-"""An upper bound on an item's encoded size in bytes, without its strings."""
+"""An upper bound on an item's encoded size in bytes, without its strings and its
+shipping and tax fields.
+"""
 
 _encode = msgspec.json.Encoder().encode
 
@@ -108,7 +113,16 @@ class CatalogueSize(NamedTuple):
 
 def _length(item: ItemRow) -> int:
     texts = (item.item, item.name, item.category, item.picture, item.item_group)
-    return _ITEM_BYTES + len(_encode((*texts, item.option)))
+    length = _ITEM_BYTES + len(_encode((*texts, item.option)))
+    # Newer fields count only when set, so that every release computes the same size
+    # for an item without them.
+    if item.tax_class is not None:
+        length += len(f',"tax_class":"{item.tax_class}"')
+    if item.weight_grams is not None:
+        length += len(f',"weight_grams":{item.weight_grams}')
+    if not item.requires_shipping:
+        length += len(',"requires_shipping":false')
+    return length
 
 
 # --- Reads ---------------------------------------------------------------------------
@@ -264,25 +278,34 @@ def before_and_after(
         index,
         initial,
         operator_changes,
-        _updated_text(command.category, base.category),
-        _updated_text(command.picture, base.picture),
-        base.hidden if command.hidden is None else int(command.hidden),
+        _updated(command.category, base.category),
+        _updated(command.picture, base.picture),
+        _updated_flag(command.hidden, base.hidden),
         _updated_tax_rate(command.tax, base.tax),
-        _updated_text(command.group, base.item_group),
-        _updated_text(command.option, base.option),
+        _updated(command.group, base.item_group),
+        _updated(command.option, base.option),
+        _updated_tax_class(command.tax_class, base.tax_class),
+        _updated(command.weight_grams, base.weight_grams),
+        _updated_flag(command.requires_shipping, base.requires_shipping),
     )
     return before, new
 
 
-def _updated_text(text: str | None, before: str | None) -> str | None:
-    """Return a field's new value. None keeps it, and an empty string clears it."""
-    return before if text is None else text or None
+def _updated(value: T | None, before: T | None) -> T | None:
+    """Return a field's new value. None keeps it; an empty string or 0 clears it."""
+    return before if value is None else value or None
+
+
+def _updated_flag(flag: bool | None, before: int) -> int:
+    return before if flag is None else int(flag)
+
+
+def _updated_tax_class(label: str | None, before: str | None) -> str | None:
+    return None if label == STANDARD_CLASS else _updated(label, before)
 
 
 def _updated_tax_rate(text: str | None, before: str | None) -> str | None:
-    return (
-        format_tax_rate(parse_tax_rate(text)) if text else _updated_text(text, before)
-    )
+    return format_tax_rate(parse_tax_rate(text)) if text else _updated(text, before)
 
 
 def put(

@@ -14,7 +14,6 @@ from cartnet.shop.catalogue.results import (
     DescribedItem,
     DescribedItems,
     Imported,
-    Staged,
 )
 from cartnet.shop.catalogue.spreadsheets.errors import UnreadableFile
 from cartnet.shop.catalogue.spreadsheets.headers import parse_column_map
@@ -97,15 +96,39 @@ class CatalogueFileHandlers:
         check: bool,
         replace: bool,
     ) -> Imported:
-        batch = self._environment.token_bytes(16).hex()
-        parts = 0
-        for parts, items in enumerate(import_plan.batches(), 1):
-            args = {"batch": batch, "part": parts - 1, "items": items}
-            await self._call(request, "stage_items", args, Staged)
+        try:
+            batch, parts = await self._stage(request, import_plan)
+        except ApiError as error:
+            if not (
+                error.details.get("upgrading")
+                and import_plan.sets_shipping_or_tax_fields
+            ):
+                raise
+            import_plan.drop_shipping_and_tax_fields()
+            batch, parts = await self._stage(request, import_plan)
         # The shop's first import always removes the demo items.
         replace = replace or import_plan.is_first
         args = {"batch": batch, "parts": parts, "replace": replace, "check": check}
         return await self._call(request, "import_items", args, Imported)
+
+    async def _stage(
+        self, request: HttpRequest, import_plan: ImportPlan
+    ) -> tuple[str, int]:
+        """Upload the items as a new batch; return its name and its number of parts."""
+        batch = self._environment.token_bytes(16).hex()
+        awaits_upgrade = not import_plan.sets_shipping_or_tax_fields
+        parts = 0
+        for parts, items in enumerate(import_plan.batches(), 1):
+            await call_with_retry(
+                self._calls,
+                self._environment.clock,
+                request,
+                "stage_items",
+                {"batch": batch, "part": parts - 1, "items": items},
+                first=False,
+                awaits_upgrade=awaits_upgrade,
+            )
+        return batch, parts
 
     async def export_file(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
         """Respond with the catalogue as CSV, built completely before it is sent."""

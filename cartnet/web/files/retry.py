@@ -39,11 +39,13 @@ async def call_with_retry(
     args: Mapping[str, Any],
     *,
     first: bool,
+    awaits_upgrade: bool = True,
 ) -> object:
     """Make a call with the request's session, retrying transient errors.
 
     :param first: false if this HTTP request has already made a call as staff. The call
         then does not count against the rate limit again.
+    :param awaits_upgrade: whether to retry while the shop is being upgraded.
     :raises ApiError: the error is permanent, or persists after
         ``EXPORT_TIMEOUT_SECONDS``.
     """
@@ -60,5 +62,7 @@ async def call_with_retry(
             return await calls.call(call_request, caller)
         except ApiError as error:
             if error.code not in _TRANSIENT_CODES or clock.seconds() > deadline:
+                raise
+            if error.details.get("upgrading") and not awaits_upgrade:
                 raise
         await pause(clock, EXPORT_RETRY_SECONDS)

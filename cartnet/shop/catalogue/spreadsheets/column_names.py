@@ -24,6 +24,9 @@ Field = Literal[
     "tax",
     "group",
     "option",
+    "tax_class",
+    "weight_grams",
+    "requires_shipping",
 ]
 """An item field that a file can set."""
 

@@ -10,6 +10,7 @@ from itertools import chain, islice
 from typing import Final
 
 from cartnet.base.limits import IMPORT_HEADER_ROWS_MAX
+from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
 from cartnet.shop.catalogue.spreadsheets.column_names import (
     FIELD_OF,
     FIELDS,
@@ -131,6 +132,10 @@ def _parse_header(
     overrides.pop("hidden", None)
     platform = recognise(spellings(titles), set(_candidates(titles, roles, overrides)))
     for position, title in enumerate(titles):
+        # Other programs use titles such as "Tax class" for values of their own, so
+        # these fields are recognised only as cartnet spells them.
+        if title in ITEM_SHIPPING_AND_TAX_FIELDS and platform.name in (None, "cartnet"):
+            roles[position] = title, 0
         for role, pattern in platform.columns.items():
             known = roles[position]
             is_new = known is None or known[0] != role

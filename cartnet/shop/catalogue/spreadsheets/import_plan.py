@@ -17,7 +17,7 @@ from cartnet.base.limits import (
     STAGED_ITEMS_MAX,
 )
 from cartnet.config.shop import parse_tax_rate
-from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS, StagedItem
 from cartnet.shop.catalogue.results import DescribedItem, Imported
 from cartnet.shop.catalogue.rules import INITIAL_ITEMS
 from cartnet.shop.catalogue.spreadsheets.reader import ParsedFile
@@ -27,6 +27,7 @@ from cartnet.shop.catalogue.spreadsheets.report import (
     Report,
     abbreviate,
 )
+from cartnet.shop.settings.model import STANDARD_CLASS
 
 _FIELDS: Final = tuple(name for name in StagedItem.__struct_fields__ if name != "item")
 _JSON_PUNCTUATION: Final = b'",[]{}'
@@ -68,6 +69,26 @@ class ImportPlan:
             punctuation += item_punctuation + 1
         if batch:
             yield tuple(batch)
+
+    @property
+    def sets_shipping_or_tax_fields(self) -> bool:
+        return any(
+            getattr(item, name) is not None
+            for item in self.items
+            for name in ITEM_SHIPPING_AND_TAX_FIELDS
+        )
+
+    def drop_shipping_and_tax_fields(self) -> None:
+        """Leave out the fields that a shop cannot store until it has been upgraded."""
+        unset = dict.fromkeys(ITEM_SHIPPING_AND_TAX_FIELDS)
+        self.items = [msgspec.structs.replace(item, **unset) for item in self.items]
+        self.parsed.notices.append(
+            Notice(
+                "Weights, tax classes and whether items need shipping were left out,"
+                " because the shop is still being upgraded. Import the file again"
+                " when that has finished."
+            )
+        )
 
     def report(
         self, name: str, outcome: Imported | None = None, *, imported: bool = False
@@ -126,6 +147,7 @@ def plan_import(
                 new = f"{item.item} is a new item, so it needs a {missing}"
                 parsed.add_error(row, "item", new)
                 continue
+            item = _without_defaults(item)
             if item.stock is None:
                 item = msgspec.structs.replace(item, stock=stock or 0)
                 if stock is None:
@@ -147,6 +169,16 @@ def plan_import(
     return planned
 
 
+def _without_defaults(item: StagedItem) -> StagedItem:
+    """Drop a new item's shipping and tax fields where they have their default value.
+
+    Such a file then needs nothing of format version 7.
+    """
+    blank = DescribedItem(item.item, "", 0, 0)
+    defaults = {*ITEM_SHIPPING_AND_TAX_FIELDS} - {*_changed_fields(blank, item)}
+    return msgspec.structs.replace(item, **dict.fromkeys(defaults))
+
+
 def _are_demo(existing: Mapping[str, DescribedItem]) -> bool:
     """Return whether these are exactly the demo items, ignoring their stock."""
     found = {(item.id, item.name, item.price) for item in existing.values()}
@@ -157,6 +189,8 @@ def _changed_fields(old: DescribedItem, new: StagedItem) -> Iterator[str]:
     """Yield the names of the fields that differ, treating empty as missing."""
     for name in _FIELDS:
         wanted, current = getattr(new, name), getattr(old, name)
+        if name == "tax_class" and wanted == STANDARD_CLASS:
+            wanted = ""
         if wanted is None or (wanted or None) == (current or None):
             continue
         if (

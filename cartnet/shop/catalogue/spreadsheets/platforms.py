@@ -91,6 +91,10 @@ PLATFORMS: Final = (
     Platform(
         "Shopify",
         ("handle|variant price", "url handle|price"),
+        columns={
+            "weight_grams": "variant grams|weight value grams",
+            "requires_shipping": "(variant )?requires shipping",
+        },
         type_role="type",
         has_category_lists=True,
     ),

@@ -9,9 +9,10 @@ from urllib.parse import quote
 
 from cartnet.base.limits import DESCRIPTION_CHARACTERS_MAX, PICTURE_CHARACTERS_MAX
 from cartnet.shop.api.arguments import FIELD_TYPES, describe_type
-from cartnet.shop.api.field_types import is_valid
+from cartnet.shop.api.field_types import Weight, is_valid
 from cartnet.shop.catalogue.spreadsheets.money import parse_number
 from cartnet.shop.catalogue.spreadsheets.text import one_line, quoted, strip_html
+from cartnet.shop.catalogue.spreadsheets.visibility import yes_or_no
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -22,13 +23,14 @@ if TYPE_CHECKING:
 
 _URL: Final = re.compile(r"https?://[^\s,|]+(?:,(?!\s|http)[^\s,|]+)*", re.I)
 _UPLOADED: Final = re.compile(r"[0-9a-f]{32}\.[a-z]+")
+_DECIMAL: Final = re.compile(r"[0-9]{1,9}\.[0-9]+")
 _SCIENTIFIC: Final = re.compile(r"[0-9][.,][0-9]+E\+[0-9]+", re.IGNORECASE)
 """A long item id that a spreadsheet has turned into scientific notation."""
 
 _CONTROLS: Final = re.compile(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]")
 
 _CLEARABLE_FIELDS: Final = frozenset(
-    ("description", "category", "picture", "tax", "group", "option")
+    ("description", "category", "picture", "tax", "group", "option", "tax_class")
 )
 """The fields that an empty cell clears, in a file that cartnet exported."""
 
@@ -72,6 +74,8 @@ class FieldParser:
             "tax": _tax(texts.get("tax", "")),
             "group": product.group,
             "option": product.option,
+            "tax_class": texts.get("tax_class", "").strip().lower(),
+            **self._shipping_fields(product),
         }
         clearable = (
             _CLEARABLE_FIELDS.intersection(self._header.positions)
@@ -108,6 +112,41 @@ class FieldParser:
         if stock < 0:
             self._note_adjustment("Negative stock was imported as 0", product)
         return max(0, int(stock))
+
+    def _shipping_fields(self, product: ProductRow) -> dict[str, Any]:
+        """Return a row's weight and whether it is shipped.
+
+        Another platform's export is not rejected because of these optional columns.
+        """
+        fields: dict[str, Any] = {}
+        for name, parse in (
+            ("weight_grams", self._weight),
+            ("requires_shipping", _requires_shipping),
+        ):
+            try:
+                fields[name] = parse(product)
+            except ValueError as error:
+                if self._header.source in (None, "cartnet"):
+                    raise InvalidCell(name, str(error)) from None
+                title = self._header.titles[name]
+                self._note_adjustment(
+                    f"Invalid cells in {title} were left out", product
+                )
+        return fields
+
+    def _weight(self, product: ProductRow) -> int | None:
+        """Return the weight in grams. An empty cell in cartnet's export clears it."""
+        text = product.texts.get("weight_grams", "").strip()
+        if not text:
+            clears = self._header.is_own_export and "weight_grams" in product.texts
+            return 0 if clears else None
+        if self._header.source == "Shopify" and _DECIMAL.fullmatch(text):
+            grams = Decimal(text).to_integral_value()  # It was converted from ounces.
+        else:
+            grams = parse_number(text, decimals=0).value
+        if grams != grams.to_integral_value() or not is_valid(int(grams), Weight):
+            raise ValueError(f"it must be {describe_type(Weight)}, not {quoted(text)}")
+        return int(grams)
 
     def _description(self, product: ProductRow) -> str:
         texts = product.texts
@@ -159,6 +198,14 @@ class FieldParser:
 
     def _note_adjustment(self, adjustment: str, product: ProductRow) -> None:
         self.adjustments.setdefault(adjustment, product.row)
+
+
+def _requires_shipping(product: ProductRow) -> bool | None:
+    text = product.texts.get("requires_shipping")
+    answer = yes_or_no(product, "requires_shipping")
+    if text and answer is None:
+        raise ValueError(f"expected yes or no, not {quoted(text)}")
+    return answer
 
 
 def _tax(text: str) -> str:

@@ -105,8 +105,8 @@ class Visibility:
         if not word:
             return None
         if role == "hidden":
-            if word in _YES or word in _NO:
-                return word in _YES
+            if (is_hidden := yes_or_no(product, role)) is not None:
+                return is_hidden
         elif word in _NOT_SHOWN or word in self._platform.hidden:
             return True
         elif word in _SHOWN:
@@ -133,6 +133,12 @@ class Visibility:
             )
             self._noted[text].append(item.id)
         return word in self._platform.unlisted
+
+
+def yes_or_no(product: ProductRow, role: str) -> bool | None:
+    """Return whether a cell says yes or no, or None if it says neither."""
+    word = _word(product, role)
+    return word in _YES if word in _YES or word in _NO else None
 
 
 def _word(product: ProductRow, role: str) -> str:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Iterable
+from collections.abc import Sequence
 from typing import Final
 
 from cartnet.base.currencies import format_amount
+from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
 from cartnet.shop.catalogue.results import DescribedItem
 from cartnet.shop.catalogue.spreadsheets.column_names import FIELDS
 from cartnet.shop.catalogue.spreadsheets.text import escape_cell
@@ -20,22 +21,32 @@ _BYTE_ORDER_MARK: Final = "\ufeff"
 
 
 def export_csv(
-    items: Iterable[DescribedItem],
+    items: Sequence[DescribedItem],
     decimals: int,
     separator: str = ",",
     decimal: str = ".",
 ) -> bytes:
-    """Return a CSV file with a header row and one row for each item."""
+    """Return a CSV file with a header row and one row for each item.
+
+    The shipping and tax fields get columns only if some item uses one of them.
+    """
+    names = list(FIELDS)
+    if not any(map(_has_shipping_or_tax_fields, items)):
+        names = [name for name in names if name not in ITEM_SHIPPING_AND_TAX_FIELDS]
     text = io.StringIO()
     text.write(_BYTE_ORDER_MARK)
     # Quoting every cell preserves leading spaces.
     writer = csv.writer(
         text, delimiter=separator, lineterminator="\r\n", quoting=csv.QUOTE_ALL
     )
-    writer.writerow(FIELDS)
+    writer.writerow(names)
     for item in items:
-        writer.writerow([_cell(item, name, decimals, decimal) for name in FIELDS])
+        writer.writerow([_cell(item, name, decimals, decimal) for name in names])
     return text.getvalue().encode()
+
+
+def _has_shipping_or_tax_fields(item: DescribedItem) -> bool:
+    return bool(item.tax_class or item.weight_grams or not item.requires_shipping)
 
 
 def _cell(item: DescribedItem, name: str, decimals: int, decimal: str) -> str:
@@ -43,6 +54,7 @@ def _cell(item: DescribedItem, name: str, decimals: int, decimal: str) -> str:
         return format_amount(item.price, decimals, decimal)
     if name == "stock":
         return str(item.stock)
-    if name == "hidden":
-        return "yes" if item.hidden else "no"
-    return escape_cell(getattr(item, name) or "")
+    value = getattr(item, name)
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    return escape_cell(str(value or ""))

@@ -95,13 +95,16 @@ def test_shopify() -> None:
     picture = "https://pictures.example/white.jpg"
     shared = {"description": text, "category": "Shirts", "group": "Linen Shirt"}
     name, option = "Linen Shirt - S / White", "S / White"
+    shared |= {"picture": picture, "option": option}
     assert small == Item(
-        "LS-S-W", name, 4990, 4, picture=picture, hidden=False, option=option, **shared
+        "LS-S-W", name, 4990, 4, hidden=False, weight_grams=300, **shared
     )
     assert (medium.item, medium.price, medium.stock) == ("LS-M-W", 18000, 0)
     assert medium.picture == "https://pictures.example/shirt.jpg"
     assert (medium.group, medium.option) == ("Linen Shirt", "M / White")
-    assert card == Item("gift-card", "Gift Card", 2500, category="cards", hidden=True)
+    assert card == Item(
+        "gift-card", "Gift Card", 2500, category="cards", hidden=True, weight_grams=0
+    )
     assert found.header.source == "Shopify"
     assert [each.row for each in found.left_out.first] == [4]
     assert "Vendor" in found.header.left_out
