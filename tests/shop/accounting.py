@@ -12,6 +12,8 @@ def assert_conserved(cursor: Cursor) -> None:
         " - i.stock, (SELECT COALESCE(SUM(t.quantity), 0) FROM taking_lines t"
         " WHERE t.item = i.item AND NOT EXISTS (SELECT 1 FROM returns r"
         " WHERE r.group_id = t.group_id AND r.order_index = t.order_index))"
+        " - (SELECT COALESCE(SUM(p.quantity), 0) FROM partial_return_lines p"
+        " WHERE p.item = i.item)"
         " FROM items i ORDER BY i.item"
     )
     for item, stock, removed, gone, sold in cursor.fetchall():

@@ -9,6 +9,7 @@ The shared steps, in reading order::
     file_writer.py     writes replica files for a new cluster
     database.py        reads and writes a shop in PostgreSQL
     pending_orders.py  finishes the checkouts and restocks in a copy
+    allocations.py     corrects the stock allocations in a copy
     reconcile.py       makes the groups agree after data was lost
 
 The commands and their own checks::

@@ -34,9 +34,9 @@ def into_database(configuration: Configuration, url: str, progress: Progress) ->
     :raises ToolError: if the copy fails. The database is then unchanged.
     """
 
-    def settle(shop: ShopCopy) -> None:
+    def settle(shop: ShopCopy) -> list[str]:
         progress("resolving pending orders")
-        settle_orders(shop, configuration.shop.terms)
+        return settle_orders(shop, configuration.shop.terms)
 
     topology = _replica_topology(configuration)
     with database_destination(url, topology, progress, "cartnet-copy-") as destination:

@@ -5,8 +5,8 @@ finish a half-done one. Each is completed here with the inventory group's decisi
 the shard's next leader would do.
 
 The inventory was copied after the shards, so its copy may be newer. Stock allocations
-for orders that no shard has are undone, and orders whose stock was already returned are
-cancelled.
+for orders that no shard has are undone, and so are the restocks of refunds that no
+shard has. Orders whose stock was already returned in full are cancelled.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
+from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.group import group_id
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.checkout import messages
@@ -22,11 +23,12 @@ from cartnet.shop.checkout.commands import (
     AlreadyFinished,
     Decision,
     FinishRestock,
+    RequestedLine,
     Restock,
 )
-from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.checkout.tables import (
     AllocationRow,
+    PartialRestockRow,
     RejectedAllocationRow,
     RestockRow,
     ShardProgressRow,
@@ -39,30 +41,46 @@ from cartnet.shop.orders.tables import (
     FeedOffsetsRow,
     HoldRow,
     InventoryCountersRow,
+    OrderRow,
+    PaymentRow,
     ShardCountersRow,
 )
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
+from cartnet.shop.refunds.history import credit_of
+from cartnet.shop.refunds.rules import cancels_by_refund
+from cartnet.shop.refunds.tables import RefundRow
+from cartnet.tools.backup import allocations
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping
+    from collections.abc import Iterable, Iterator, Mapping
 
     from cartnet.config.shop import Terms
     from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
 
 
-def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:
+def settle_orders(
+    shop: ShopCopy, terms: Terms, withdrawals: Iterable[allocations.Withdrawal] = ()
+) -> list[str]:
     """Make the shards and the inventory agree on all orders and on the order feed.
 
     :param terms: the shop's terms of sale, for orders that are not yet decided.
-    :return: the ids of the orders that only the inventory knew to be cancelled.
+    :param withdrawals: the units that the caller's own corrections take from stock.
+    :return: notes for the user on the corrections.
     """
     inventory = shop.inventory
     ids = {shard_id_of(shard): shard for shard in shop.shards}
+    withdrawals, restock_notes = list(withdrawals), list[str]()
     for shard_id, shard in ids.items():
         _undo_later_allocations(inventory, shard_id, shard.index)
-    cancelled = []
+        withdrawals += _undo_lost_restocks(shard, shard_id, inventory)
+        restock_notes += _finish_restocks(shard, shard_id, inventory)
+    notes = [allocations.withdraw(inventory, each) for each in withdrawals]
+    notes += restock_notes + allocations.recount_codes(inventory)
+    # Checkouts come last, so that they find the corrected stock and code counts.
     for shard_id, shard in ids.items():
         _finish_checkouts(shard, shard_id, inventory, terms)
-        cancelled += _finish_restocks(shard, shard_id, inventory)
+        notes += _cancel_restocked_orders(shard, shard_id, inventory)
+        _resolve_matched_payments(shard, inventory)
     # Stored refusals only serve retries, and no checkout is left to retry.
     for rejection in inventory.objects.select(RejectedAllocationRow, "TRUE"):
         inventory.objects.remove(rejection)
@@ -71,24 +89,72 @@ def settle_orders(shop: ShopCopy, terms: Terms) -> list[str]:
     for shard_id, last in events.items():
         inventory.apply(AssignOffsets(shard_id, last))
     shop.flush()
-    return cancelled
+    return notes
 
 
 def _undo_later_allocations(inventory: GroupCopy, shard_id: str, index: int) -> None:
     """Undo the stock allocations of a shard's orders made after log index ``index``."""
     later = "group_id = ? AND order_index > ?"
     for allocation in inventory.objects.select(AllocationRow, later, shard_id, index):
-        undo_allocation(inventory, allocation)
+        allocations.undo_allocation(inventory, allocation)
 
 
-def undo_allocation(inventory: GroupCopy, allocation: AllocationRow) -> None:
-    """Return an order's stock, unless already done, and delete its allocation."""
-    order = allocation.group_id, allocation.order_index
-    inventory.apply(Restock(*order))
-    returned = inventory.objects.get(RestockRow, order)
-    assert returned is not None, "the allocation was just restocked"
-    inventory.objects.remove(returned)
-    inventory.objects.remove(allocation)
+def _undo_lost_restocks(
+    shard: GroupCopy, shard_id: str, inventory: GroupCopy
+) -> Iterator[allocations.Withdrawal]:
+    """Undo the restocks that the shard lacks, unless a cancellation can repeat them.
+
+    A cancellation that needs a refund is not repeated, because Stripe would pay it.
+    """
+    objects = inventory.objects
+    for restock in objects.select(
+        PartialRestockRow, "group_id = ? ORDER BY order_index, refund", shard_id
+    ):
+        if shard.objects.get(RefundRow, (restock.order_index, restock.refund)) is None:
+            yield allocations.undo_restock(inventory, restock)
+    restocked_by_refund = shard.column(
+        "SELECT order_index FROM refunds WHERE restock IS NOT NULL"
+    )
+    for index in sorted(_restocked_in_full(inventory, shard_id)):
+        order = shard.objects.get(OrderRow, index)
+        if order is not None and (
+            index in restocked_by_refund
+            or (order.status != "cancelled" and cancels_by_refund(shard.objects, order))
+        ):
+            whole = objects.get(RestockRow, (shard_id, index))
+            assert whole is not None, "the query just returned this restock"
+            yield allocations.undo_restock(inventory, whole)
+
+
+def _restocked_in_full(inventory: GroupCopy, shard_id: str) -> set[int]:
+    return inventory.column(
+        "SELECT order_index FROM returns WHERE group_id = ?", shard_id
+    )
+
+
+def _finish_restocks(
+    shard: GroupCopy, shard_id: str, inventory: GroupCopy
+) -> Iterator[str]:
+    """Return the stock of cancelled orders and refunds; report repeated restocks."""
+    for hold in shard.objects.select(HoldRow, "ends_at = 0"):
+        inventory.apply(Restock(shard_id, hold.log_index))
+        shard.apply(FinishRestock(f"{shard_id}-{hold.log_index}"))
+    for refund in shard.objects.select(
+        RefundRow, "restock IS NOT NULL ORDER BY order_index, refund"
+    ):
+        order = f"{shard_id}-{refund.order_index}"
+        key = shard_id, refund.order_index, refund.refund
+        if inventory.objects.get(PartialRestockRow, key) is None:
+            lines = tuple(
+                RequestedLine(line.item, line.quantity)
+                for line in credit_of(refund).lines
+            )
+            result = inventory.apply(Restock(*key, lines))
+            if refund.restock == "done" and not isinstance(result, CommandRejected):
+                units = allocations.describe_lines(lines)
+                yield f"order {order} has a refund of {units}: it is restocked again"
+        if refund.restock == "pending":
+            shard.apply(FinishRestock(order, refund.refund))
 
 
 def _finish_checkouts(
@@ -102,25 +168,25 @@ def _finish_checkouts(
         shard.apply(messages.finish_command(begun, decision, terms))
 
 
-def _finish_restocks(
+def _cancel_restocked_orders(
     shard: GroupCopy, shard_id: str, inventory: GroupCopy
-) -> list[str]:
-    """Return the stock of cancelled orders; cancel orders whose stock was returned.
-
-    Return the ids of the newly cancelled orders.
-    """
+) -> Iterator[str]:
+    """Cancel the orders whose stock was returned, and yield a note on each."""
     cancelled = shard.column("SELECT log_index FROM orders WHERE status = 'cancelled'")
-    returned = inventory.column(
-        "SELECT order_index FROM returns WHERE group_id = ?", shard_id
-    )
-    restocked = [f"{shard_id}-{index}" for index in sorted(returned - cancelled)]
-    for order in restocked:
+    for index in sorted(_restocked_in_full(inventory, shard_id) - cancelled):
+        order = f"{shard_id}-{index}"
         shard.apply(CancelOrder(None, None, order, by=OPERATOR))
-    for hold in shard.objects.select(HoldRow, "ends_at = 0"):
-        begun = RestockBegun(f"{shard_id}-{hold.log_index}", hold.log_index)
-        inventory.apply(messages.restock_command(begun))
-        shard.apply(FinishRestock(begun.order))
-    return restocked
+        shard.apply(FinishRestock(order))
+        yield f"order {order} is cancelled again: check whether it was already refunded"
+
+
+def _resolve_matched_payments(shard: GroupCopy, inventory: GroupCopy) -> None:
+    """Resolve the unmatched payments that have since paid for their order."""
+    for payment in inventory.objects.select(UnmatchedPaymentRow, "status = 'due'"):
+        order = orders.by_id(shard.objects, payment.order_id)
+        paid = None if order is None else shard.objects.get(PaymentRow, order.log_index)
+        if paid is not None and paid.reference == payment.reference:
+            inventory.objects.put(replace(payment, status="resolved"))
 
 
 def _truncate_feed(inventory: GroupCopy, events: Mapping[str, int]) -> None:

@@ -24,16 +24,22 @@ from cartnet.shop.accounts.commands import AssignShard
 from cartnet.shop.accounts.deletion import is_guest, on_session_ended
 from cartnet.shop.accounts.tables import AccountRow
 from cartnet.shop.accounts.usernames import directory_key
-from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.tables import ItemRow
-from cartnet.shop.checkout.tables import AllocationLineRow, AllocationRow, RestockRow
+from cartnet.shop.checkout.tables import AllocationRow
 from cartnet.shop.notifications.tables import SubscriberRow
 from cartnet.shop.orders.tables import InventoryCountersRow, OrderRow
+from cartnet.shop.settings import rules as settings
+from cartnet.shop.settings.tables import SettingsRow
+from cartnet.tools.backup.allocations import (
+    Withdrawal,
+    describe,
+    reallocate,
+    undo_allocation,
+)
 from cartnet.tools.backup.pending_orders import (
     rebuild_counters,
     settle_orders,
     shard_id_of,
-    undo_allocation,
 )
 
 if TYPE_CHECKING:
@@ -57,18 +63,18 @@ def after_restore(
     """
     inventory = shop.inventory
     _reconcile_directory(shop.shards, shop.directory)
-    notes = _reconcile_orders(shop.shards, inventory)
+    notes, withdrawals = _reconcile_orders(shop.shards, inventory)
     rebuild_counters(shop)
     _skip_order_numbers(inventory, now, made_at)
-    notes += [
-        f"order {order} is cancelled again: check whether it was already refunded"
-        for order in settle_orders(shop, terms)
-    ]
+    notes += settle_orders(shop, terms, withdrawals)
     # A backup has no sessions, and guests cannot log in again.
     for shard in shop.shards:
         for guest in shard.objects.select(AccountRow, "username LIKE '~%'"):
             on_session_ended(shard.objects, guest.username)
+    # The backup may have been made while older processes were being shut out.
+    minimum = max(groups.minimum_version(copy.objects) for copy in shop.groups.values())
     for copy in shop.groups.values():
+        groups.require_version(copy.objects, minimum)
         copy.index = index_after_gap(copy.index, now)
     groups.rename(inventory.objects, feed_name)
     _bump_item_revisions(inventory)
@@ -79,11 +85,13 @@ def after_restore(
 def after_recovery(inventory: GroupCopy, now: int) -> None:
     """Advance a recovered inventory group's counters past any values that were lost.
 
-    This prevents the reuse of order feed offsets, order numbers and item revisions.
+    This prevents the reuse of order feed offsets, order numbers, item revisions and
+    versions of the settings.
 
     :param now: the current time in Unix seconds.
     """
     _skip_feed_offsets(inventory)
+    _skip_settings_versions(inventory)
     _skip_order_numbers(inventory, now)
     _bump_item_revisions(inventory)
 
@@ -100,6 +108,14 @@ def _skip_feed_offsets(inventory: GroupCopy) -> None:
     objects.put(replace(counts, places=next_offset))
     for subscriber in objects.select(SubscriberRow, "place = ?", counts.places):
         objects.put(replace(subscriber, place=next_offset))
+
+
+def _skip_settings_versions(inventory: GroupCopy) -> None:
+    """Make the surviving settings newer than any that a running process has cached."""
+    objects = inventory.objects
+    if settings.saved(objects) is not None:
+        for row in objects.select(SettingsRow, "TRUE"):
+            objects.put(replace(row, version=row.version + ENTRIES_LOST_MAX))
 
 
 def _group(inventory: GroupCopy) -> GroupRow:
@@ -143,13 +159,15 @@ def _reconcile_directory(shards: Iterable[GroupCopy], homes: GroupCopy) -> None:
                     homes.apply(AssignShard(name, shard.group.name))
 
 
-def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list[str]:
+def _reconcile_orders(
+    shards: Iterable[GroupCopy], inventory: GroupCopy
+) -> tuple[list[str], list[Withdrawal]]:
     """Make the stock allocations match the shards' orders exactly.
 
-    Return one line of text for each order that was reconciled.
+    :return: a note on each lost order, and the units of the reallocated orders.
     """
-    lines: list[str] = []
-    unallocated: list[tuple[str, OrderRow]] = []
+    notes: list[str] = []
+    withdrawals: list[Withdrawal] = []
     for shard in shards:
         shard_id = shard_id_of(shard)
         # Later allocations belong to orders placed during the backup, not lost ones.
@@ -162,74 +180,10 @@ def _reconcile_orders(shards: Iterable[GroupCopy], inventory: GroupCopy) -> list
             allocation = inventory.objects.get(AllocationRow, (shard_id, index))
             assert allocation is not None, "the query just returned this allocation"
             undo_allocation(inventory, allocation)
-            lines.append(
-                f"{_describe(allocation)} is lost: its items are back in stock"
-            )
+            notes.append(f"{describe(allocation)} is lost: its items are back in stock")
         placed = "SELECT log_index FROM orders WHERE placed_at IS NOT NULL"
         for index in sorted(shard.column(placed) - allocated):
             order = shard.objects.get(OrderRow, index)
             assert order is not None, "the query just returned this order"
-            unallocated.append((shard_id, order))
-    return lines + [_reallocate(inventory, *each) for each in unallocated]
-
-
-def _reallocate(inventory: GroupCopy, shard_id: str, order: OrderRow) -> str:
-    """Allocate an order's stock again, at the prices for which it was sold.
-
-    If too few units are in stock, the shortfall is recorded as stock added by staff, so
-    that the stock still adds up (guarantee S7).
-    """
-    objects = inventory.objects
-    allocation = _allocation_for(shard_id, order)
-    objects.add(allocation)
-    cancelled = order.status == "cancelled"
-    shortfall_notes = ""
-    for line in allocation.lines:
-        stored_item = objects.get(ItemRow, line.item)
-        item = stored_item or ItemRow(
-            line.item,
-            line.name,
-            line.price,
-            stock=0,
-            removed=1,
-            revision=0,
-            initial_stock=0,
-            operator_changes=0,
-        )
-        quantity = 0 if cancelled else line.quantity
-        shortfall = max(0, quantity - item.stock)
-        updated_item = replace(
-            item,
-            stock=item.stock + shortfall - quantity,
-            operator_changes=item.operator_changes + shortfall,
-            revision=inventory.index,
-        )
-        catalogue.write(objects, stored_item, updated_item)
-        if shortfall:
-            shortfall_notes += f"; the stock was short by {shortfall} x {line.item}"
-    if cancelled:
-        objects.add(RestockRow(shard_id, order.log_index, allocation.taken_at))
-        return f"{_describe(allocation)} is cancelled: its items stay in stock"
-    note = f"{_describe(allocation)} is kept: its items are taken from stock again"
-    return note + shortfall_notes
-
-
-def _allocation_for(shard_id: str, order: OrderRow) -> AllocationRow:
-    assert order.placed_at is not None, "only placed orders are reallocated"
-    assert order.total is not None
-    lines = tuple(
-        AllocationLineRow(
-            position, line.item, line.name or "", line.quantity, line.price or 0
-        )
-        for position, line in enumerate(order.lines)
-    )
-    terms = order.number, order.shipping, order.tax
-    return AllocationRow(
-        shard_id, order.log_index, order.total, order.placed_at, *terms, lines=lines
-    )
-
-
-def _describe(allocation: AllocationRow) -> str:
-    number = "" if allocation.number is None else f"number {allocation.number}: "
-    lines = ", ".join(f"{line.quantity} x {line.item}" for line in allocation.lines)
-    return f"order {allocation.group_id}-{allocation.order_index} ({number}{lines})"
+            withdrawals.append(reallocate(inventory, shard, shard_id, order))
+    return notes, withdrawals
