@@ -38,8 +38,8 @@ if TYPE_CHECKING:
 ORDERS_PER_EXPORT_PAGE: Final = 250
 """The number of orders that an export holds in memory at once."""
 
-
-FILTERS: Final = ("status", "delivery", "user", "text", "refund")
+_FLAGS: Final = ("refund", "any_refund")
+FILTERS: Final = ("status", "delivery", "user", "text", *_FLAGS)
 """The query parameters that are passed on to ``find_orders`` as filters."""
 
 _DATE_PARAMETERS: Final = ("since", "until")
@@ -189,7 +189,7 @@ def _search_arguments(query: Mapping[str, str], timezone: ZoneInfo) -> dict[str,
     search: dict[str, Any] = {"limit": ORDERS_PER_EXPORT_PAGE}
     for name, value in query.items():
         search[name] = value
-        if name == "refund" and value in ("true", "false"):
+        if name in _FLAGS and value in ("true", "false"):
             search[name] = value == "true"
         elif name in _DATE_PARAMETERS:
             search[name] = _midnight(name, value, timezone, int(name == "until"))

@@ -20,17 +20,32 @@ from cartnet.shop.accounts.deletion import is_guest
 from cartnet.shop.orders.results import Contact
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Callable, Iterable
     from zoneinfo import ZoneInfo
 
     from cartnet.shop.orders.results import Order, ShownLine
 
+    _MoneyFormat = Callable[[int | None], str]
+
 BYTE_ORDER_MARK: Final = "\ufeff"
+
+RATES_PER_ROW: Final = 4
+"""The number of tax rates that have columns of their own. The header is written before
+the orders are read, so an order's further rates are added to the last of them.
+"""
+
+_RATE_COLUMNS: Final = ("Rate", "Net", "Tax", "Refunded net", "Refunded tax")
+
 COLUMNS: Final = (
     *("Number", "Date", "Time", "Status", "Delivery", "Username", "Name", "E-mail"),
     *("Address", "Phone", "Note", "Items", "Shipping", "Tax", "Total", "Tracking"),
     *("Paid", "Reference", "Refund", "Turnover", "Currency"),
+    *("Country", "Region", "Shipping method", "Payment method", "Discount code"),
+    *("Subtotal", "Discount", "Prices include tax", "Net"),
+    *("Refunded", "Refunded tax", "Refunds due"),
+    *(f"{title} {n + 1}" for n in range(RATES_PER_ROW) for title in _RATE_COLUMNS),
 )
+"""The header row. Add new columns at the end, because other programs read the file."""
 
 _FORMULA_PREFIXES: Final = frozenset("=+-@\t\r\n\uff1d\uff0b\uff0d\uff20")
 """The characters that can start a formula. Japanese Excel also accepts the full-width
@@ -102,7 +117,48 @@ class OrderCsvFormat:
             (paid.refund if paid else None) or "",
             money(0 if void else order.total),
             currency.code or "",
+            *_invoice_cells(order, money),
+            *self._rate_cells(order, money),
         )
+
+    def _rate_cells(self, order: Order, money: _MoneyFormat) -> list[str]:
+        """Return the net amount and the tax, sold and refunded, at each rate."""
+        credited = [each for refund in order.refunds for each in refund.taxes]
+        cells = []
+        for position in range(RATES_PER_ROW):
+            is_last = position == RATES_PER_ROW - 1
+            sold = order.taxes[position : None if is_last else position + 1]
+            if not sold:
+                cells += [""] * len(_RATE_COLUMNS)
+                continue
+            rates = [each.rate for each in sold]
+            cells.append(" and ".join(rates).replace(".", self.decimal))
+            for taxes in (sold, [each for each in credited if each.rate in rates]):
+                cells.append(money(sum([each.net for each in taxes])))
+                cells.append(money(sum([each.tax for each in taxes])))
+        return cells
+
+
+def _invoice_cells(order: Order, money: _MoneyFormat) -> tuple[str, ...]:
+    """Return the cells from ``Country`` to ``Refunds due``."""
+    address, refunds = order.address, order.refunds
+    subtotal = sum([(line.price or 0) * line.quantity for line in order.lines])
+    is_priced = order.total is not None
+    refunded_tax = sum([refund.tax or 0 for refund in refunds])
+    return (
+        address.country if address else "",
+        escape_cell(address.region if address else None),
+        escape_cell(order.shipping_method.name if order.shipping_method else None),
+        order.payment_method.id if order.payment_method else "",
+        escape_cell(order.discount_code),
+        money(subtotal if is_priced else None),
+        money(order.discount),
+        "yes" if order.prices_include_tax else "no",
+        money(None if order.total is None else order.total - (order.tax or 0)),
+        money(sum([refund.amount for refund in refunds])),
+        money(None if order.tax is None else refunded_tax),
+        money(sum([refund.amount for refund in refunds if refund.status == "due"])),
+    )
 
 
 def _format_line(line: ShownLine) -> str:

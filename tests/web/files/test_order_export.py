@@ -10,9 +10,13 @@ from zoneinfo import ZoneInfo
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.shop.addresses.model import PostalAddress
 from cartnet.shop.orders.results import Contact, Order, Paid, ShownLine
+from cartnet.shop.pricing.results import ShippingOption, Tax
+from cartnet.shop.refunds.results import Refund, RefundedLine
+from cartnet.shop.settings.model import PaymentMethod
 from cartnet.web.files import order_export
-from cartnet.web.files.order_rows import COLUMNS, OrderCsvFormat, escape_cell
+from cartnet.web.files.order_rows import OrderCsvFormat, escape_cell
 from cartnet.web.files.retry import EXPORT_RETRY_SECONDS
 from tests.web.http_harness import ConsoleHarness, asset_folder
 
@@ -22,6 +26,11 @@ CONTACT = {
     "address": "Rue de l'Église 1\n1204 Genève",
     "phone": "+41 79 123 45 67",
 }
+
+RELEASED_COLUMNS = (
+    "Number;Date;Time;Status;Delivery;Username;Name;E-mail;Address;Phone;Note;Items;"
+    "Shipping;Tax;Total;Tracking;Paid;Reference;Refund;Turnover;Currency"
+)
 
 
 class CellTests(SynchronousTestCase):
@@ -59,16 +68,65 @@ class CellTests(SynchronousTestCase):
         )
 
         self.assertTrue(data.startswith(b"\xef\xbb\xbfNumber;Date;"))
-        self.assertTrue(
-            data.endswith(b";7,05;;32,05;'99.00.1;32,05;'=r1;due;32,05;\r\n")
-        )
+        self.assertIn(b";7,05;;32,05;'99.00.1;32,05;'=r1;due;32,05;;", data)
         head, row = csv.reader(io.StringIO(data.decode("utf-8-sig")), delimiter=";")
-        self.assertEqual(tuple(head), COLUMNS)
+        self.assertEqual(";".join(head[:21]), RELEASED_COLUMNS)
+        self.assertEqual(len(row), len(head))
         self.assertEqual(
             row[:6], ["1042", "2026-11-23", "00:15", "placed", "open", "ann"]
         )
         self.assertEqual(row[8], "Rue 1\nGenève")
         self.assertEqual(row[11], "2 \u00d7 Tea; green (A)")
+
+    def test_invoice_figures(self) -> None:
+        """Each rate has its sold and its refunded amounts, and new text stays text."""
+        tea = (RefundedLine("A", 1, 963),)
+        order = Order(
+            id="x-1",
+            status="placed",
+            lines=(ShownLine("A", "Tea", 2, 1000), ShownLine("B", "Pot", 1, 5000)),
+            total=7370,
+            placed_at=0,
+            shipping=500,
+            tax=570,
+            address=PostalAddress(name="A", line1="1", region="NY", country="US"),
+            discount=700,
+            discount_code="=TEN",
+            shipping_method=ShippingOption("ups", "@UPS", 500),
+            payment_method=PaymentMethod("stripe"),
+            prices_include_tax=False,
+            taxes=(Tax("8.875", 5000, 444), Tax("7", 1800, 126)),
+            refunds=(
+                Refund(963, tea, 0, 63, (Tax("7", 900, 63),), "5", "done", 1),
+                Refund(107, (), 0, 7, (Tax("7", 100, 7),), "6", "due", 2),
+            ),
+        )
+
+        cells = [f"{title}={cell}" for title, cell in self.cells(order).items()]
+        self.assertEqual(
+            ";".join(cells[19:44]),
+            "Turnover=73,70;Currency=;Country=US;Region=NY;Shipping method='@UPS;"
+            "Payment method=stripe;Discount code='=TEN;Subtotal=70,00;Discount=7,00;"
+            "Prices include tax=no;Net=68,00;"
+            "Refunded=10,70;Refunded tax=0,70;Refunds due=1,07;"
+            "Rate 1=8,875;Net 1=50,00;Tax 1=4,44;"
+            "Refunded net 1=0,00;Refunded tax 1=0,00;"
+            "Rate 2=7;Net 2=18,00;Tax 2=1,26;"
+            "Refunded net 2=10,00;Refunded tax 2=0,70;Rate 3=",
+        )
+
+    def test_more_rates_than_columns(self) -> None:
+        """The last columns take all further rates, so the row still adds up."""
+        taxes = tuple(Tax(str(rate), 100, rate) for rate in (23, 13, 9, 5, 2))
+        cells = self.cells(Order("x-1", "placed", (), 552, 0, tax=52, taxes=taxes))
+
+        last = [cells[f"{title} 4"] for title in ("Rate", "Net", "Tax")]
+        self.assertEqual(last, ["5 and 2", "2,00", "0,07"])
+
+    def cells(self, order: Order) -> dict[str, str]:
+        data = OrderCsvFormat(";", ",", ZoneInfo("UTC")).rows([order], with_header=True)
+        (row,) = csv.DictReader(io.StringIO(data.decode("utf-8-sig")), delimiter=";")
+        return row
 
 
 class OrderExportTests(SynchronousTestCase):
@@ -132,7 +190,10 @@ class OrderExportTests(SynchronousTestCase):
         head, data = self.send(f"?since={day}&until={day}&status=placed")
         self.assertIn(f'filename="orders-{day}.csv"', head)
         self.assertEqual(len(self.rows(data)), 1)
-        for query in ("since=2999-01-01", "until=1999-12-31", "delivery=shipped"):
+        for query in (
+            *("since=2999-01-01", "until=1999-12-31"),
+            *("delivery=shipped", "any_refund=true"),
+        ):
             self.assertEqual(self.rows(self.send(f"?{query}")[1]), [], query)
 
     def test_errors(self) -> None:
