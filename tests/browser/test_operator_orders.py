@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import configparser
 import csv
 import re
 from collections.abc import Iterator, Mapping
@@ -130,7 +129,7 @@ def test_find_pack_ship_and_return(browsers: Browsers, shop: ShopHelper) -> None
     expect(modal.get_by_label("Tracking number")).to_be_focused()
     modal.get_by_label("Tracking number").fill("99.00.1")
     modal.get_by_label("Tracking number").press("Enter")
-    expect(page.get_by_role("region", name="Tracking")).to_contain_text("99.00.1")
+    expect(page.get_by_role("region", name="Shipping")).to_contain_text("99.00.1")
     expect(page.get_by_role("region", name="History")).to_contain_text("Shipped")
 
     shown = fetch_order(shop, order)
@@ -186,9 +185,7 @@ def test_cancel_and_refund(browsers: Browsers, shop: ShopHelper) -> None:
     order_row(page, order).get_by_role("link").click()
     click_action(page, "Mark as refunded …")
     page.get_by_role("dialog").get_by_role("button", name="Mark as refunded").click()
-    expect(page.get_by_role("region", name="Payment")).to_contain_text(
-        "The payment was refunded."
-    )
+    expect(page.get_by_role("region", name="Refunds")).to_contain_text("Refunded")
     assert fetch_order(shop, order)["payment"]["refund"] == "done"
 
 
@@ -260,22 +257,6 @@ def test_bulk_ship(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_text("2 orders shipped.", exact=True).first).to_be_visible()
     for order, state in zip(orders, ("Shipped", "Shipped", "To pack"), strict=True):
         expect(order_row(page, order)).to_contain_text(state)
-
-
-def test_setup_guide(browsers: Browsers, shop: ShopHelper) -> None:
-    """The suggested configuration has both the missing and the existing settings."""
-    page = open_page(browsers, shop, "orders")
-    page.get_by_text("Configure your shop").click()
-    assert violations(page) == []
-    lines = configparser.ConfigParser(interpolation=None)
-    lines.read_string(page.locator(".setup pre").inner_text())
-    assert lines.sections() == ["shop", "mail"]
-    section = lines["shop"]
-    assert (section["name"], section["shipping"]) == ("Brass & Linen", "790")
-    assert (section["ask"], section["payment"]) == ("name email address", "outside")
-    assert "payment_text" in section
-    page.get_by_role("button", name="Dismiss").click()
-    expect(page.locator(".setup")).to_have_count(0)
 
 
 def test_order_views_are_accessible(browsers: Browsers, shop: ShopHelper) -> None:

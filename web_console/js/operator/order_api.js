@@ -32,7 +32,7 @@ export function getOrder(id) {
  * If another user or tab has changed the order since it was displayed, fail with a conflict instead
  * of overwriting their change.
  *
- * @param action "mark", "cancel", "payment" or "refund"
+ * @param action the last part of the call's path, such as "mark" or "refunds"
  * @param isRetry whether an earlier attempt with this key may have succeeded
  * @throws ApiError
  */

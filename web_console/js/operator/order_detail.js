@@ -1,9 +1,10 @@
-// The page of one order: its lines, customer, payment, history and available actions.
+// The page of one order: its lines, customer, payment, refunds, history and available actions.
 
 import { ApiError, newIdempotencyKey } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, KeyedList, setChildren, setText } from "../lib/dom.js";
-import { formatMoney, plural } from "../lib/format.js";
+import { formatMoney, isolateText, plural } from "../lib/format.js";
+import { creditNoteNumber, formatRate, paymentMethodName, totalParts } from "../lib/invoice.js";
 import { customerUrl } from "./customers.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
@@ -13,10 +14,11 @@ import {
   displayName,
   isGuest,
   orderName,
+  REFUND_LABELS,
   statusBadges,
-  statusLabel,
 } from "./order_labels.js";
-import { availableSteps } from "./order_steps.js";
+import { mainSteps, paymentSteps, refundSteps } from "./order_steps.js";
+import { Refundable } from "./refund_amounts.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 5_000;
@@ -40,7 +42,7 @@ export class OrderDetail {
       ({ name }) => name,
       (step) => this.#makeStep(step),
     );
-    this.lines = h("div", {});
+    this.lines = h("div", { class: "stack" });
     this.side = h("div", { class: "order-side" });
     this.body = h("div", { class: "two-columns", hidden: true }, this.lines, this.side);
     this.loading = h("p", { class: "muted", role: "status" }, "Loading order …");
@@ -97,18 +99,14 @@ export class OrderDetail {
       h("span", { class: "muted" }, this.shop.formatDateTime(order.placed_at)),
     );
     const focused = this.steps.contains(document.activeElement);
-    const steps = availableSteps(order, this.account);
-    this.stepList.show(steps.filter(({ secondary }) => !secondary));
+    this.stepList.show(mainSteps(order, this.account));
     if (focused && !this.steps.contains(document.activeElement)) this.#focusStep();
-    setChildren(this.lines, this.#lines(order));
+    setChildren(this.lines, this.#lines(order), this.#refunds(order));
     setChildren(
       this.side,
       this.#customer(order),
       this.#shipment(order),
-      this.#payment(
-        order,
-        steps.find(({ secondary }) => secondary),
-      ),
+      this.#payment(order),
       this.#history(order),
     );
     this.slips.show([order]);
@@ -135,6 +133,12 @@ export class OrderDetail {
     return row;
   }
 
+  /** Create a row of small buttons for a card, or null if there are no steps. */
+  #stepButtons(steps) {
+    const buttons = steps.map((step) => this.#makeStep(step).element);
+    return buttons.length > 0 ? h("div", { class: "row-s" }, buttons) : null;
+  }
+
   async #runStep(step, button) {
     if (this.#busy) return;
     this.#busy = true;
@@ -147,7 +151,7 @@ export class OrderDetail {
           order = updated;
           if (!this.#busy) this.#onUpdated(updated); // The action finished later, in a dialog.
         },
-        { key: newIdempotencyKey() },
+        { key: newIdempotencyKey(), shop: this.shop },
       );
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -173,7 +177,8 @@ export class OrderDetail {
   // --- Cards -------------------------------------------------------------------------------------
 
   #lines(order) {
-    const { lines, total, shipping, tax } = order;
+    const { total } = order;
+    const { lines, amount: kept } = new Refundable(order);
     const sum = (label, amount, classes = "") =>
       h(
         "tr",
@@ -202,7 +207,7 @@ export class OrderDetail {
         h(
           "tbody",
           {},
-          lines.map(({ item, name, quantity, price }) =>
+          lines.map(({ item, name, quantity, price, left, tax_rate: rate }) =>
             h(
               "tr",
               {},
@@ -216,7 +221,11 @@ export class OrderDetail {
                   { class: "item-id" },
                   h("bdi", { class: "mono" }, item),
                   quantity > 1 && ` · ${formatMoney(price, order)} each`,
+                  rate && ` · ${formatRate(rate)} tax`,
                 ),
+                left < quantity &&
+                  order.status === "placed" &&
+                  h("span", { class: "badge warn" }, `${quantity - left} refunded`),
               ),
               h("td", { class: "num" }, formatMoney(price * quantity, order)),
             ),
@@ -225,16 +234,56 @@ export class OrderDetail {
         h(
           "tfoot",
           {},
-          shipping === undefined ? null : sum("Shipping", shipping),
+          totalParts(order).map(([label, amount]) => sum(label, amount)),
           sum("Total", total, "order-total"),
-          tax === undefined ? null : sum("Tax included", tax, "faint"),
+          includedTaxes(order).map(([label, amount]) => sum(label, amount, "faint")),
+          kept < total && [sum("Refunds", kept - total), sum("After refunds", kept)],
         ),
       ),
     );
   }
 
-  #history({ changes = [], delivery, placed_at: placedAt, user }) {
+  #refunds(order) {
+    const entries = (order.refunds ?? []).map((refund) => {
+      const [label, tone] = REFUND_LABELS[refund.status];
+      const { reference, failure } = refund;
+      return h(
+        "li",
+        { class: "card-pad stack-s wrap-anywhere" },
+        h(
+          "p",
+          { class: "row-s" },
+          h("strong", {}, formatMoney(refund.amount, order)),
+          h("span", { class: `badge ${tone}` }, label),
+        ),
+        h("p", {}, describeRefund(order, refund)),
+        h(
+          "p",
+          { class: "muted small" },
+          `${this.shop.formatDateTime(refund.at)} · Credit note ${creditNoteNumber(order, refund)}`,
+          reference && [" · Stripe ", h("bdi", { class: "mono" }, reference)],
+        ),
+        failure &&
+          h(
+            "p",
+            { class: refund.status === "due" ? "field-error" : "muted" },
+            `Stripe could not send this refund (${isolateText(failure)}).`,
+            refund.status === "due" && " Send the money another way, then mark it as refunded.",
+          ),
+        this.#stepButtons(refundSteps(order, refund, this.account)),
+      );
+    });
+    return entries.length > 0 && card("refunds", "Refunds", h("ol", { class: "refunds" }, entries));
+  }
+
+  #history(order) {
+    const { changes = [], refunds = [], delivery, placed_at: placedAt, user } = order;
     const labels = { ...CHANGE_LABELS, ...(delivery === "returned" && { cancelled: "Returned" }) };
+    const labelOf = ({ what, refund: id }) => {
+      const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
+      const label = labels[what] ?? what;
+      return refund ? `${label}: ${formatMoney(refund.amount, order)}` : label;
+    };
     const entry = (at, label, by, note, internalNote) =>
       h(
         "li",
@@ -264,8 +313,14 @@ export class OrderDetail {
         { class: "changes" },
         changes
           .toReversed()
-          .map(({ at, by, what: label, note, internal_note: internalNote }) =>
-            entry(at, labels[label] ?? label, by && displayName(by), note, internalNote),
+          .map((change) =>
+            entry(
+              change.at,
+              labelOf(change),
+              change.by && displayName(change.by),
+              change.note,
+              change.internal_note,
+            ),
           ),
         entry(placedAt, "Ordered", displayName(user), null),
       ),
@@ -314,45 +369,75 @@ export class OrderDetail {
     );
   }
 
-  #shipment({ tracking }) {
-    return tracking
-      ? card(
-          "tracking",
-          "Tracking",
+  #shipment({ tracking, shipping_method: method }) {
+    if (!tracking && !method) return null;
+    return card(
+      "shipping",
+      "Shipping",
+      h(
+        "div",
+        { class: "card-pad stack-s wrap-anywhere" },
+        method &&
+          h(
+            "p",
+            { class: "row-s" },
+            h("bdi", {}, method.name),
+            method.pickup && h("span", { class: "badge accent" }, "Customer collects"),
+          ),
+        tracking &&
           h(
             "div",
-            { class: "card-pad row between" },
-            h("bdi", { class: "mono wrap-anywhere" }, tracking),
+            { class: "row between" },
+            h("p", {}, "Tracking ", h("bdi", { class: "mono" }, tracking)),
             copyButton(tracking, "Copy"),
           ),
-        )
-      : null;
+      ),
+    );
   }
 
-  #payment(order, step) {
-    const { payment, pay_by: payBy } = order;
-    if (!payment && !payBy && !step) return null;
+  #payment(order) {
+    const { payment, pay_by: payBy, payment_method: method } = order;
     const text = payment
       ? [`${formatMoney(payment.amount, order)}, reference `, h("bdi", {}, payment.reference)]
       : payBy
-        ? `${statusLabel(order)[0]}. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
+        ? `Unpaid. Stock is reserved until ${this.shop.formatDeadline(payBy)}.`
         : "No payment recorded.";
-    const refundText = { due: "A refund is due.", done: "The payment was refunded." }[
-      payment?.refund
-    ];
     return card(
       "payment",
       "Payment",
       h(
         "div",
         { class: "card-pad stack-s wrap-anywhere" },
+        method && h("p", { class: "order-who", dir: "auto" }, paymentMethodName(method)),
         h("p", {}, text),
-        step && h("div", {}, this.#makeStep(step).element),
-        refundText &&
-          h("p", { class: payment.refund === "due" ? "field-error" : "muted" }, refundText),
+        this.#stepButtons(paymentSteps(order, this.account)),
       ),
     );
   }
+}
+
+/** Return the taxes that an order's prices contain, as pairs of label and amount. */
+function includedTaxes({ tax, taxes, prices_include_tax: isIncluded = true }) {
+  if (!isIncluded || tax === undefined) return [];
+  if (!taxes) return [["Tax included", tax]];
+  return taxes.map((each) => [`Tax included (${formatRate(each.rate)})`, each.tax]);
+}
+
+/** List the parts of a refund, for example "2 × Tea (restocked) · Shipping". */
+function describeRefund(order, { amount, lines, shipping, restock }) {
+  const units = lines.map(({ item, quantity }) => {
+    const { name } = order.lines.find((line) => line.item === item);
+    return `${quantity} × ${isolateText(name)}`;
+  });
+  const extra = lines.reduce((rest, line) => rest - line.amount, amount - shipping);
+  const restocked = { true: " (restocked)", false: " (not restocked)" }[restock] ?? "";
+  return [
+    units.length > 0 && units.join(", ") + restocked,
+    shipping > 0 && "Shipping",
+    extra > 0 && `Extra amount of ${formatMoney(extra, order)}`,
+  ]
+    .filter(Boolean)
+    .join(" · ");
 }
 
 function card(name, title, ...children) {

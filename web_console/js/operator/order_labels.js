@@ -8,7 +8,7 @@ export const FILTERS = {
   packed: ["Packed", { status: "placed", delivery: "packed" }],
   shipped: ["Shipped", { status: "placed", delivery: "shipped" }],
   unpaid: ["Unpaid", { status: "unpaid" }],
-  "pay-back": ["Refund due", { refund: true }],
+  "pay-back": ["Refund due", { any_refund: true }],
   cancelled: ["Cancelled", { status: "cancelled" }],
   all: ["All", {}],
 };
@@ -29,9 +29,14 @@ export function statusLabel({ status, delivery = "open" }) {
   return DELIVERY_LABELS[delivery];
 }
 
-/** Return whether an order's payment still has to be refunded. */
-export function owesRefund({ payment }) {
-  return payment?.refund === "due";
+/** Return whether staff still have to send the customer any money. */
+export function owesRefund({ payment, refunds = [] }) {
+  return payment?.refund === "due" || refunds.some(({ status }) => status === "due");
+}
+
+/** Return whether an order is placed, but is to be paid on delivery and has not been yet. */
+export function awaitsPaymentOnDelivery({ status, payment, payment_method: method }) {
+  return status === "placed" && Boolean(method) && !payment;
 }
 
 /**
@@ -41,6 +46,7 @@ export function owesRefund({ payment }) {
 export function describeChange(before, after) {
   const [state] = statusLabel(after);
   if (state !== statusLabel(before)[0]) return `is now “${state}”`;
+  if (after.refunds?.length > (before.refunds?.length ?? 0)) return "has a new refund";
   if (owesRefund(after) === owesRefund(before)) return null;
   return owesRefund(after) ? "now needs a refund" : "has already been refunded";
 }
@@ -50,9 +56,25 @@ export function statusBadges(order) {
   const [label, tone] = statusLabel(order);
   return [
     h("span", { class: `badge ${tone}` }, label),
-    owesRefund(order) ? h("span", { class: "badge bad" }, "Refund due") : null,
+    awaitsPaymentOnDelivery(order) ? h("span", { class: "badge warn" }, "Pays on delivery") : null,
+    refundBadge(order),
   ];
 }
+
+function refundBadge(order) {
+  if (owesRefund(order)) return h("span", { class: "badge bad" }, "Refund due");
+  const { status, total, refunds = [] } = order;
+  if (status === "cancelled" || refunds.length === 0) return null;
+  const isPartial = refunds.reduce((sum, { amount }) => sum + amount, 0) < total;
+  return h("span", { class: "badge" }, isPartial ? "Partly refunded" : "Refunded");
+}
+
+/** The `[label, tone]` of each status of a refund. */
+export const REFUND_LABELS = {
+  due: ["Due", "bad"],
+  pending: ["Pending at Stripe", "warn"],
+  done: ["Refunded", "ok"],
+};
 
 /** The prefix of guests' usernames. On its own, it stands for a deleted account. */
 const GUEST_PREFIX = "~";
@@ -81,6 +103,10 @@ export const CHANGE_LABELS = {
   cancelled: "Cancelled",
   paid: "Paid",
   refunded: "Refunded",
+  refund_due: "Refund due",
+  refund_pending: "Refund requested from Stripe",
+  refund_done: "Refunded",
+  extended: "Payment deadline extended",
   settled: "Paid",
   unpaid: "Awaiting payment",
   placed: "Placed",

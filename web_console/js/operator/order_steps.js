@@ -1,45 +1,86 @@
 // The steps that staff can take on an order, such as packing, shipping and refunding it.
 
+import { setText } from "../lib/dom.js";
 import { formatMoney, isolateText } from "../lib/format.js";
+import { parseInteger } from "../lib/input.js";
+import { creditNote, hasInvoice, invoice, printDocument } from "../lib/invoice.js";
 import { toast } from "../lib/toast.js";
 import { CheckboxField, openFormDialog, TextField } from "./form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { orderName, owesRefund } from "./order_labels.js";
+import { awaitsPaymentOnDelivery, orderName, owesRefund } from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
+import { openRefundDialog, refundRoute } from "./refund_dialog.js";
+
+const DAY_SECONDS = 24 * 3600;
+const EXTENSION_DAYS_MAX = 365;
+
+/** The names of the steps that need the permission `payments`. */
+const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund"];
 
 /**
- * Return the steps available for an order, the most likely one first.
+ * Return the steps for an order's header, the most likely one first.
  *
- * Each is `{ name, label, className, secondary, run }`. `run(done, { key })` starts the step and
- * passes the updated order to `done`. A step without a dialog throws an ApiError if it fails. A
- * `secondary` step is rarely needed, and appears in the payment card instead of the header.
+ * Each is `{ name, label, className, run }`. `run(done, { key, shop })` starts the step and passes
+ * the updated order to `done`. A step without a dialog throws an ApiError if it fails.
  */
-export function availableSteps(order, account) {
-  const { status, delivery = "open", payment } = order;
+export function mainSteps(order, account) {
+  const { status, delivery = "open", refunds = [] } = order;
   const steps = [];
-  if (owesRefund(order)) steps.push(REFUND);
+  if (owesRefund(order)) steps.push(confirmRefundStep(refunds.find(isDue)));
   if (status === "unpaid") steps.push(CONFIRM_PAYMENT);
-  if (status === "placed") {
-    if (delivery === "open") steps.push(PACK, SHIP);
-    if (delivery === "packed") steps.push(SHIP, UNPACK);
-    if (delivery === "shipped") steps.push(TRACKING);
-  }
-  steps.push(PRINT);
-  if (status !== "cancelled") steps.push(delivery === "shipped" ? RETURN : CANCEL);
-  const needsAction =
-    owesRefund(order) ||
-    status === "unpaid" ||
-    (status === "placed" && ["open", "packed"].includes(delivery));
-  if (status !== "unpaid" && !payment) steps.push(CONFIRM_PAYMENT);
-  const allowed = steps.filter(
-    ([name]) => account.hasPermission("payments") || !["payment", "refund"].includes(name),
-  );
-  return allowed.map(([name, label, className, run], index) => ({
-    name,
-    label,
-    className: needsAction && index === 0 && name !== "print" ? "primary" : className,
-    secondary: name === "payment" && status !== "unpaid",
-    run: (done, options) => run(order, done, options),
-  }));
+  if (status === "placed" && delivery === "open") steps.push(PACK, SHIP);
+  if (status === "placed" && delivery === "packed") steps.push(SHIP, UNPACK);
+  if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
+  const urgent = bindSteps(steps, order, account);
+  if (urgent.length > 0) urgent[0].className = "primary";
+  const others = [
+    status === "placed" && delivery === "shipped" && TRACKING,
+    PRINT,
+    status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
+  ];
+  return [...urgent, ...bindSteps(others, order, account)];
+}
+
+/** Return the steps for an order's payment card, in the same form as `mainSteps`. */
+export function paymentSteps(order, account) {
+  const { status, payment } = order;
+  const isAwaited = status === "unpaid" || awaitsPaymentOnDelivery(order);
+  const { amount, lines } = new Refundable(order);
+  const isRefundable = amount > 0 || lines.some(({ left }) => left > 0);
+  const steps = [
+    !payment && !isAwaited && CONFIRM_PAYMENT,
+    status === "unpaid" && EXTEND,
+    status === "placed" && !isAwaited && isRefundable && REFUND,
+    hasInvoice(order) && PRINT_INVOICE,
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Return the steps for one of an order's refunds, in the same form as `mainSteps`. */
+export function refundSteps(order, refund, account) {
+  const print = (_, __, { shop }) => printDocument(creditNote(order, refund, shop.info));
+  const steps = [
+    isDue(refund) && confirmRefundStep(refund),
+    ["credit-note", "Print credit note", "", print],
+  ];
+  return bindSteps(steps, order, account);
+}
+
+/** Turn definitions into the steps that `account` may take. Those that are false are skipped. */
+function bindSteps(definitions, order, account) {
+  return definitions
+    .filter(Boolean)
+    .filter(([name]) => account.hasPermission("payments") || !PAYMENT_STEPS.includes(name))
+    .map(([name, label, className, run]) => ({
+      name,
+      label,
+      className,
+      run: (done, options) => run(order, done, options),
+    }));
+}
+
+function isDue({ status }) {
+  return status === "due";
 }
 
 /** Set an order's delivery status without asking for confirmation. */
@@ -72,7 +113,23 @@ const TRACKING = [
     }),
 ];
 const CONFIRM_PAYMENT = ["payment", "Mark as paid …", "", confirmPayment];
-const REFUND = ["refund", "Mark as refunded …", "", recordRefund];
+const EXTEND = ["extend", "Extend deadline …", "", extendPayment];
+const REFUND = [
+  "refund",
+  "Refund …",
+  "",
+  (order, done) =>
+    openRefundDialog(order, noteFields("Shown on the order's page."), (updated) => {
+      toast(`Refund of ${formatMoney(updated.refunds.at(-1).amount, order)} recorded.`);
+      done(updated);
+    }),
+];
+const PRINT_INVOICE = [
+  "invoice",
+  "Print invoice",
+  "",
+  (order, _, { shop }) => printDocument(invoice(order, shop.info)),
+];
 const PRINT = ["print", "Print packing slip", "", () => print()];
 const CANCEL = [
   "cancel",
@@ -126,14 +183,9 @@ function ship(order, done, { title, confirmLabel, outcome }) {
 }
 
 function cancel(order, done, { title, confirmLabel, outcome }) {
-  const paid = order.payment && !order.payment.refund;
   openFormDialog({
     title,
-    description: `This cannot be undone.${
-      paid
-        ? ` ${formatMoney(order.payment.amount, order)} was paid, so the order will be listed under “Refund due”.`
-        : ""
-    }`,
+    description: `This cannot be undone. ${describeCancellationRefund(order)}`,
     fields: [
       new CheckboxField("restock", "Restock items", {
         checked: true,
@@ -146,6 +198,45 @@ function cancel(order, done, { title, confirmLabel, outcome }) {
     cancelLabel: "Go back",
     send: (body, options) => updateOrder(order, "cancel", body, options),
     done: onSuccess(order, outcome, done),
+  });
+}
+
+/** Say how much money cancelling an order refunds, and how. */
+function describeCancellationRefund(order) {
+  const { payment, refunds = [] } = order;
+  if (!payment && refunds.length === 0) return "No payment is recorded, so nothing is refunded.";
+  const { amount } = new Refundable(order);
+  if (amount === 0) return "No money is left to refund.";
+  const part = amount < order.total ? "remaining" : "full";
+  return `The customer gets the ${part} ${formatMoney(amount, order)} back. ${refundRoute(order)}`;
+}
+
+function extendPayment(order, done, { shop }) {
+  const deadlineAfter = (text) => {
+    const days = parseInteger(text);
+    return days >= 1 && days <= EXTENSION_DAYS_MAX ? order.pay_by + days * DAY_SECONDS : null;
+  };
+  const hint = document.createTextNode("");
+  const showDeadline = () => {
+    const deadline = deadlineAfter(field.input.value);
+    setText(hint, deadline ? `The new deadline is ${shop.formatDeadline(deadline)}.` : "");
+  };
+  const field = new TextField("pay_by", "Additional days", {
+    hint,
+    value: "7",
+    inputmode: "numeric",
+    check: (text) => !deadlineAfter(text) && `Enter a number from 1 to ${EXTENSION_DAYS_MAX}.`,
+    oninput: showDeadline,
+  });
+  showDeadline();
+  openFormDialog({
+    title: `Extend the payment deadline of order ${orderName(order)}`,
+    description: "The items stay reserved until the new deadline.",
+    fields: [field],
+    confirmLabel: "Extend",
+    send: ({ pay_by: days }, options) =>
+      updateOrder(order, "extend", { pay_by: deadlineAfter(days) }, options),
+    done: onSuccess(order, "has a new deadline", done),
   });
 }
 
@@ -172,16 +263,29 @@ function confirmPayment(order, done) {
   });
 }
 
-function recordRefund(order, done) {
-  const { amount, reference } = order.payment;
+/** Create the step that confirms a refund. A shard on an older release lists none. */
+function confirmRefundStep(refund = null) {
+  return [
+    "confirm-refund",
+    "Mark as refunded …",
+    "",
+    (order, done) => confirmRefund(order, refund ?? { amount: order.payment.amount }, done),
+  ];
+}
+
+function confirmRefund(order, { id, amount }, done) {
+  const reference = order.payment?.reference;
+  const paidWith = reference
+    ? `Order ${orderName(order)} was paid with the reference ${isolateText(reference)}. `
+    : "";
+  // Without an id, the call confirms a cancellation's refund even while the shop is being upgraded.
+  const refund = id === "cancellation" ? undefined : id;
   openFormDialog({
     title: `Mark ${formatMoney(amount, order)} as refunded?`,
-    description:
-      `Order ${orderName(order)} was paid with the ` +
-      `reference ${isolateText(reference)}. Send the refund first. This only records it.`,
+    description: `${paidWith}Send the refund first. This only records it.`,
     fields: noteFields("Shown on the order's page."),
     confirmLabel: "Mark as refunded",
-    send: (body, options) => updateOrder(order, "refund", body, options),
+    send: (notes, options) => updateOrder(order, "refund", { ...notes, refund }, options),
     done: onSuccess(order, "marked as refunded", done),
   });
 }

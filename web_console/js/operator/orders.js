@@ -2,7 +2,7 @@
 
 import { announce } from "../lib/announce.js";
 import { ApiError } from "../lib/api.js";
-import { h, KeyedList, setAttribute, setChildren } from "../lib/dom.js";
+import { h, KeyedList, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
@@ -13,6 +13,7 @@ import { OrderPages } from "./order_pages.js";
 import { OrderRow } from "./order_row.js";
 import { OrderSelection } from "./order_selection.js";
 import { searchField } from "./sections.js";
+import { UnmatchedPayments } from "./unmatched_payments.js";
 
 const REFRESH_MS = 15_000; // The polling interval, which picks up changes by other staff.
 // The delay before reloading after a stock change, which may be a new order.
@@ -20,6 +21,7 @@ const STOCK_CHANGE_DELAY_MS = 1_000;
 const RETRY_MS = 2_000;
 const SEARCH_DELAY_MS = 300;
 const DEFAULT_FILTER = "to-pack";
+const REFUND_FILTER = "pay-back";
 const UNAVAILABLE =
   "Orders cannot be listed because part of the shop is not responding. They will appear when it " +
   "is back.";
@@ -33,10 +35,15 @@ export class Orders {
   #loadId = 0;
   #searchTimer = 0;
 
-  constructor(model, shop, slips) {
+  constructor(model, shop, slips, account) {
     Object.assign(this, { model, shop, slips });
     this.filter = DEFAULT_FILTER;
     this.text = "";
+    this.period = null; // The `{ since, until }` of the listed orders, in Unix seconds.
+    this.periodText = h("span", {});
+    this.allDatesLink = h("a", {}, "Show all dates");
+    this.periodNotice = h("p", { class: "row-s" }, this.periodText, this.allDatesLink);
+    this.unmatched = new UnmatchedPayments(shop, account);
     this.pages = new OrderPages();
     this.chips = h(
       "div",
@@ -74,6 +81,8 @@ export class Orders {
       { class: "stack" },
       this.problem,
       this.selection.errors,
+      this.unmatched.element,
+      this.periodNotice,
       h(
         "div",
         { class: "card list" },
@@ -128,19 +137,22 @@ export class Orders {
     );
   }
 
-  /** Apply the filter and the search text from the URL's `query` parameters. */
+  /** Apply the filter, the search text and the period from the URL's `query` parameters. */
   opened(query) {
     const filter = query.get("show");
     this.filter = Object.hasOwn(FILTERS, filter ?? "") ? filter : DEFAULT_FILTER;
     this.text = query.get("find") ?? "";
+    const [since, until] = [query.get("since"), query.get("until")];
+    this.period = [since, until].every((time) => /^\d{1,11}$/.test(time)) ? { since, until } : null;
+    this.unmatched.element.hidden = this.filter !== REFUND_FILTER;
     if (this.search.value.trim() !== this.text) this.search.value = this.text;
     for (const chip of this.chips.children) {
       const current = chip.dataset.show === this.filter;
       setAttribute(chip, "aria-current", current && "true");
       if (current && filter) chip.scrollIntoView({ block: "nearest", inline: "nearest" });
-      chip.href = ordersUrl(chip.dataset.show, this.text);
+      chip.href = ordersUrl(chip.dataset.show, this.text, this.period);
     }
-    const searchKey = JSON.stringify([this.filter, this.text]);
+    const searchKey = JSON.stringify([this.filter, this.text, this.period]);
     if (searchKey !== this.searchKey) {
       this.searchKey = searchKey;
       this.pages = new OrderPages();
@@ -153,7 +165,7 @@ export class Orders {
 
   /** The URL of the current filter and search. */
   get url() {
-    return ordersUrl(this.filter, this.text);
+    return ordersUrl(this.filter, this.text, this.period);
   }
 
   stop() {
@@ -182,14 +194,15 @@ export class Orders {
     const text = this.search.value.trim();
     if (text === this.text) return;
     // Replace the history entry, so that typing does not add one per word.
-    history.replaceState(null, "", ordersUrl(this.filter, text));
-    this.opened(new URLSearchParams({ show: this.filter, find: text }));
+    history.replaceState(null, "", ordersUrl(this.filter, text, this.period));
+    this.opened(new URLSearchParams({ show: this.filter, find: text, ...this.period }));
   }
 
   #query(before = null) {
     const [, parameters] = FILTERS[this.filter];
     return {
       ...parameters,
+      ...this.period,
       limit: this.pages.size,
       ...(this.text && { text: this.text }),
       ...(before && { before }),
@@ -202,6 +215,7 @@ export class Orders {
     this.#loadId += 1;
     const loadId = this.#loadId;
     const { pages } = this;
+    if (this.filter === REFUND_FILTER) this.unmatched.load();
     const firstPage = await this.#fetchPage(this.#query());
     if (loadId !== this.#loadId) return;
     if (!firstPage) {
@@ -261,6 +275,20 @@ export class Orders {
     this.emptyState.hidden = orders.length > 0;
     if (!orders.length) this.#drawEmptyState(loaded);
     this.selection.show(orders, this.rows, next !== null);
+    this.#drawPeriod();
+  }
+
+  #drawPeriod() {
+    this.periodNotice.hidden = this.period === null;
+    if (this.period === null) return;
+    const [first, last] = [this.period.since, this.period.until - 1].map((seconds) =>
+      this.shop.formatDay(new Date(seconds * 1000)),
+    );
+    setText(
+      this.periodText,
+      first === last ? `Placed on ${first}.` : `Placed from ${first} to ${last}.`,
+    );
+    this.allDatesLink.href = ordersUrl(this.filter, this.text);
   }
 
   #drawEmptyState(loaded) {
@@ -271,7 +299,7 @@ export class Orders {
       : this.text
         ? `No orders${isFilteredSearch ? ` in “${label}”` : ""} match your search.`
         : this.filter === "all"
-          ? "No orders yet."
+          ? `No orders ${this.period ? "in this period" : "yet"}.`
           : this.filter === DEFAULT_FILTER
             ? "No orders to pack."
             : `No orders in “${label}”.`;
@@ -286,6 +314,6 @@ export class Orders {
   }
 }
 
-function ordersUrl(filter, text) {
-  return `#orders?${new URLSearchParams({ show: filter, ...(text && { find: text }) })}`;
+function ordersUrl(filter, text, period = null) {
+  return `#orders?${new URLSearchParams({ show: filter, ...(text && { find: text }), ...period })}`;
 }

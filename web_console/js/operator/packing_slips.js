@@ -1,14 +1,24 @@
 // Packing slips, which are printed instead of the page, one sheet per order.
 
 import { h, setChildren } from "../lib/dom.js";
-import { formatInteger } from "../lib/format.js";
-import { displayName, orderName } from "./order_labels.js";
+import { formatInteger, formatMoney } from "../lib/format.js";
+import { awaitsPaymentOnDelivery, displayName, orderName } from "./order_labels.js";
+import { Refundable } from "./refund_amounts.js";
 
-/**
- * Create a large warning for a cancelled or returned order, so that it is not shipped by mistake.
- */
-function warningStamp({ status, delivery }) {
-  const label = delivery === "returned" ? "Returned" : status === "cancelled" ? "Cancelled" : null;
+/** Return an order's lines without the units that were refunded. A cancelled order keeps all. */
+function linesToPack(order) {
+  if (order.status === "cancelled") return order.lines;
+  return new Refundable(order).lines
+    .filter(({ left }) => left > 0)
+    .map((line) => ({ ...line, quantity: line.left }));
+}
+
+/** Create a large warning for an order that must not be shipped. */
+function warningStamp({ status, delivery }, lines) {
+  const label =
+    (delivery === "returned" && "Returned") ||
+    (status === "cancelled" && "Cancelled") ||
+    (lines.length === 0 && "Refunded");
   return label && h("p", { class: "slip-stamp" }, `${label}: do not ship`);
 }
 
@@ -28,7 +38,8 @@ export class PackingSlips {
   }
 
   #slip(order) {
-    const { contact = {}, lines, placed_at: placedAt, user } = order;
+    const { contact = {}, placed_at: placedAt, shipping_method: method, user } = order;
+    const lines = linesToPack(order);
     const { name, address } = this.shop.info ?? {};
     const unitCount = lines.reduce((sum, { quantity }) => sum + quantity, 0);
     const userText = (text, classes = "") =>
@@ -45,7 +56,7 @@ export class PackingSlips {
         ),
         h("p", {}, "Packing slip"),
       ),
-      warningStamp(order),
+      warningStamp(order, lines),
       h(
         "div",
         { class: "slip-head" },
@@ -61,6 +72,14 @@ export class PackingSlips {
           {},
           h("p", { class: "slip-number" }, `Order ${orderName(order)}`),
           h("p", {}, this.shop.formatDay(new Date(placedAt * 1000))),
+          method && h("p", { class: "slip-method" }, h("bdi", {}, method.name)),
+          method?.pickup && h("p", {}, "The customer collects this order"),
+          awaitsPaymentOnDelivery(order) &&
+            h(
+              "p",
+              { class: "slip-method" },
+              `To pay on delivery: ${formatMoney(order.total, order)}`,
+            ),
         ),
       ),
       contact.note && h("div", { class: "slip-note" }, userText(contact.note)),

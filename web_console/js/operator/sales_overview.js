@@ -1,0 +1,257 @@
+// The owner's overview: orders that need attention, paid sales by day, and low stock.
+
+import { ApiError, api } from "../lib/api.js";
+import { h, setAttribute, setChildren, svg } from "../lib/dom.js";
+import { formatInteger, formatMoney, plural } from "../lib/format.js";
+import { errorNotice } from "./error_notice.js";
+import { section } from "./sections.js";
+import { listUnmatchedPayments } from "./unmatched_payments.js";
+
+const REFRESH_MS = 30_000;
+const PERIODS = [7, 30, 90];
+const DEFAULT_PERIOD = 30;
+const COUNT_MAX = 1000; // The server stops counting orders here.
+const LOW_STOCK_URL = "#items?show=low";
+
+// A date without a time is parsed as midnight UTC.
+const dayFormat = new Intl.DateTimeFormat(undefined, {
+  weekday: "short",
+  day: "numeric",
+  month: "short",
+  timeZone: "UTC",
+});
+
+/** The Overview view. */
+export class SalesOverview {
+  title = "Overview";
+  #days = DEFAULT_PERIOD;
+  #shownSignature = "";
+  #timer = 0;
+  #loadId = 0;
+
+  constructor({ account }) {
+    this.account = account;
+    this.problem = h("div", { role: "alert" });
+    this.body = h(
+      "div",
+      { class: "stack" },
+      h("p", { class: "muted", role: "status" }, "Loading the overview …"),
+    );
+    this.actions = h(
+      "div",
+      { class: "chips", role: "group", "aria-label": "Period" },
+      PERIODS.map((days) =>
+        h("a", { class: "chip", href: `#sales?days=${days}`, "data-days": days }, `${days} days`),
+      ),
+    );
+    this.element = h("div", { class: "stack" }, this.problem, this.body);
+  }
+
+  draw() {}
+
+  opened(query) {
+    this.#days = PERIODS.find((days) => String(days) === query.get("days")) ?? DEFAULT_PERIOD;
+    for (const chip of this.actions.children) {
+      setAttribute(chip, "aria-current", Number(chip.dataset.days) === this.#days && "true");
+    }
+    this.#load();
+    clearInterval(this.#timer);
+    this.#timer = setInterval(() => document.hidden || this.#load(), REFRESH_MS);
+  }
+
+  stop() {
+    clearInterval(this.#timer);
+  }
+
+  async #load() {
+    this.#loadId += 1;
+    const loadId = this.#loadId;
+    try {
+      const [overview, unmatched] = await Promise.all([
+        api("GET", `/overview?days=${this.#days}`),
+        listUnmatchedPayments(this.account),
+      ]);
+      if (loadId !== this.#loadId) return;
+      this.problem.replaceChildren();
+      this.#show(overview, unmatched.length);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      setChildren(this.problem, errorNotice(error, { read: true }));
+      if (!this.#shownSignature) this.body.replaceChildren();
+    }
+  }
+
+  #show(overview, unmatchedCount) {
+    const signature = JSON.stringify([overview, unmatchedCount, this.#days]);
+    if (signature === this.#shownSignature) return;
+    this.#shownSignature = signature;
+    const { sales, low_stock: lowStock, timezone } = overview;
+    const canEditItems = this.account.hasPermission("catalogue");
+    const refundCount = overview.refunds_due + unmatchedCount;
+    setChildren(
+      this.body,
+      h(
+        "ul",
+        { class: "tiles", "aria-label": "Needs attention" },
+        tile("To pack", formatCount(overview.to_pack), "#orders?show=to-pack"),
+        tile("Unpaid", formatCount(overview.unpaid), "#orders?show=unpaid"),
+        tile("Refunds due", formatCount(refundCount), "#orders?show=pay-back", refundCount > 0),
+        tile("Low stock", formatInteger(lowStock.count), canEditItems && LOW_STOCK_URL),
+      ),
+      h(
+        "div",
+        { class: "two-columns" },
+        h(
+          "div",
+          { class: "stack" },
+          sales.map((each, index) => salesCard(each, index, sales.length > 1, timezone)),
+          sales.length === 0 &&
+            section(
+              "sales",
+              "Paid sales",
+              `The last ${this.#days} days.`,
+              h("p", { class: "card-pad muted" }, "No paid orders in this period."),
+            ),
+        ),
+        lowStockCard(lowStock, canEditItems),
+      ),
+    );
+  }
+}
+
+function formatCount(count) {
+  return count < COUNT_MAX ? formatInteger(count) : `${formatInteger(COUNT_MAX)}+`;
+}
+
+function tile(label, value, href, isUrgent = false) {
+  return h(
+    "li",
+    {},
+    h(
+      href ? "a" : "div",
+      { class: `card tile ${isUrgent ? "urgent" : ""}`, href },
+      h("p", { class: "tile-label" }, label),
+      h("p", { class: "tile-value" }, value),
+    ),
+  );
+}
+
+function salesCard(sales, index, namesCurrency, timezone) {
+  const { days, currency = "no currency" } = sales;
+  const money = (amount) => formatMoney(amount, sales);
+  const sum = (field) => days.reduce((total, day) => total + day[field], 0);
+  const refunded = sum("refunded");
+  return section(
+    `sales-${index}`,
+    namesCurrency ? `Paid sales in ${currency}` : "Paid sales",
+    `By order date (${timezone}), with tax and shipping, less refunds.`,
+    [
+      h(
+        "div",
+        { class: "card-pad" },
+        h("p", { class: "tile-value" }, money(sum("amount"))),
+        h(
+          "p",
+          { class: "muted" },
+          h(
+            "a",
+            { href: ordersUrl(days[0].since, days.at(-1).until) },
+            plural(sum("orders"), "order"),
+          ),
+          ` in ${days.length} days`,
+          refunded > 0 && `, after ${money(refunded)} of refunds`,
+        ),
+        chart(days, money),
+      ),
+      figuresTable(
+        ["Day", "Orders", "Refunds", "Sales"],
+        days
+          .filter(({ orders }) => orders > 0)
+          .toReversed()
+          .map((day) => [
+            h("a", { href: ordersUrl(day.since, day.until) }, formatDay(day)),
+            formatInteger(day.orders),
+            money(day.refunded || null),
+            money(day.amount),
+          ]),
+      ),
+    ],
+  );
+}
+
+/** Create a bar for each day. Screen readers skip it, because the table has the same figures. */
+function chart(days, money) {
+  const highest = Math.max(1, ...days.map(({ amount }) => amount));
+  const bars = days.map((day, index) => {
+    const height = Math.max(1, (100 * day.amount) / highest);
+    return svg(
+      "rect",
+      { x: index + 0.15, y: 100 - height, width: 0.7, height, class: day.amount ? null : "none" },
+      svg("title", {}, `${formatDay(day)}: ${money(day.amount)}`),
+    );
+  });
+  return h(
+    "div",
+    { class: "sales-chart", "aria-hidden": "true" },
+    svg("svg", { viewBox: `0 0 ${days.length} 100`, preserveAspectRatio: "none" }, bars),
+    h(
+      "p",
+      { class: "row between muted small" },
+      h("span", {}, formatDay(days[0])),
+      h("span", {}, "Today"),
+    ),
+  );
+}
+
+function lowStockCard({ threshold, count, items }, canEditItems) {
+  const link = (href, ...text) =>
+    h(canEditItems ? "a" : "span", canEditItems ? { href } : {}, text);
+  const rows = items.map(({ id, name, stock }) => [
+    link(`#items/${encodeURIComponent(id)}`, h("bdi", {}, name)),
+    stock === 0 ? h("span", { class: "badge bad" }, "Sold out") : formatInteger(stock),
+  ]);
+  return section("low-stock", "Low stock", `Products with ${threshold} or fewer in stock.`, [
+    count > 0
+      ? figuresTable(["Product", "Stock"], rows)
+      : h("p", { class: "card-pad muted" }, "No product is low on stock."),
+    count > items.length &&
+      h("p", { class: "card-pad" }, link(LOW_STOCK_URL, `${count - items.length} more`)),
+  ]);
+}
+
+/** Create a table whose first column names each row, and whose other columns are numbers. */
+function figuresTable(headings, rows) {
+  return h(
+    "table",
+    { class: "table figures" },
+    h(
+      "thead",
+      {},
+      h(
+        "tr",
+        {},
+        headings.map((title, index) => h("th", { scope: "col", class: index > 0 && "num" }, title)),
+      ),
+    ),
+    h(
+      "tbody",
+      {},
+      rows.map(([name, ...figures]) =>
+        h(
+          "tr",
+          {},
+          h("th", { scope: "row", class: "wrap-anywhere" }, name),
+          figures.map((figure) => h("td", { class: "num" }, figure)),
+        ),
+      ),
+    ),
+  );
+}
+
+function formatDay({ date }) {
+  return dayFormat.format(new Date(date));
+}
+
+function ordersUrl(since, until) {
+  return `#orders?${new URLSearchParams({ show: "all", since, until })}`;
+}
