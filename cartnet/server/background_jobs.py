@@ -25,10 +25,15 @@ if TYPE_CHECKING:
     from cartnet.shop.accounts.handlers import MailLink
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.api.missing_shards import ShardCheck
+    from cartnet.shop.settings.cache import SettingsCache
 
 
 def make_reset_mailer(
-    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+    logger: Logger,
 ) -> MailLink | None:
     """Return the sender of password reset mails, or None if it is not configured."""
     if configuration.mail is None or not configuration.can_mail_links:
@@ -36,13 +41,12 @@ def make_reset_mailer(
     # Imported here because it is slow to import.
     from cartnet.shop.notifications.reset_mail import ResetMailer
 
-    return ResetMailer(
-        configuration.shop, configuration.mail, reactor, environment, logger
-    )
+    return ResetMailer(settings, configuration.mail, reactor, environment, logger)
 
 
 def make_leader_jobs(
     configuration: Configuration,
+    settings: SettingsCache,
     reactor: Any,
     environment: Environment,
     clients: Mapping[str, Client],
@@ -57,6 +61,7 @@ def make_leader_jobs(
     jobs: list[LeaderTask] = []
     notifications = _make_notification_job(
         configuration,
+        settings,
         reactor,
         environment,
         clients,
@@ -103,6 +108,7 @@ def _make_stripe_job(
 
 def _make_notification_job(
     configuration: Configuration,
+    settings: SettingsCache,
     reactor: Any,
     environment: Environment,
     clients: Mapping[str, Client],
@@ -134,7 +140,7 @@ def _make_notification_job(
     mail_feed = OrderFeed(
         inventory, ids, environment.clock, timeout, with_access_keys=True
     )
-    subscribers = make_subscribers(configuration, reactor, environment, logger)
+    subscribers = make_subscribers(configuration, settings, reactor, environment)
     make_delivery = partial(
         SubscriberDelivery,
         store=store,
@@ -142,6 +148,8 @@ def _make_notification_job(
         request_timeout=timeout,
         logger=logger,
         on_fatal_error=on_fatal_error,
-        on_suspended=make_suspension_alert(configuration, reactor, environment, logger),
+        on_suspended=make_suspension_alert(
+            configuration.mail, settings, reactor, environment, logger
+        ),
     )
     return NotificationJob(subscribers, feed, mail_feed, make_delivery)

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.leader_tasks import LeaderTask
     from cartnet.shop.api.missing_shards import ShardCheck
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.settings.cache import SettingsCache
 
 
 def make_handlers(
@@ -28,6 +29,7 @@ def make_handlers(
     environment: Environment,
     clients: Mapping[str, Client],
     catalogue: CatalogueCache,
+    settings: SettingsCache,
     passwords: Passwords,
     logger: Logger,
     on_fatal_error: Callable[[Failure], None],
@@ -43,6 +45,7 @@ def make_handlers(
 
     :param clients: a client for every group, by name.
     :param catalogue: the cache from which a balancer serves the catalogue.
+    :param settings: this process's copy of the shop's settings.
     :param reset_mailer: sends a shard's password reset mails.
     :param leader_jobs: the jobs that the inventory runs while it is the leader.
     :param shard_check: reports to a balancer the shards that the configuration lacks.
@@ -65,7 +68,7 @@ def make_handlers(
                 logger,
                 local_locator(store, environment.clock),
                 lambda: store.version,
-                configuration.shop,
+                settings,
                 configuration.can_mail_links,
                 shard_check,
             )
@@ -84,7 +87,7 @@ def make_handlers(
                 timeout,
                 logger,
                 on_fatal_error,
-                configuration.shop,
+                settings,
                 reset_mailer,
             )
         case "inventory":
@@ -105,6 +108,7 @@ def make_handlers(
                 leader_task=leader_jobs,
                 receivers=configuration.subscriber_names,
                 shop=configuration.shop,
+                has_stripe=configuration.stripe is not None,
             )
         case other:
             assert_never(other)

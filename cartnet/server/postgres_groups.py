@@ -24,6 +24,8 @@ from cartnet.server.background_jobs import make_leader_jobs, make_reset_mailer
 from cartnet.server.handlers import make_handlers
 from cartnet.shop.accounts.passwords import Argon2Hasher, Passwords
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.file_warning import FileWarning
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -108,8 +110,12 @@ class DatabaseGroups:
         # Handlers call each other through the clients, so create all clients first.
         self.clients = {group.name: LocalClient(group, None, clock) for group in groups}
         self._catalogue = CatalogueCache(self.clients[topology.inventory.name])
+        self._settings = settings = SettingsCache(configuration.shop)
+        FileWarning(configuration.source).follow(settings, logger)
         passwords = Passwords(Argon2Hasher(), self._in_thread, environment.token_bytes)
-        reset_mailer = make_reset_mailer(configuration, reactor, environment, logger)
+        reset_mailer = make_reset_mailer(
+            configuration, settings, reactor, environment, logger
+        )
         self._calls: dict[str, RequestHandler] = {}
         for group in groups:
             self._calls[group.name] = self.clients[group.name].calls = make_handlers(
@@ -118,6 +124,7 @@ class DatabaseGroups:
                 environment,
                 self.clients,
                 self._catalogue,
+                settings,
                 passwords,
                 logger,
                 on_fatal_error,
@@ -129,6 +136,7 @@ class DatabaseGroups:
         # Every process's inventory acts as a leader, so these need their own election.
         jobs = make_leader_jobs(
             configuration,
+            settings,
             reactor,
             environment,
             self.clients,
@@ -218,6 +226,7 @@ class DatabaseGroups:
         self._was_reachable = True
         self._heartbeat.start().addErrback(self._on_fatal_error)
         self._catalogue.start()
+        self._settings.start(self.clients[self._topology.inventory.name], self._clock)
         self._notifier.start()
         if self._election is not None:
             self._election.start()
@@ -233,6 +242,7 @@ class DatabaseGroups:
                 loop.stop()
         self._heartbeat.stop()
         self._catalogue.stop()
+        self._settings.stop()
         self._notifier.stop()
         if self._election is not None:
             self._election.stop()

@@ -28,6 +28,8 @@ from cartnet.shop.accounts.passwords import Argon2Hasher, Hasher, Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.settings.cache import SettingsCache
+from cartnet.shop.settings.file_warning import FileWarning
 from cartnet.supervisor.health import ProcessHealth
 from cartnet.supervisor.in_process import InProcessSupervisor
 
@@ -73,11 +75,12 @@ class ReplicaFactory:
             it.
         :param membership: the process's view of the cluster's members. By default, a
             new one.
-        :param health: the process's checks. Without it, backups and the shard check are
-            off.
+        :param health: the process's checks. Without it, backups, the shard check and
+            the warning about overridden settings are off.
         """
         self._shard_check = health.shard_check if health else None
         self._schedule = health.schedule if health else None
+        self._file_warning = FileWarning(plan.configuration.source) if health else None
         self._membership = membership or MembershipView(plan.configuration.topology)
         self._startup_scrub_bytes = startup_scrub_bytes
         self._reactor = reactor
@@ -158,7 +161,16 @@ class ReplicaFactory:
         clients = group_clients(
             configuration, environment, name, membership=self._membership
         )
-        catalogue = CatalogueCache(clients[configuration.topology.inventory.name])
+        inventory = clients[configuration.topology.inventory.name]
+        catalogue = CatalogueCache(inventory)
+        settings = SettingsCache(configuration.shop)
+        if self._file_warning is not None:
+            self._file_warning.follow(settings, logger)
+
+        def start_caches() -> None:
+            settings.start(inventory, environment.clock)
+            if group.kind == "balancer":
+                catalogue.start()
 
         def make_calls(
             store: Store, on_fatal_error: Callable[[Failure], None]
@@ -166,11 +178,12 @@ class ReplicaFactory:
             reset_mailer = leader_jobs = None
             if group.kind == "shard":
                 reset_mailer = make_reset_mailer(
-                    configuration, self._reactor, environment, logger
+                    configuration, settings, self._reactor, environment, logger
                 )
             elif group.kind == "inventory":
                 leader_jobs = make_leader_jobs(
                     configuration,
+                    settings,
                     self._reactor,
                     environment,
                     clients,
@@ -186,6 +199,7 @@ class ReplicaFactory:
                 environment,
                 clients,
                 catalogue,
+                settings,
                 self._passwords,
                 logger,
                 on_fatal_error,
@@ -204,7 +218,7 @@ class ReplicaFactory:
             self._scrub_lock,
             logger,
             clients=tuple(clients.values()),
-            started=catalogue.start if group.kind == "balancer" else None,
+            started=start_caches,
             gate=gate,
         )
         return replica

@@ -12,6 +12,7 @@ from cartnet.replication.rpc.endpoints import listen
 from cartnet.replication.storage.owner import StartError
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.http.proxies import TrustedProxies
@@ -64,7 +65,9 @@ class Console:
         self._reactor = reactor
         self._clients = clients
         self._load = LoadMeter(environment.clock)
-        inventory = clients[topology.inventory.name]
+        self._clock = environment.clock
+        self._inventory = inventory = clients[topology.inventory.name]
+        self._settings = SettingsCache(configuration.shop)
         self._catalogue = CatalogueCache(inventory)
         self._router = Router(
             topology,
@@ -73,7 +76,7 @@ class Console:
             environment,
             timeout,
             logger,
-            shop=configuration.shop,
+            settings=self._settings,
             mail=configuration.can_mail_links,
             shard_check=health.shard_check,
         )
@@ -99,6 +102,7 @@ class Console:
             health,
         )
         self._carts = LiveCarts(self._router, self._catalogue, environment.clock)
+        self._settings.listen(self._carts.resend)
         calls = ConsoleDispatcher(
             self._router,
             ClusterAuthorizer(topology, clients, environment.clock, health.shard_check),
@@ -127,7 +131,7 @@ class Console:
             logger,
             resource("web_console"),
             configuration.metrics_token,
-            configuration.shop,
+            self._settings,
             configuration.picture_folder,
             TrustedProxies(configuration.proxies),
         )
@@ -166,8 +170,9 @@ class Console:
         self._port = listen(self._reactor, self._endpoint, self._site, "console")
 
     def start(self) -> None:
-        """Subscribe to catalogue changes, and start polling the replicas' statuses."""
+        """Follow the catalogue and the settings, and poll the replicas' statuses."""
         self._catalogue.start()
+        self._settings.start(self._inventory, self._clock)
         self._load.start()
         self._observer.start()
 
@@ -186,6 +191,7 @@ class Console:
         self._history.close()
         self._load.stop()
         self._catalogue.stop()
+        self._settings.stop()
         self._router.stop()
         for client in self._clients.values():
             client.stop()

@@ -16,6 +16,7 @@ from cartnet.shop.notifications.mail_texts import (
     suspension_mail,
 )
 from cartnet.shop.orders.results import Order
+from cartnet.shop.settings.cache import SettingsCache
 from tests.browser.browsers import (
     UNREPLICATED,
     Browsers,
@@ -155,7 +156,7 @@ def test_links_in_the_owners_email_open_their_pages(
     placed = msgspec.convert(
         shop.operator.call("get_order", {"order": order_id}), Order
     )
-    settings = load(shop.cluster.folder / "cartnet.ini").shop
+    settings = SettingsCache(load(shop.cluster.folder / "cartnet.ini").shop)
 
     def follow_link(mail: MailMessage) -> Page:
         (view,) = re.findall(r"https://shop\.test/operator#(\S+)", mail.text)

@@ -20,6 +20,7 @@ from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.router import Router
 from cartnet.shop.api.shard_handlers import ShardHandlers
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.api.groups_fixture import STRANGER, FakePasswordFile
 from tests.shop.memory import (
     FastHasher,
@@ -60,7 +61,11 @@ class Market:
     """A whole shop in memory: a router in front of groups with one replica each."""
 
     def __init__(
-        self, shop: ShopConfig | None = None, receivers: tuple[str, ...] = ()
+        self,
+        shop: ShopConfig | None = None,
+        receivers: tuple[str, ...] = (),
+        *,
+        has_stripe: bool = False,
     ) -> None:
         self.clock = Clock()
         self.caller = STRANGER
@@ -88,7 +93,9 @@ class Market:
             first_password=FakePasswordFile([]),
             receivers=receivers,
             shop=shop,
+            has_stripe=has_stripe,
         )
+        self.settings = SettingsCache(shop or ShopConfig())
         self.calls = {"it": inventory}
         self._connect("it")
         for name in ("s1", "s2"):
@@ -98,7 +105,7 @@ class Market:
                 self.clients["it"],
                 passwords,
                 *common,
-                shop or ShopConfig(),
+                self.settings,
             )
             self._connect(name)
         balancers = self.groups["lb"].group
@@ -123,9 +130,10 @@ class Market:
             self.environment,
             TIMEOUT,
             Logger(observer=self._events.append),
-            shop=shop,
+            settings=self.settings,
         )
         self.catalogue.start()
+        self.settings.start(self.clients["it"], self.clock)
         self.run(1)
         self.operator = self.log_in("it", "operator", PASSWORD)
 
@@ -179,6 +187,7 @@ class Market:
     def stop(self) -> None:
         self.router.stop()
         self.catalogue.stop()
+        self.settings.stop()
         for calls in self.calls.values():
             calls.stop()
         assert not self.broken, self.broken

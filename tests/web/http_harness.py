@@ -23,6 +23,7 @@ from cartnet.replication.rpc.requests import Request
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
 from cartnet.shop.catalogue.results import Inventory
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.cluster_rights import ClusterAuthorizer
 from cartnet.web.dispatcher import ConsoleDispatcher
 from cartnet.web.http.proxies import TrustedProxies
@@ -233,6 +234,7 @@ class ConsoleHarness:
         self.events: list[LogEvent] = []
         log = Logger(observer=self.events.append)  # type: ignore[arg-type]
         self.catalogue = CatalogueCache(cast("Any", clients["it"]))
+        self.settings = SettingsCache(settings or Settings())
         self.router = Router(
             self.topology,
             cast("Any", clients),
@@ -240,7 +242,7 @@ class ConsoleHarness:
             environment,
             REQUEST_TIMEOUT,
             log,
-            shop=settings,
+            settings=self.settings,
         )
         self.cluster = FakeCluster(self.topology)
         self.observer = FakeObserver()
@@ -272,7 +274,7 @@ class ConsoleHarness:
             folder,
             metrics_token,
             pictures=pictures,
-            shop=settings,
+            settings=self.settings,
             proxies=proxies,
         )
         self.refresh_catalogue()

@@ -23,12 +23,12 @@ if TYPE_CHECKING:
 
     from twisted.internet.interfaces import IReactorTime
 
-    from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
     from cartnet.shop.accounts.rights import RightsChecker
     from cartnet.shop.accounts.shard_locator import LocalLookup
     from cartnet.shop.api.forwarder import Forwarder
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.settings.cache import SettingsCache
 
 RESET_REQUESTS_PER_MINUTE_MAX: Final = 10
 """The most password reset requests per minute from one client address. Further ones are
@@ -61,13 +61,13 @@ class AccountRoutes:
         self,
         forwarder: Forwarder,
         rights: RightsChecker,
-        shop: ShopConfig,
+        settings: SettingsCache,
         clock: IReactorTime,
         locate_locally: LocalLookup | None,
     ) -> None:
         self._forwarder = forwarder
         self._rights = rights
-        self._shop = shop
+        self._settings = settings
         self._locator = ShardLocator(forwarder.balancers, locate_locally)
         self._registration_limit = _per_minute_limit(
             clock, REGISTRATIONS_PER_MINUTE_MAX
@@ -106,7 +106,7 @@ class AccountRoutes:
         return {"user": msgspec.json.decode(response)["user"], "shard": shard_name}
 
     async def _create_guest(self, context: RequestContext) -> object:
-        if not self._shop.guests:
+        if not (await self._settings.get()).guests:
             raise ApiError(
                 "forbidden",
                 "this shop does not allow guest checkout: create an account",

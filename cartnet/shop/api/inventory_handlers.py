@@ -108,7 +108,9 @@ class InventoryHandlers:
         from_file = settings_from_file(shop)
         currency = ShopCurrency(shop, self._first_version)
         QuoteHandlers(dispatcher, from_file)
-        SettingsHandlers(dispatcher, from_file, currency, has_stripe=has_stripe)
+        self._settings = SettingsHandlers(
+            dispatcher, from_file, currency, has_stripe=has_stripe
+        )
         self._catalogue = CatalogueHandlers(dispatcher)
         self._subscribers = SubscriberHandlers(dispatcher, receivers)
         self._offsets = OffsetHandlers(dispatcher, self._subscribers)
@@ -158,6 +160,7 @@ class InventoryHandlers:
     def on_applied(self, index: int) -> None:
         """After entries are applied, wake the feeds and the operator account set-up."""
         self._catalogue.on_applied()
+        self._settings.on_applied()
         self._offsets.on_applied()
         self._operator.on_applied()
 
@@ -167,6 +170,7 @@ class InventoryHandlers:
         self._dispatcher.stop()
         self._operator.stop()
         self._catalogue.stop()
+        self._settings.stop()
         self._offsets.stop()
 
     async def _reset_operator_password(self, _: RequestContext) -> object:

@@ -4,12 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-
-class ShopPage(msgspec.Struct, frozen=True):
-    """A link to one of the shop's information pages, such as its terms or imprint."""
-
-    name: str
-    url: str
+from cartnet.shop.settings.model import PaymentMethod, ShippingMethod, ShopPage, TaxRate
 
 
 class ShopInfo(msgspec.Struct, frozen=True):
@@ -25,12 +20,18 @@ class ShopInfo(msgspec.Struct, frozen=True):
     :ivar accept: The name of the page that a customer must accept, or null.
     :ivar payment_url: The URL for paying an ``unpaid`` order; append the order id.
     :ivar payment_text: The owner's payment instructions.
-    :ivar shipping: The shipping cost of an order, which a cart's total includes.
+    :ivar shipping: The shipping cost of an order, which a cart's total includes. It is
+        null if the shop has ``shipping_methods``.
     :ivar shipping_free_from: The subtotal from which shipping is free.
-    :ivar tax: The tax percentage included in prices.
+    :ivar tax: The tax percentage included in prices. It is null if the shop has
+        ``tax_rates``, or adds tax to its prices.
     :ivar mail: Whether the shop mails password reset links.
     :ivar payment_minutes: The time for which an order may stay ``unpaid``; null if
         orders are placed without waiting for a payment.
+    :ivar settings_version: The ``version`` of the settings that this is taken from.
+    :ivar country: The shop's own country, or else that of its first tax rate.
+    :ivar low_stock: The stock at or below which the operator's page marks an item.
+    :ivar ships_to: The countries of all shipping methods; ``*`` stands for all others.
     """
 
     name: str
@@ -49,6 +50,16 @@ class ShopInfo(msgspec.Struct, frozen=True):
     tax: str | None
     mail: bool
     payment_minutes: int | None
+    settings_version: int
+    tax_number: str | None
+    country: str | None
+    region: str | None
+    low_stock: int
+    prices_include_tax: bool
+    tax_rates: tuple[TaxRate, ...]
+    shipping_methods: tuple[ShippingMethod, ...]
+    ships_to: tuple[str, ...]
+    payment_methods: tuple[PaymentMethod, ...]
 
 
 class Done(msgspec.Struct):

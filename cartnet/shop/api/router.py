@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 import msgspec
+from msgspec.structs import replace
 from twisted.internet.defer import Deferred, ensureDeferred, fail
 
 from cartnet.base import versions
@@ -64,7 +66,7 @@ class Router:
         username-to-shard directory.
     :param version: Returns the format version that all balancers support. The web
         server, which has no peers, uses the newest.
-    :param shop: The shop's settings.
+    :param settings: This process's copy of the shop's settings.
     :param mail: Whether the shop mails password reset links.
     :param shard_check: Knows the shards that the configuration lacks.
     """
@@ -79,12 +81,11 @@ class Router:
         logger: Logger,
         locate_locally: LocalLookup | None = None,
         version: Callable[[], int] = lambda: versions.NEWEST,
-        shop: ShopConfig | None = None,
+        settings: SettingsCache | None = None,
         mail: bool = False,
         shard_check: ShardCheck | None = None,
     ) -> None:
-        self._shop = shop or ShopConfig()
-        self._settings = SettingsCache(self._shop)
+        self._settings = settings = settings or SettingsCache(ShopConfig())
         self._mail = mail
         self._catalogue = catalogue
         self._version = version
@@ -94,7 +95,7 @@ class Router:
             topology, groups, environment, shard_check
         )
         self._currency = ShopCurrency(
-            self._shop, first_version_from(forwarder.inventory)
+            settings.config, first_version_from(forwarder.inventory)
         )
         rights = RightsChecker(forwarder.inventory, forwarder.shards)
         ids = ShardIds(forwarder.shards, shard_check)
@@ -105,13 +106,15 @@ class Router:
             forwarder, rights, catalogue, environment.clock, logger
         )
         accounts = AccountRoutes(
-            forwarder, rights, self._shop, environment.clock, locate_locally
+            forwarder, rights, settings, environment.clock, locate_locally
         )
         orders = OrderRoutes(
             forwarder, ids, rights, self._feed, environment.clock, logger
         )
         records = PaymentRecords(forwarder.inventory, ids, self._clock, request_timeout)
-        self.stripe = make_stripe_service(environment, records, self._shop.url, logger)
+        self.stripe = make_stripe_service(
+            environment, records, settings.config.url, logger
+        )
         payments = PaymentRoutes(
             forwarder, rights, orders, records, self.stripe, self._clock
         )
@@ -144,6 +147,10 @@ class Router:
             "merge_cart": self._add_items,
             "checkout": self._checkout,
             "get_shop": self._get_shop,
+            **dict.fromkeys(
+                ("get_settings", "change_settings"),
+                partial(self._share_settings, staff.forward),
+            ),
         }
         guesses = GuessLimit(environment.clock)
         handlers |= {
@@ -153,7 +160,7 @@ class Router:
         self.users = users = SessionUserCache(self._session_user)
         audited = Audit(users, environment.clock, logger).wrap(handlers)
         self._handlers = CallRateLimits(
-            self._shop, users, rights, environment.clock
+            settings.config, users, rights, environment.clock
         ).wrap(audited)
 
     def call(self, request: Request, caller: Caller) -> Deferred[object]:
@@ -200,11 +207,11 @@ class Router:
         response = forwarder.forward(
             context, group, args, write=call.command is not None
         )
-        return (
-            response.addCallback(self.price_cart)
-            if call.response is PricedCart
-            else response
-        )
+        if call.response is not PricedCart:
+            return response
+        if self._settings.is_loading:
+            return ensureDeferred(self._price_cart_when_loaded(response))
+        return response.addCallback(self.price_cart)
 
     # --- Carts and orders --------------------------------------------------------
 
@@ -212,6 +219,13 @@ class Router:
         """Add names, prices and the total to a cart that a shard returned."""
         items = self._catalogue.items
         return price_cart(cart, items, self._settings.current, self._version())
+
+    async def _price_cart_when_loaded(
+        self, response: Deferred[msgspec.Raw]
+    ) -> PricedCart:
+        cart = await response
+        await self._settings.get()
+        return self.price_cart(cart)
 
     def _add_items(self, context: RequestContext) -> Deferred[PricedCart]:
         """Forward a call that adds one item, or a list of items, to a cart."""
@@ -235,6 +249,19 @@ class Router:
             error.details["cart"] = msgspec.to_builtins(self.price_cart(bare))
         return failure
 
+    # --- Settings ----------------------------------------------------------------
+
     async def _get_shop(self, context: RequestContext) -> object:
-        currency = await self._currency.get(context.deadline)
-        return shop_info(self._shop, currency, self._mail)
+        settings = await self._settings.get()
+        if not settings.version:
+            currency = await self._currency.get(context.deadline)
+            settings = replace(settings, decimals=currency.decimals)
+        return shop_info(settings, self._mail)
+
+    async def _share_settings(
+        self, forward: Handler, context: RequestContext
+    ) -> object:
+        """Update the cache from a response, so that the caller's next call sees it."""
+        response: Any = await forward(context)
+        self._settings.advance(response)
+        return response

@@ -22,7 +22,6 @@ from cartnet.shop.pricing.shop_currency import (
     ShopCurrency,
     first_version_from,
 )
-from cartnet.shop.settings.cache import SettingsCache
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -31,12 +30,12 @@ if TYPE_CHECKING:
     from twisted.python.failure import Failure
 
     from cartnet.base.environment import Environment
-    from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
     from cartnet.replication.replica.interfaces import Caller
     from cartnet.replication.rpc.requests import Request
     from cartnet.shop.accounts.passwords import Passwords
+    from cartnet.shop.settings.cache import SettingsCache
 
 
 class ShardHandlers:
@@ -44,7 +43,7 @@ class ShardHandlers:
 
     :param inventory: The client of the inventory group.
     :param passwords: The password hasher, which all replicas of this process share.
-    :param shop: The shop's settings.
+    :param settings: This process's copy of the shop's settings.
     :param mail_link: None if the shop sends no mail.
     :param on_fatal_error: Called after an unexpected failure, to stop the replica.
     """
@@ -58,10 +57,10 @@ class ShardHandlers:
         request_timeout: float,
         logger: Logger,
         on_fatal_error: Callable[[Failure], None],
-        shop: ShopConfig,
+        settings: SettingsCache,
         mail_link: MailLink | None = None,
     ) -> None:
-        clock = environment.clock
+        clock, shop = environment.clock, settings.config
         self._store = store
         self._dispatcher = dispatcher = Dispatcher(
             store,
@@ -103,7 +102,7 @@ class ShardHandlers:
             self._carts,
             self._coordinator,
             inventory,
-            SettingsCache(shop),
+            settings,
             currency,
         )
         OrderHandlers(dispatcher, self._coordinator)

@@ -107,7 +107,7 @@ class CheckoutHandlers:
         )
         if self._store.version >= versions.V7:
             currency = await self._currency.get(context.deadline)
-            settings = self._settings.current
+            settings = await self._settings.get()
             secret = self._dispatcher.environment.token_bytes(ACCESS_KEY_BYTES)
             command = replace(
                 command,

@@ -13,8 +13,8 @@ from cartnet.shop.pricing.shop_currency import configured_currency
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from cartnet.config.shop import ShopConfig
     from cartnet.shop.orders.results import Order, ShownLine
+    from cartnet.shop.settings.cache import SettingsCache
 
 _ISOLATED: Final = "\u2068{}\u2069"
 """Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot
@@ -49,21 +49,21 @@ def _change_time(order: Order) -> int:
     return order.changes[-1].at if order.changes else order.placed_at or 0
 
 
-def customer_mail(shop: ShopConfig, order: Order) -> MailMessage | None:
+def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     """Return the mail to the customer about an order's latest change, if one is due."""
     address = order.contact and order.contact.email
     if not address:
         return None
     name = f"order {_order_reference(order)}"
     match latest_change(order):
-        case ("unpaid", "unpaid") if shop.payment_text is not None:
+        case ("unpaid", "unpaid") if shop.current.payment_text is not None:
             subject = f"Please pay for your {name}"
             until = _date(shop, order.pay_by or 0)
             opening = [
                 f"Thank you for your order. Your items are reserved until {until}.",
                 f"Please pay {_money(shop, order, order.total or 0)} with the reference"
                 f' "{name}":'
-                f" {isolate_bidi(shop.payment_text)}",
+                f" {isolate_bidi(shop.current.payment_text)}",
             ]
         case ("placed" | "paid", "placed"):
             subject, opening = f"Your {name}", ["Thank you for your order."]
@@ -96,10 +96,14 @@ def customer_mail(shop: ShopConfig, order: Order) -> MailMessage | None:
         case _:
             return None
     signature = (
-        [shop.name] if shop.address is None else [f"{shop.name}\n{shop.address}"]
+        [shop.current.name]
+        if shop.current.address is None
+        else [f"{shop.current.name}\n{shop.current.address}"]
     )
     text = "\n\n".join([*opening, *_order_summary(shop, order), *signature])
-    return MailMessage(address, f"{shop.name}: {subject}", text, _change_time(order))
+    return MailMessage(
+        address, f"{shop.current.name}: {subject}", text, _change_time(order)
+    )
 
 
 def _cancellation_reason(order: Order) -> Iterator[str]:
@@ -111,13 +115,13 @@ def _cancellation_reason(order: Order) -> Iterator[str]:
         yield f"Reason: {isolate_bidi(change.note)}"
 
 
-def _refund_promise(shop: ShopConfig, order: Order) -> Iterator[str]:
+def _refund_promise(shop: SettingsCache, order: Order) -> Iterator[str]:
     """Yield the promise of a refund, if the order was paid."""
     if order.payment is not None:
         yield f"We will refund {_money(shop, order, order.payment.amount)} to you."
 
 
-def owner_mail(shop: ShopConfig, owner: str, order: Order) -> MailMessage | None:
+def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | None:
     """Return the mail to the shop's owner about a new order; None for other changes."""
     if latest_change(order) not in (("placed", "placed"), ("paid", "placed")):
         return None
@@ -132,14 +136,14 @@ def owner_mail(shop: ShopConfig, owner: str, order: Order) -> MailMessage | None
     text = "\n\n".join([f"From\n{customer}", *_order_summary(shop, order, "operator")])
     return MailMessage(
         owner,
-        f"{shop.name}: new order {_order_reference(order)}",
+        f"{shop.current.name}: new order {_order_reference(order)}",
         text,
         _change_time(order),
     )
 
 
 def suspension_mail(
-    shop: ShopConfig, owner: str, subscriber: str, reason: str, at: int
+    shop: SettingsCache, owner: str, subscriber: str, reason: str, at: int
 ) -> MailMessage:
     """Return the mail telling the shop's owner that a subscriber has been suspended."""
     text = (
@@ -149,25 +153,27 @@ def suspension_mail(
         "the operator's page, and it will receive everything that it has "
         "missed."
     )
-    if shop.url is not None:
-        text += f"\n\n{shop.url.rstrip('/')}/operator#/programs"
-    return MailMessage(owner, f"{shop.name}: {subscriber} has been suspended", text, at)
+    if shop.config.url is not None:
+        text += f"\n\n{shop.config.url.rstrip('/')}/operator#/programs"
+    return MailMessage(
+        owner, f"{shop.current.name}: {subscriber} has been suspended", text, at
+    )
 
 
 def password_reset_mail(
-    shop: ShopConfig, to: str, username: str, link: str, at: int
+    shop: SettingsCache, to: str, username: str, link: str, at: int
 ) -> MailMessage:
     text = (
         "We received a request to reset the password for "
         f"{isolate_bidi(username)}. Use this link to choose a new one. It "
         f"works once, and expires in an hour:\n\n{link}\n\nIf you did not "
         "request this, you can ignore this message. Your password will not "
-        f"change.\n\n{shop.name}"
+        f"change.\n\n{shop.current.name}"
     )
-    return MailMessage(to, f"{shop.name}: Reset your password", text, at)
+    return MailMessage(to, f"{shop.current.name}: Reset your password", text, at)
 
 
-def _order_summary(shop: ShopConfig, order: Order, page: str = "") -> Iterator[str]:
+def _order_summary(shop: SettingsCache, order: Order, page: str = "") -> Iterator[str]:
     yield (
         f"Order {_order_reference(order)}, placed on "
         f"{_date(shop, order.placed_at or 0)}"
@@ -180,25 +186,25 @@ def _order_summary(shop: ShopConfig, order: Order, page: str = "") -> Iterator[s
         rows.append(("Tax included", _money(shop, order, order.tax)))
     width = max(len(amount) for _, amount in rows)
     yield "\n".join(f"{amount:>{width}}  {label}" for label, amount in rows)
-    if shop.url is not None:
-        link = f"{shop.url.rstrip('/')}/{page}#/orders/{order.id}"
+    if shop.config.url is not None:
+        link = f"{shop.config.url.rstrip('/')}/{page}#/orders/{order.id}"
         yield link if page or not order.access_key else f"{link}?key={order.access_key}"
 
 
-def _summary_row(shop: ShopConfig, order: Order, line: ShownLine) -> tuple[str, str]:
+def _summary_row(shop: SettingsCache, order: Order, line: ShownLine) -> tuple[str, str]:
     label = f"{line.quantity} x {isolate_bidi(line.name or line.item)}"
     return label, _money(shop, order, line.quantity * (line.price or 0))
 
 
-def _money(shop: ShopConfig, order: Order, amount: int) -> str:
+def _money(shop: SettingsCache, order: Order, amount: int) -> str:
     # Only orders of a shop that an older release created can lack a currency.
-    fallback = configured_currency(shop, created_before_v7=True)
+    fallback = configured_currency(shop.config, created_before_v7=True)
     return order.currency_or(fallback).format(amount)
 
 
-def _date(shop: ShopConfig, at: int) -> str:
-    local = datetime.fromtimestamp(at, ZoneInfo(shop.timezone))
-    return f"{local:%Y-%m-%d %H:%M} ({shop.timezone})"
+def _date(shop: SettingsCache, at: int) -> str:
+    local = datetime.fromtimestamp(at, ZoneInfo(shop.current.timezone))
+    return f"{local:%Y-%m-%d %H:%M} ({shop.current.timezone})"
 
 
 def _order_reference(order: Order) -> str:

@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.notifications import Mail
-    from cartnet.config.shop import ShopConfig
     from cartnet.shop.notifications.mail_texts import MailMessage
+    from cartnet.shop.settings.cache import SettingsCache
 
 RESET_MAIL_SECONDS_MAX: Final = 1800.0
 """Delivery of a password reset mail is retried for this long."""
@@ -40,13 +40,13 @@ class ResetMailer:
 
     def __init__(
         self,
-        shop: ShopConfig,
+        settings: SettingsCache,
         mail: Mail,
         reactor: Any,
         environment: Environment,
         logger: Logger,
     ) -> None:
-        self._shop = shop
+        self._settings = settings
         self._environment = environment
         self._logger = logger
         self._mailer = Mailer(mail, reactor, environment.clock)
@@ -62,7 +62,7 @@ class ResetMailer:
             return
         self._waiting_count += 1
         at = int(self._environment.wall())
-        message = password_reset_mail(self._shop, address, username, link, at)
+        message = password_reset_mail(self._settings, address, username, link, at)
         message_id = f"password.{self._environment.token_bytes(16).hex()}"
         sending = Deferred.fromCoroutine(self._send(message, message_id))
         sending.addErrback(

@@ -25,12 +25,14 @@ if TYPE_CHECKING:
 
     from cartnet.base.environment import Environment
     from cartnet.config.configuration import Configuration
+    from cartnet.config.notifications import Mail
     from cartnet.shop.notifications.delivery import (
         FeedSubscriber,
         SubscriberDelivery,
         SuspensionAlert,
     )
     from cartnet.shop.orders.feed import OrderFeed
+    from cartnet.shop.settings.cache import SettingsCache
 
 ALERT_SECONDS_MAX: Final = 60.0
 """The timeout for mailing the shop's owner that a subscriber is suspended. The
@@ -39,39 +41,45 @@ subscriber cannot be resumed until that attempt ends.
 
 
 def make_subscribers(
-    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
+    configuration: Configuration,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
 ) -> list[FeedSubscriber | MailSubscriber]:
     subscribers: list[FeedSubscriber | MailSubscriber] = [
         WebhookSubscriber(webhook, reactor, environment.wall)
         for webhook in configuration.webhooks
     ]
-    mail, shop = configuration.mail, configuration.shop
+    mail = configuration.mail
     if mail is not None:
         mailer = Mailer(mail, reactor, environment.clock)
         subscribers.append(
-            MailSubscriber(CUSTOMERS, partial(customer_mail, shop), mailer)
+            MailSubscriber(CUSTOMERS, partial(customer_mail, settings), mailer)
         )
         if mail.owner is not None:
-            compose = partial(owner_mail, shop, mail.owner)
+            compose = partial(owner_mail, settings, mail.owner)
             subscribers.append(MailSubscriber(OWNER, compose, mailer))
     return subscribers
 
 
 def make_suspension_alert(
-    configuration: Configuration, reactor: Any, environment: Environment, logger: Logger
+    mail: Mail | None,
+    settings: SettingsCache,
+    reactor: Any,
+    environment: Environment,
+    logger: Logger,
 ) -> SuspensionAlert:
     """Return a function that mails the shop's owner when a subscriber is suspended.
 
     The function makes only one attempt, since the operator's web page shows the
     suspension too.
     """
-    mail, shop = configuration.mail, configuration.shop
 
     async def warn(subscriber: str, reason: str) -> None:
         if mail is None or mail.owner is None:
             return
         at = int(environment.wall())
-        message = suspension_mail(shop, mail.owner, subscriber, reason, at)
+        message = suspension_mail(settings, mail.owner, subscriber, reason, at)
         sending = Mailer(mail, reactor, environment.clock).send(
             message, f"given-up.{at}"
         )

@@ -91,7 +91,7 @@ def price_order(
             seller=settings.seller,
             currency=settings.currency,
             decimals=settings.decimals,
-            payment_seconds=_payment_seconds(settings, method) if prices.total else 0,
+            payment_seconds=payment_seconds(settings, method) if prices.total else 0,
         )
     return Sale(prices.total, prices.shipping.cost, prices.tax, breakdown)
 
@@ -189,7 +189,8 @@ def _choose_payment(
     return method
 
 
-def _payment_seconds(settings: Settings, method: PaymentMethod | None) -> int:
+def payment_seconds(settings: Settings, method: PaymentMethod | None) -> int:
+    """Return the time to pay; 0 if an order is placed without waiting for payment."""
     if method is None:
         return 60 * settings.payment_minutes if settings.payment == "outside" else 0
     if method.id == "on_delivery":

@@ -14,6 +14,7 @@ from cartnet.base.timeouts import with_timeout
 from cartnet.shop.api.errors import timed_out
 from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
+from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Callable
@@ -133,6 +134,10 @@ class CurrencyRecorder:
         old = await with_timeout(clock, timeout, store.read(currency.latest), timed_out)
         if old == new:
             return
+        if store.group.kind == "inventory":
+            reading = store.read(settings.saved)
+            if await with_timeout(clock, timeout, reading, timed_out) is not None:
+                return  # The file no longer decides what a price means.
         # Naming the currency for the first time does not change what a price means.
         if old and old != Currency(None, new.decimals) and self._logger is not None:
             warn(

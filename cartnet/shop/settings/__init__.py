@@ -2,12 +2,14 @@
 
 Read in this order::
 
-    model.py       the settings, with tax rates, shipping methods and payment methods
-    calls.py       the API calls and their arguments
-    validation.py  merges changes into the settings, and validates the result
-    tables.py      the row that stores the settings
-    commands.py    the command that saves them
-    rules.py       reads and saves them in the state machine
-    handlers.py    the inventory group's handlers
-    cache.py       a process's copy of the settings
+    model.py         the settings, with tax rates, shipping methods and payment methods
+    calls.py         the API calls and their arguments
+    validation.py    merges changes into the settings, and validates the result
+    tables.py        the row that stores the settings
+    commands.py      the command that saves them
+    rules.py         reads and saves them in the state machine
+    handlers.py      the inventory group's handlers
+    feed.py          sends each change to the other processes
+    cache.py         a process's copy of the settings
+    file_warning.py  warns about overridden values in the configuration file
 """

@@ -1,28 +1,143 @@
-"""A process's copy of the shop's settings."""
+"""A process's copy of the shop's settings, kept up to date by the inventory's feed."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
 
+import msgspec
+from twisted.internet import defer
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.catalogue.cache import STALE_EVENTS_MAX
+from cartnet.shop.settings.feed import SettingsEvent
 from cartnet.shop.settings.model import Settings, settings_from_file
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from twisted.internet.interfaces import IReactorTime
+
     from cartnet.config.shop import ShopConfig
+    from cartnet.replication.client.interfaces import Client, WatchHandle
+
+SETTINGS_WAIT_SECONDS: Final = 2.0
+"""For this long after a process starts, requests that use the shop's settings wait
+until the inventory group has sent them. After that, the configuration file stands in.
+"""
+
+_decode_event = msgspec.json.Decoder(SettingsEvent).decode
+_decode_settings = msgspec.json.Decoder(Settings).decode
 
 
 class SettingsCache:
     """The latest settings that this process knows.
 
     The copy can lag behind the inventory group, so it never decides what an order
-    costs.
+    costs. During an outage of that group, it keeps the last known settings.
 
+    :ivar config: The ``[shop]`` section, for the keys that stay in the file.
+    :ivar from_file: The settings that apply until they are first saved.
     :ivar current: The saved settings, or else those of the configuration file.
+    :ivar is_loading: Whether the cache has started, and has yet to learn whether there
+        are saved settings.
     """
 
-    def __init__(self, shop: ShopConfig) -> None:
-        self.current = settings_from_file(shop)
+    _inventory: Client
+    _clock: IReactorTime
 
-    def advance(self, settings: Settings) -> None:
-        """Replace the copy, if ``settings`` are newer."""
+    def __init__(self, config: ShopConfig) -> None:
+        self.config = config
+        self.current = self.from_file = settings_from_file(config)
+        self.is_loading = False
+        self._wait_ends_at = 0.0
+        self._waiters: list[defer.Deferred[None]] = []
+        self._listeners: list[Callable[[], None]] = []
+        self._watch: WatchHandle | None = None
+        self._stale_events = 0
+        self._is_asking = False
+
+    def start(self, inventory: Client, clock: IReactorTime) -> None:
+        """Start following the inventory group's feed."""
+        self._inventory, self._clock = inventory, clock
+        self.is_loading = True
+        self._wait_ends_at = clock.seconds() + SETTINGS_WAIT_SECONDS
+        self._ask_leader()
+        self._watch = inventory.watch("watch_settings", dict, self._on_event)
+
+    def stop(self) -> None:
+        """Stop following the feed, and keep the cached settings."""
+        if self._watch is not None:
+            self._watch.stop()
+            self._watch = None
+
+    def listen(self, listener: Callable[[], None]) -> None:
+        """Call ``listener`` after each change."""
+        self._listeners.append(listener)
+
+    async def get(self) -> Settings:
+        """Return :attr:`current`. Just after the start, wait for the saved settings."""
+        if self.is_loading and self._clock.seconds() < self._wait_ends_at:
+            loaded: defer.Deferred[None] = defer.Deferred()
+            self._waiters.append(loaded)
+            seconds = max(0.0, self._wait_ends_at - self._clock.seconds())
+            with suppress(defer.TimeoutError):
+                await loaded.addTimeout(seconds, self._clock)
+        return self.current
+
+    def advance(self, response: msgspec.Raw) -> None:
+        """Take the settings from a response of the inventory, if they are newer."""
+        settings = _decode_settings(response)
         if settings.version > self.current.version:
+            self._replace(settings)
+
+    def _on_event(self, raw: msgspec.Raw) -> None:
+        event = _decode_event(raw)
+        settings = event.saved or self.from_file
+        if settings.version > self.current.version:
+            self._replace(settings)
+        elif self.is_loading or settings != self.current:
+            # Either this replica lags, or a restore has brought back older settings.
+            self._ask_leader()
+        self._stale_events = self._stale_events + 1 if event.stale else 0
+        if self._stale_events >= STALE_EVENTS_MAX and self._watch is not None:
+            self._stale_events = 0
+            self._watch.fail_over()
+
+    def _ask_leader(self) -> None:
+        if not self._is_asking:
+            self._is_asking = True
+            defer.Deferred.fromCoroutine(self._read_from_leader())
+
+    async def _read_from_leader(self) -> None:
+        """Take the leader's settings, even if they are older than the cached ones.
+
+        If the read fails, the feed's next event causes another.
+        """
+        before = self.current
+        try:
+            response = await self._inventory.call("get_settings", {}, resend=True)
+        except ApiError as error:
+            if error.code == "bad_request":  # The inventory runs an older release.
+                self._finish_loading()
+            return
+        finally:
+            self._is_asking = False
+        settings = _decode_settings(response)
+        # Settings that arrived during the read may be newer than its result.
+        if self.current is before or settings.version > self.current.version:
+            self._replace(settings if settings.version else self.from_file)
+
+    def _replace(self, settings: Settings) -> None:
+        if settings != self.current:
             self.current = settings
+            for listener in self._listeners:
+                listener()
+        self._finish_loading()
+
+    def _finish_loading(self) -> None:
+        self.is_loading = False
+        waiters, self._waiters = self._waiters, []
+        for waiter in waiters:
+            if not waiter.called:
+                waiter.callback(None)

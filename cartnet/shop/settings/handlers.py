@@ -8,8 +8,10 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
+from cartnet.replication.replica.interfaces import WatchResult
 from cartnet.shop.settings import rules
 from cartnet.shop.settings.commands import SaveSettings
+from cartnet.shop.settings.feed import SettingsFeed
 from cartnet.shop.settings.validation import apply_changes
 
 if TYPE_CHECKING:
@@ -39,9 +41,31 @@ class SettingsHandlers:
         self._from_file = from_file
         self._currency = currency
         self._has_stripe = has_stripe
-        dispatcher.add_internal(
-            {"get_settings": self._current, "change_settings": self._change}
+        self._feed = SettingsFeed(
+            dispatcher.store,
+            dispatcher.environment.clock,
+            dispatcher.request_timeout,
+            dispatcher.logger,
+            dispatcher.on_fatal_error,
         )
+        dispatcher.add_internal(
+            {
+                "get_settings": self._current,
+                "change_settings": self._change,
+                "watch_settings": self._watch,
+            }
+        )
+
+    def on_applied(self) -> None:
+        """Notify the feed that entries were applied."""
+        self._feed.on_applied()
+
+    def stop(self) -> None:
+        """End all subscriptions."""
+        self._feed.stop()
+
+    async def _watch(self, _: RequestContext) -> object:
+        return WatchResult(self._feed.subscribe)
 
     async def _current(self, context: RequestContext) -> Settings:
         saved = await self._dispatcher.read_linearizable(context, rules.saved)

@@ -8,7 +8,6 @@ import msgspec
 
 from cartnet.base.currencies import iso_decimals
 from cartnet.config.shop import PAYMENT_MINUTES_DEFAULT, format_tax_rate
-from cartnet.shop.api.responses import ShopPage
 
 if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
@@ -23,6 +22,13 @@ TAX_LIKE_GOODS: Final = "goods"
 NO_TAX: Final = "none"
 
 PaymentMethodId = Literal["stripe", "bank_transfer", "on_delivery", "outside"]
+
+
+class ShopPage(msgspec.Struct, frozen=True):
+    """A link to one of the shop's information pages, such as its terms or imprint."""
+
+    name: str
+    url: str
 
 
 class TaxRate(msgspec.Struct, frozen=True, omit_defaults=True, kw_only=True):
@@ -156,6 +162,13 @@ class Settings(msgspec.Struct, frozen=True):
         if not self.payment_methods:
             return self.payment == "outside"
         return any(method.id != "on_delivery" for method in self.payment_methods)
+
+    def payment_instructions(self, method: PaymentMethod | None) -> str | None:
+        """Return the text that tells a customer how to pay, if there is any."""
+        if method is None:
+            return self.payment_text
+        fallback = self.payment_text if method.id == "outside" else None
+        return method.instructions or fallback
 
 
 def settings_from_file(shop: ShopConfig) -> Settings:

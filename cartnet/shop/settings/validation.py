@@ -12,7 +12,7 @@ from zoneinfo import ZoneInfo
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base.currencies import iso_decimals
+from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
 from cartnet.base.escapes import quote_value
 from cartnet.shop.addresses.countries import (
@@ -20,6 +20,7 @@ from cartnet.shop.addresses.countries import (
     country_codes,
     normalise_place,
 )
+from cartnet.shop.payments.stripe import amounts as stripe_amounts
 from cartnet.shop.pricing.arithmetic import normalise_percent
 from cartnet.shop.pricing.tax import depends_on_region
 from cartnet.shop.settings.model import (
@@ -57,7 +58,7 @@ def apply_changes(
         tax=settings.tax and _flat_rate(settings.tax),
         tax_rates=_tax_rates(settings),
         shipping_methods=_shipping_methods(settings),
-        payment_methods=_payment_methods(settings),
+        payment_methods=_payment_methods(settings, current, has_stripe),
     )
     _check_shipping_tax(settings)
     return _with_home(settings)
@@ -198,22 +199,63 @@ def _destinations(method: ShippingMethod, field: str) -> tuple[str, ...]:
     return codes
 
 
-def _payment_methods(settings: Settings) -> tuple[PaymentMethod, ...]:
+def _payment_methods(
+    settings: Settings, previous: Settings, has_stripe: bool
+) -> tuple[PaymentMethod, ...]:
     methods = settings.payment_methods
     ids = [method.id for method in methods]
     _reject_duplicates("payment_methods.{}.id", ids, "is listed twice")
-    return tuple(
-        _payment_method(method, f"payment_methods.{at}.")
-        for at, method in enumerate(methods)
+    checked = list(methods)
+    for at, method in enumerate(methods):
+        prefix = f"payment_methods.{at}."
+        if method.id == "bank_transfer":
+            checked[at] = replace(
+                method, days=method.days or BANK_TRANSFER_DAYS_DEFAULT
+            )
+        elif method.days is not None:
+            _reject(f"{prefix}days", "applies only to bank_transfer")
+        elif method.id == "stripe":
+            currency = Currency(settings.currency, settings.decimals)
+            _check_stripe(currency, has_stripe, f"{prefix}id")
+            minimum = _stripe_minimum(method, currency, previous, f"{prefix}minimum")
+            checked[at] = replace(method, minimum=minimum)
+    return tuple(checked)
+
+
+def _check_stripe(currency: Currency, has_stripe: bool, field: str) -> None:
+    if not has_stripe:
+        _reject(
+            field,
+            "cannot be stripe yet: add a [stripe] section with your keys to the"
+            " configuration file, and restart",
+        )
+    if currency.code is None:
+        _reject("currency", "is missing: Stripe needs it")
+    if not stripe_amounts.is_supported(currency):
+        _reject(
+            field,
+            f"cannot be stripe: Stripe cannot charge {currency.code} with"
+            f" {currency.decimals} decimals",
+        )
+
+
+def _stripe_minimum(
+    method: PaymentMethod, currency: Currency, previous: Settings, field: str
+) -> int | None:
+    """Return the owner's minimum, or else Stripe's own, which follows the currency."""
+    lowest = stripe_amounts.minimum(currency)
+    previous_lowest = stripe_amounts.minimum(
+        Currency(previous.currency, previous.decimals)
     )
-
-
-def _payment_method(method: PaymentMethod, prefix: str) -> PaymentMethod:
-    if method.id == "bank_transfer":
-        return replace(method, days=method.days or BANK_TRANSFER_DAYS_DEFAULT)
-    if method.days is not None:
-        _reject(f"{prefix}days", "applies only to bank_transfer")
-    return method
+    if method.minimum is None or (
+        method.minimum == previous_lowest and method in previous.payment_methods
+    ):
+        return lowest
+    if lowest is not None and method.minimum < lowest:
+        _reject(
+            field, f"must be at least {currency.format(lowest)}, which Stripe requires"
+        )
+    return method.minimum
 
 
 # --- Errors --------------------------------------------------------------------------

@@ -46,7 +46,7 @@ if TYPE_CHECKING:
     from twisted.web.resource import IResource
 
     from cartnet.base.environment import Environment
-    from cartnet.config.shop import ShopConfig
+    from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.routes import HttpRoute
     from cartnet.web.monitoring.health_routes import MonitoringEndpoints
@@ -87,7 +87,7 @@ class HttpApp:
         pages: StaticFiles,
         environment: Environment,
         logger: Logger,
-        shop: ShopConfig,
+        settings: SettingsCache,
         pictures: Path,
     ) -> None:
         """:param pictures: the folder that holds item pictures."""
@@ -95,6 +95,7 @@ class HttpApp:
         self._idle_waiters: list[Deferred[None]] = []
         self._calls = calls
         self._pages = pages
+        self._settings = settings
         self._clock = environment.clock
         self._logger = logger
         self._openapi = {
@@ -119,7 +120,7 @@ class HttpApp:
         self._add_route("POST", STRIPE_WEBHOOK, self._stripe_webhook)
         for path in PAGES:
             self._add_route("GET", path, self._page)
-        self._item_page = ItemPage(calls, pages, shop)
+        self._item_page = ItemPage(calls, pages, settings)
         self._add_route("GET", "/items/{item}", self._serve_item_page)
         self._add_route("GET", "/operator/", self._redirect_to_operator)
         self._add_route("GET", "/static/{version}/{path:name}", self._asset)
@@ -367,6 +368,7 @@ class HttpApp:
     # --- Pages -----------------------------------------------------------------------
 
     async def _page(self, request: HttpRequest, _: Mapping[str, str]) -> bytes:
+        await self._settings.get()  # The page has the shop's name and currency.
         return self._file(request, self._pages.page(PAGES[request.route]))
 
     async def _serve_item_page(

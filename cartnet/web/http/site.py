@@ -28,6 +28,7 @@ from cartnet.base.limits import (
 from cartnet.base.timeouts import with_timeout
 from cartnet.config.shop import ShopConfig
 from cartnet.replication.cluster.address import is_loopback
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.web.files.upload_limits import UploadLimiter
 from cartnet.web.http.app import HttpApp
 from cartnet.web.http.channel import HttpChannel, HttpRequest
@@ -164,7 +165,7 @@ class ConsoleSite(WrappingFactory):
         logger: Logger,
         folder: Path,
         metrics_token: str | None = None,
-        shop: ShopConfig | None = None,
+        settings: SettingsCache | None = None,
         pictures: Path = Path("pictures"),
         proxies: TrustedProxies | None = None,
     ) -> None:
@@ -172,7 +173,7 @@ class ConsoleSite(WrappingFactory):
         :param reporter: the source of cluster reports.
         :param folder: the folder that holds the pages.
         :param metrics_token: the token that lets other machines read ``/metrics``.
-        :param shop: the shop's settings, whose name appears in the pages.
+        :param settings: the shop's settings, whose name appears in the pages.
         :param pictures: the folder that holds item pictures.
         :param proxies: the proxies whose ``X-Forwarded-*`` headers are trusted.
         """
@@ -180,13 +181,14 @@ class ConsoleSite(WrappingFactory):
         self._clock = environment.clock
         self._crowded = environment.is_low_on_descriptors
         self.monitors = MonitoringEndpoints(reporter, metrics, metrics_token)
+        settings = settings or SettingsCache(ShopConfig())
         self._api = HttpApp(
             calls,
             self.monitors,
-            StaticFiles(folder, shop),
+            StaticFiles(folder, settings),
             environment,
             logger,
-            shop or ShopConfig(),
+            settings,
             pictures,
         )
         self._by_address: Counter[str] = Counter()

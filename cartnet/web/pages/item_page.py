@@ -15,7 +15,7 @@ from cartnet.web.http.requests import HttpCaller, header
 if TYPE_CHECKING:
     from collections.abc import Mapping
 
-    from cartnet.config.shop import ShopConfig
+    from cartnet.shop.settings.cache import SettingsCache
     from cartnet.web.http.channel import HttpRequest
     from cartnet.web.http.requests import CallDispatcher
     from cartnet.web.pages.static_files import StaticFiles
@@ -28,11 +28,11 @@ class ItemPage:
     """Serves the shop's page with an item's details in its ``<head>``."""
 
     def __init__(
-        self, calls: CallDispatcher, pages: StaticFiles, shop: ShopConfig
+        self, calls: CallDispatcher, pages: StaticFiles, settings: SettingsCache
     ) -> None:
         self._calls = calls
         self._pages = pages
-        self._shop = shop
+        self._settings = settings
 
     async def render(
         self, request: HttpRequest, path_params: Mapping[str, str]
@@ -41,9 +41,10 @@ class ItemPage:
         item, status = await self._find(request, unquote(path_params["item"])), 200
         if item is None:
             status, item = 404, {}
+        shop_name = (await self._settings.get()).name
         variant_unselected = b"choose" in request.args
         page = self._pages.shop_page_with_title(
-            self._title(item), self._tags(item, variant_unselected)
+            _title(item, shop_name), self._tags(item, shop_name, variant_unselected)
         )
         accept_encoding = header(request, "Accept-Encoding") or ""
         if_none_match = header(request, "If-None-Match") or ""
@@ -64,11 +65,9 @@ class ItemPage:
         found: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(response))
         return found
 
-    def _title(self, item: dict[str, Any]) -> str:
-        name = item.get("group") or item.get("name")
-        return f"{name} · {self._shop.name}" if name else self._shop.name
-
-    def _tags(self, item: dict[str, Any], variant_unselected: bool) -> str:
+    def _tags(
+        self, item: dict[str, Any], shop_name: str, variant_unselected: bool
+    ) -> str:
         """Return the Open Graph tags for an item.
 
         :param variant_unselected: whether the link names no particular size or colour.
@@ -79,12 +78,12 @@ class ItemPage:
         properties = {
             "og:type": "product",
             "og:title": item.get("group") or item["name"],
-            "og:site_name": self._shop.name,
+            "og:site_name": shop_name,
             "og:description": description[:DESCRIPTION_CHARACTERS_SHOWN],
         }
         # Other servers render previews, so these tags need the shop's absolute URL.
-        if self._shop.url is not None:
-            base_url = self._shop.url.rstrip("/")
+        if (url := self._settings.config.url) is not None:
+            base_url = url.rstrip("/")
             choice = "?choose" if variant_unselected else ""
             properties["og:url"] = (
                 f"{base_url}/items/{quote(item['id'], safe='')}{choice}"
@@ -99,3 +98,8 @@ class ItemPage:
             f'<meta property="{name}" content="{escape(text)}">\n'
             for name, text in properties.items()
         )
+
+
+def _title(item: dict[str, Any], shop_name: str) -> str:
+    name = item.get("group") or item.get("name")
+    return f"{name} · {shop_name}" if name else shop_name

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Final
 
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.settings.cache import SettingsCache
 
 STATIC: Final = "/static/"
 """The URL prefix of assets in the pages' source."""
@@ -87,8 +88,8 @@ class StaticFiles:
     :ivar version: the hash of all assets.
     """
 
-    def __init__(self, folder: Path, shop: ShopConfig | None = None) -> None:
-        """:param shop: supplies the shop's name and currency for the pages."""
+    def __init__(self, folder: Path, settings: SettingsCache | None = None) -> None:
+        """:param settings: supplies the shop's name and currency for the pages."""
         found = {
             path.relative_to(folder).as_posix(): path.read_bytes()
             for path in sorted(folder.rglob("*"))
@@ -104,16 +105,20 @@ class StaticFiles:
             name: StaticFile.build(name, found[name], _CACHE_FOREVER) for name in assets
         }
         versioned_prefix = f"{STATIC}{self.version}/".encode()
-        shop = shop or ShopConfig()
-        self._texts = {
-            name: _insert_shop_settings(
-                found[name].replace(STATIC.encode(), versioned_prefix), shop
-            )
+        self._templates = {
+            name: found[name].replace(STATIC.encode(), versioned_prefix)
             for name in pages
         }
+        self._settings = settings or SettingsCache(ShopConfig())
+        self._settings.listen(self._build_pages)
+        self._build_pages()
+
+    def _build_pages(self) -> None:
         self._pages = {
-            name: StaticFile.build(name, self._texts[name], _REVALIDATE)
-            for name in pages
+            name: StaticFile.build(
+                name, _insert_shop_settings(template, self._settings), _REVALIDATE
+            )
+            for name, template in self._templates.items()
         }
 
     def page(self, name: str) -> StaticFile | None:
@@ -123,7 +128,7 @@ class StaticFiles:
     def shop_page_with_title(self, title: str, tags: str) -> StaticFile:
         """Return the shop's page with a different title, followed by ``tags``."""
         head = f"<title>{escape(title)}</title>\n{tags}".encode()
-        text = _TITLE.sub(lambda _: head, self._texts[SHOP], count=1)
+        text = _TITLE.sub(lambda _: head, self._pages[SHOP].body, count=1)
         return StaticFile.build(SHOP, text, _REVALIDATE)
 
     def asset(self, version: str, name: str) -> StaticFile | None:
@@ -131,11 +136,13 @@ class StaticFiles:
         return self._assets.get(name) if version == self.version else None
 
 
-def _insert_shop_settings(page: bytes, shop: ShopConfig) -> bytes:
+def _insert_shop_settings(page: bytes, settings: SettingsCache) -> bytes:
     """Insert the shop's name and currency, which scripts need at start-up."""
+    shop = settings.current
     name = escape(shop.name)
     attributes = f'data-shop="{name}"'
-    if shop.decimals is not None:  # Otherwise the scripts fetch the value.
+    # If only the inventory group knows the decimals, the scripts fetch them.
+    if shop.version or settings.config.decimals is not None:
         attributes += f' data-decimals="{shop.decimals}"'
     if shop.currency is not None:
         attributes += f' data-currency="{shop.currency}"'

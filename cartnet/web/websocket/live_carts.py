@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import msgspec
+from msgspec.structs import replace
 from twisted.internet import defer
 
 from cartnet.base.errors import ApiError
@@ -22,6 +23,7 @@ if TYPE_CHECKING:
     from cartnet.shop.api.router import Router
     from cartnet.shop.carts.results import PricedCart
     from cartnet.shop.catalogue.cache import CatalogueCache
+    from cartnet.shop.catalogue.results import Item
 
 _encode = msgspec.json.Encoder().encode
 
@@ -53,8 +55,8 @@ class LiveCarts:
         # A dict serves as an insertion-ordered set.
         self._live: dict[_LiveCart, None] = {}
         self._unlisten: Callable[[], object] | None = None
-        # Each item's name and price, to detect the catalogue changes that affect carts.
-        self._names_and_prices: dict[str, tuple[str, int]] = {}
+        # Each item without its stock, to detect the changes that can affect carts.
+        self._item_details: dict[str, Item] = {}
         self._revision: int | None = None
 
     async def watch(self, context: RequestContext) -> WatchResult:
@@ -90,6 +92,11 @@ class LiveCarts:
         for live in list(self._live):
             live.cancel()
 
+    def resend(self) -> None:
+        """Price all carts again, and send those that have changed."""
+        for live in list(self._live):
+            live.wake()
+
     def forget(self, live: _LiveCart) -> None:
         self._live.pop(live, None)
         if not self._live and self._unlisten is not None:
@@ -98,21 +105,20 @@ class LiveCarts:
             self._revision = None
 
     def _on_catalogue_change(self) -> None:
-        """Resend the carts if a name or price changed. Stock changes are ignored."""
+        """Resend the carts if an item has changed in anything but its stock."""
         changes = self._catalogue.changes(self._revision, hidden=False)
         self._revision = changes.revision
         if changes.full:
-            self._names_and_prices.clear()
+            self._item_details.clear()
         affects_carts = changes.full
         for item in changes.items:
-            name_and_price = item.name, item.price
-            affects_carts |= self._names_and_prices.get(item.id) != name_and_price
-            self._names_and_prices[item.id] = name_and_price
+            details = replace(item, stock=0)
+            affects_carts |= self._item_details.get(item.id) != details
+            self._item_details[item.id] = details
         for removed_id in changes.removed:
-            affects_carts |= self._names_and_prices.pop(removed_id, None) is not None
+            affects_carts |= self._item_details.pop(removed_id, None) is not None
         if affects_carts:
-            for live in list(self._live):
-                live.wake()
+            self.resend()
 
 
 class _LiveCart:

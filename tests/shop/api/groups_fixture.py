@@ -20,6 +20,7 @@ from cartnet.shop.accounts.passwords import Passwords
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.api.inventory_handlers import InventoryHandlers
 from cartnet.shop.api.shard_handlers import ShardHandlers
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import FastHasher, MemoryGroup, counting_bytes, memory_seams
 
 if TYPE_CHECKING:
@@ -120,7 +121,7 @@ class ShopFixture:
                 REQUEST_TIMEOUT,
                 self._log,
                 self.broken.append,
-                self._terms,
+                SettingsCache(self._terms),
             )
         else:
             log = self.inventory.members[name]

@@ -15,8 +15,11 @@ from cartnet.shop.notifications.mail_texts import (
     owner_mail,
 )
 from cartnet.shop.orders.results import Change, Contact, Order, Paid, ShownLine
+from cartnet.shop.settings.cache import SettingsCache
 
-SHOP = ShopConfig("Ännies Laden", "https://shop.example", timezone="Europe/Zurich")
+SHOP = SettingsCache(
+    ShopConfig("Ännies Laden", "https://shop.example", timezone="Europe/Zurich")
+)
 ORDER = Order(
     "s1-3",
     "placed",
@@ -91,7 +94,7 @@ class MessageTests(SynchronousTestCase):
 
     def test_payment_instructions(self) -> None:
         """A shop with payment instructions mails them, with the deadline."""
-        shop = replace(SHOP, payment_text="IBAN CH93 0076")
+        shop = SettingsCache(replace(SHOP.config, payment_text="IBAN CH93 0076"))
         message = customer_mail(shop, UNPAID)
 
         assert message is not None

@@ -28,6 +28,7 @@ from cartnet.shop.notifications.mail_texts import MailMessage, customer_mail
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.results import Order
 from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.market import TIMEOUT, Market
 from tests.shop.memory import quiet
 
@@ -91,7 +92,7 @@ class MailQueueTests(SynchronousTestCase):
         self.market.broken.append(reason)
 
     def write(self, order: Order) -> MailMessage | None:
-        message = customer_mail(ShopConfig(), order)
+        message = customer_mail(SettingsCache(ShopConfig()), order)
         if message is not None and message.to == self.unwritable:
             raise AttributeError(message.to)
         return message

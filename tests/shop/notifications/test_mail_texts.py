@@ -7,8 +7,9 @@ from msgspec.structs import replace
 from cartnet.config.shop import ShopConfig
 from cartnet.shop.notifications.mail_texts import customer_mail, owner_mail
 from cartnet.shop.orders.results import Change, Contact, Order, ShownLine
+from cartnet.shop.settings.cache import SettingsCache
 
-SHOP = ShopConfig(url="https://shop.example", currency="JPY", decimals=0)
+SHOP = SettingsCache(ShopConfig(url="https://shop.example", currency="JPY", decimals=0))
 ORDER = Order(
     "s1-3",
     "placed",

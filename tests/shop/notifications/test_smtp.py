@@ -8,7 +8,6 @@ from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
 
 from aiosmtpd.smtp import AuthResult
@@ -33,6 +32,7 @@ from cartnet.shop.notifications.mail import Mailer
 from cartnet.shop.notifications.mail_texts import MailMessage
 from cartnet.shop.notifications.reset_mail import ResetMailer
 from cartnet.shop.notifications.subscribers import make_suspension_alert
+from cartnet.shop.settings.cache import SettingsCache
 from tests.shop.memory import counting_bytes, memory_seams, quiet
 from tests.shop.notifications.smtp_server import SmtpServer
 
@@ -179,10 +179,10 @@ class MessageTests(SmtpTestCase):
     async def test_suspension_alert(self) -> None:
         """The owner's alert names the suspended subscriber and the reason."""
         mail = replace(self.settings, owner="me@shop")
-        configuration: Any = SimpleNamespace(mail=mail, shop=ShopConfig())
+        shop = SettingsCache(ShopConfig())
         environment = memory_seams(self.clock, counting_bytes())
 
-        await make_suspension_alert(configuration, reactor, environment, quiet())(
+        await make_suspension_alert(mail, shop, reactor, environment, quiet())(
             "webhook:books", "gone"
         )
 
@@ -391,7 +391,7 @@ class ResetLinkTests(SmtpTestCase):
         observer: Any = events.append
         logger = Logger(observer=observer)
         mail_link = ResetMailer(
-            ShopConfig(), self.settings, reactor, environment, logger
+            SettingsCache(ShopConfig()), self.settings, reactor, environment, logger
         )
         self.server.replies["RCPT", ANN] = "554 5.7.1 Relay access denied"
         self.server.replies["RCPT", "bob@example.org"] = "550 5.1.1 bob@example.org?"

@@ -1,0 +1,62 @@
+"""Serves ``watch_settings`` from any replica of the inventory group."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+from typing_extensions import override
+
+from cartnet.base.errors import ApiError
+from cartnet.base.limits import FEED_RETRY_SECONDS
+from cartnet.shop.api.feeds import FeedSubscription, StoreFeed
+from cartnet.shop.settings import rules
+from cartnet.shop.settings.model import Settings
+
+if TYPE_CHECKING:
+    from cartnet.replication.replica.interfaces import Sink
+
+POLL_PAUSE_SECONDS: Final = 0.05
+"""The shortest interval between two checks for changed settings."""
+
+
+class SettingsEvent(msgspec.Struct, frozen=True):
+    """One event of the feed.
+
+    :ivar saved: The settings at the replica that sent it; None if it has none saved.
+    :ivar stale: Whether that replica knows no leader.
+    """
+
+    saved: Settings | None
+    stale: bool
+
+
+class _SettingsSubscription(FeedSubscription):
+    sent: SettingsEvent | None = None
+
+
+class SettingsFeed(StoreFeed[_SettingsSubscription]):
+    """Sends the whole settings after each change, and again as a keep-alive."""
+
+    def subscribe(self, sink: Sink) -> FeedSubscription:
+        return self._add(_SettingsSubscription(self, sink))
+
+    @override
+    async def _poll(self) -> float:
+        try:
+            saved = await self._read(rules.saved)
+        except ApiError:
+            self._poller.due = True
+            return FEED_RETRY_SECONDS
+        event = SettingsEvent(saved, stale=self._store.leader is None)
+        for subscription in self.subscriptions:
+            if subscription.sent != event and subscription.sink.writable:
+                subscription.sent = event
+                subscription.sink.send(msgspec.json.encode(event))
+        return POLL_PAUSE_SECONDS
+
+    @override
+    def _keep_alive(self) -> None:
+        for subscription in self.subscriptions:
+            subscription.sent = None
+        self._request_poll()
