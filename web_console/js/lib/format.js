@@ -22,10 +22,16 @@ const hourMinute = new Intl.DateTimeFormat(undefined, {
 });
 
 // The server puts the shop's currency settings on the <html> element.
-const { currency = null, decimals: pageDecimals } = document.documentElement.dataset;
+const { currency: pageCurrency = null, decimals: pageDecimals } = document.documentElement.dataset;
+let currency = pageCurrency;
 
 /** The number of decimal places in a price, or null while the server cannot provide it. */
-export const decimals = pageDecimals === undefined ? await loadDecimals() : Number(pageDecimals);
+export let decimals = pageDecimals === undefined ? await loadDecimals() : Number(pageDecimals);
+
+/** Use the `currency` and `decimals` of the shop's settings from now on. */
+export function setCurrency(settings) {
+  ({ currency, decimals } = settings);
+}
 
 /**
  * Fetch the decimals. For a few currencies they depend on the shop's data and are not in the HTML.
