@@ -128,6 +128,14 @@ class CatalogueUpload:
         try:
             items, is_legacy = fetch_items(self._client)
             plan = make_plan(items)
+            if not is_legacy and plan.sets_shipping_or_tax_fields:
+                try:
+                    return self._import_atomically(plan, replace, dry_run)
+                except ApiError as error:
+                    if not is_upgrading(error):
+                        raise
+                plan.drop_shipping_and_tax_fields()
+                self._run_id += "-2"  # Some parts of the first batch may be stored.
             if not is_legacy:
                 try:
                     return self._import_atomically(plan, replace, dry_run)
