@@ -10,7 +10,7 @@ from playwright.sync_api import Locator, Page, WebSocketRoute, expect
 
 from tests.browser.browsers import Browsers, ShopHelper
 
-SHOP_VIEWS = ("orders", "items", "people", "programs")
+SHOP_VIEWS = ("sales", "orders", "items", "people", "discounts", "settings", "programs")
 CLUSTER_VIEWS = ("overview", "replicas", "charts", "timeline")
 VIEWS = (*SHOP_VIEWS, *CLUSTER_VIEWS)
 

@@ -88,10 +88,10 @@ def test_connect_now_reconnects(browsers: Browsers, shop: ShopHelper) -> None:
     expect(connect_button).to_be_hidden()
 
 
-def test_page_reloads_when_settings_change(
+def test_page_follows_a_restart_with_other_settings(
     browsers: Browsers, shop: ShopHelper
 ) -> None:
-    """The page reloads if the settings change, unless the user is typing."""
+    """The page shows the new name and currency, and keeps what the user has typed."""
     page = browsers.page()
     log_in_operator(page, shop)
     sockets: list[WebSocketRoute] = []
@@ -100,25 +100,19 @@ def test_page_reloads_when_settings_change(
         sockets.append(socket)
         socket.connect_to_server()
 
-    def restart(name: str) -> None:
-        """Simulate a restart: rename the shop and drop the connection."""
-        settings = page.context.request.get("/api/v1/shop").json() | {"name": name}
-        page.route("**/api/v1/shop", lambda route: route.fulfill(json=settings))
-        sockets[-1].close()
-
     page.route_web_socket("**/ws", serve)
-    page.goto("/operator")
-    expect(page.locator("#connection")).to_have_text("Live")
-    with page.expect_navigation():
-        restart("Lamps & Co")
-    expect(page.locator("#connection")).to_have_text("Live")
-    page.get_by_label("Search").fill("robin")
-    restart("Lamps")
-    reload_button = page.get_by_role("button", name="Reload")
-    expect(reload_button).to_be_visible()
-    expect(page.get_by_label("Search")).to_have_value("robin")
-    with page.expect_navigation():
-        reload_button.click()
+    page.goto("/operator#items")
+    page.get_by_label("Search").fill("Item B")
+    expect(page.locator("#view")).to_contain_text("2.50")
+    info = page.context.request.get("/api/v1/shop").json()
+    info |= {"name": "Lamps", "currency": "JPY", "decimals": 0}
+    page.route("**/api/v1/shop", lambda route: route.fulfill(json=info))
+
+    sockets[-1].close()
+
+    expect(page).to_have_title("Products · Lamps")
+    expect(page.locator("#view")).to_contain_text("¥250")
+    expect(page.get_by_label("Search")).to_have_value("Item B")
 
 
 def test_kill_and_restart_a_leader(browsers: Browsers, shop: ShopHelper) -> None:

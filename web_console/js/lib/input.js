@@ -70,6 +70,14 @@ export function parseRate(text) {
   return mayBeFraction ? null : String(hundredths / 100);
 }
 
+/** Like `parseRate`, but for any percentage with up to four decimals, such as "8.875". */
+export function parsePercent(text) {
+  const [, whole, fraction = "0", sign] =
+    /^(\d{1,3})(?:[.,](\d{1,4}))? ?([%٪])?$/.exec(toAscii(text)) ?? [];
+  const percent = Number(`${whole}.${fraction}`);
+  return Number.isNaN(percent) || (percent > 0 && percent < 1 && !sign) ? null : String(percent);
+}
+
 function toAscii(text) {
   return normaliseText(text)
     .replace(/[٫。]/g, ".")

@@ -9,15 +9,17 @@ import { parseInteger } from "../lib/input.js";
 import { toast } from "../lib/toast.js";
 import { errorNotice } from "./error_notice.js";
 import { openFormDialog, TextField } from "./form_dialog.js";
-import { formatPermissions, permissionFields, selectedPermissions } from "./permissions.js";
+import {
+  formatPermissions,
+  PERMISSIONS,
+  permissionFields,
+  selectedPermissions,
+} from "./permissions.js";
 import { section, table } from "./sections.js";
 import { UndeliveredMail } from "./undelivered_mail.js";
 
 const REFRESH_MS = 10_000;
 const DAYS_MAX = 3650;
-
-/** The permissions that a token can have. */
-const TOKEN_PERMISSIONS = ["orders", "payments", "catalogue", "customers", "cluster"];
 
 /** The API tokens view. */
 export class ApiTokens {
@@ -140,7 +142,7 @@ export class ApiTokens {
           missing: "Enter a name. It appears in the history of the orders that the token changes.",
           maxlength: 64,
         }),
-        ...permissionFields(TOKEN_PERMISSIONS, ["orders"]),
+        ...permissionFields(Object.keys(PERMISSIONS), ["orders"]),
         days,
       ],
       confirmLabel: "Create token",

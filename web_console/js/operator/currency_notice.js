@@ -3,7 +3,7 @@
 import { h, setChildren } from "../lib/dom.js";
 import { formatMoney } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
-import { icon } from "./icons.js";
+import { warningNotice } from "./error_notice.js";
 
 const EXAMPLE_PRICE = 1250;
 
@@ -17,38 +17,34 @@ export async function showCurrencyNotice(shop, element) {
     writeStored("currency", now);
     element.replaceChildren();
   };
-  // Naming the currency for the first time does not change what a price means.
-  if (before.decimals === now.decimals && [null, now.currency].includes(before.currency)) {
+  if (!changesPrices(before, now)) {
     accept();
     return;
   }
   setChildren(
     element,
-    h(
-      "div",
-      { class: "notice warn", role: "status" },
-      icon("warning"),
+    warningNotice(
+      "The currency has changed, and prices are not converted",
+      conversionWarning(before, now, "now costs"),
       h(
-        "div",
-        { class: "stack-s" },
-        h("p", { class: "title" }, "The currency has changed, and prices are not converted"),
-        h(
-          "p",
-          {},
-          `A product that cost ${formatMoney(EXAMPLE_PRICE, before)} now ` +
-            `costs ${formatMoney(EXAMPLE_PRICE, now)}. Check all prices and shipping. Existing ` +
-            "orders keep their currency.",
-        ),
-        h(
-          "div",
-          {},
-          h(
-            "button",
-            { type: "button", class: "button small", onclick: accept },
-            "I have checked the prices",
-          ),
-        ),
+        "button",
+        { type: "button", class: "button small", onclick: accept },
+        "I have checked the prices",
       ),
     ),
+  );
+}
+
+/** Return whether a change of currency changes what prices mean. Naming the first one does not. */
+export function changesPrices(before, now) {
+  return before.decimals !== now.decimals || ![null, now.currency].includes(before.currency);
+}
+
+/** Describe the effect of a change of currency, with a verb such as "will cost". */
+export function conversionWarning(before, now, verb) {
+  return (
+    `A product that cost ${formatMoney(EXAMPLE_PRICE, before)} ${verb} ` +
+    `${formatMoney(EXAMPLE_PRICE, now)}. Check all prices, shipping and discounts. Existing ` +
+    "orders keep their currency."
   );
 }

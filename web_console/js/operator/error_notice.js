@@ -1,4 +1,4 @@
-// The notice that shows an API error to staff.
+// The notices that show an API error or a warning to staff.
 
 import { h } from "../lib/dom.js";
 import { icon } from "./icons.js";
@@ -25,6 +25,21 @@ export function errorNotice(error, { read = false } = {}) {
           )
         : null,
       error.requestId ? h("p", { class: "small faint" }, `Request ${error.requestId}`) : null,
+    ),
+  );
+}
+
+/** Create a warning with a title, a text and an optional button. */
+export function warningNotice(title, text, button = null) {
+  return h(
+    "div",
+    { class: "notice warn" },
+    icon("warning"),
+    h(
+      "div",
+      { class: "stack-s wrap-anywhere" },
+      h("div", {}, h("p", { class: "title" }, title), h("p", {}, text)),
+      button && h("div", {}, button),
     ),
   );
 }

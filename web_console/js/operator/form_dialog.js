@@ -2,9 +2,10 @@
 
 import { ApiError } from "../lib/api.js";
 import { openDialog } from "../lib/dialog.js";
-import { h, setChildren, setText } from "../lib/dom.js";
+import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 import { errorNotice } from "./error_notice.js";
 import { IdempotencyKeys } from "./idempotency.js";
+import { capitalise } from "./quorum.js";
 
 let lastId = 0;
 
@@ -18,16 +19,25 @@ export class TextField {
   /**
    * @param missing the error for an empty field; without it, the field is optional
    * @param check a function that returns the error for a text, or null if the text is valid
+   * @param tag the input's element, if it is neither an input nor a textarea
    * @param properties further attributes of the input
    */
   constructor(
     name,
     label,
-    { hint = null, missing = null, check = () => null, lines = 1, value = "", ...properties } = {},
+    {
+      hint = null,
+      missing = null,
+      check = () => null,
+      lines = 1,
+      value = "",
+      tag = lines > 1 ? "textarea" : "input",
+      ...properties
+    } = {},
   ) {
-    const id = `ask-${name}-${nextId()}`;
+    const id = `ask-${nextId()}`;
     Object.assign(this, { name, missing, check });
-    this.input = h(lines > 1 ? "textarea" : "input", {
+    this.input = h(tag, {
       class: "input",
       id,
       name,
@@ -38,6 +48,7 @@ export class TextField {
       ...properties,
     });
     this.input.value = value;
+    this.input.addEventListener("input", () => this.showError(null));
     this.error = h("p", { class: "field-error", id: `${id}-error` });
     this.element = h(
       "div",
@@ -49,48 +60,86 @@ export class TextField {
     );
   }
 
-  /**
-   * Return the text, or undefined if it is empty. If it is invalid, show the error and return
-   * null.
-   */
+  /** The text, or undefined if it is empty. */
+  get value() {
+    return this.input.value.trim() || undefined;
+  }
+
+  /** Return the value. If it is invalid, show the error and return null. */
   read() {
-    const text = this.input.value.trim();
-    const error = this.check(text) || (!text && this.missing);
-    setText(this.error, error || "");
-    if (error) this.input.setAttribute("aria-invalid", "true");
-    else this.input.removeAttribute("aria-invalid");
-    return error ? null : text || undefined;
+    const error = this.check(this.input.value.trim()) || (this.value === undefined && this.missing);
+    this.showError(error);
+    return error ? null : this.value;
+  }
+
+  showValue(text) {
+    if (this.input.value !== text) this.input.value = text ?? "";
+    this.showError(null);
+  }
+
+  showError(text) {
+    showError(this, text);
   }
 }
 
-/** A labelled checkbox. */
+/** A labelled checkbox or switch. */
 export class CheckboxField {
-  constructor(name, label, { hint = null, checked = false } = {}) {
-    const id = `ask-${name}-${nextId()}`;
+  constructor(name, label, { hint = null, checked = false, isSwitch = false } = {}) {
+    const id = `ask-${nextId()}`;
     this.name = name;
     this.input = h("input", {
       type: "checkbox",
+      role: isSwitch && "switch",
       id,
       checked,
-      "aria-describedby": hint ? `${id}-hint` : null,
+      "aria-describedby": `${hint ? `${id}-hint ` : ""}${id}-error`,
+      oninput: () => this.showError(null),
     });
+    this.error = h("p", { class: "field-error", id: `${id}-error` });
     this.element = h(
       "div",
       {},
-      h("label", { class: "check" }, this.input, label),
+      h("label", { class: isSwitch ? "switch" : "check" }, this.input, label),
       hint && h("p", { class: "hint", id: `${id}-hint` }, hint),
+      this.error,
     );
   }
 
-  read() {
+  get value() {
     return this.input.checked;
   }
+
+  read() {
+    return this.value;
+  }
+
+  showValue(checked) {
+    this.input.checked = Boolean(checked);
+    this.showError(null);
+  }
+
+  showError(text) {
+    showError(this, text);
+  }
+}
+
+function showError({ input, error }, text) {
+  setText(error, text || "");
+  setAttribute(input, "aria-invalid", text ? "true" : null);
+}
+
+/** Show an API error at the field that it names, without the field's name in the API. */
+export function showFieldError(field, { message, details }) {
+  const problem = message.startsWith(`${details.field} `)
+    ? `This${message.slice(details.field.length)}`
+    : capitalise(message);
+  field.showError(problem.replace(/\.?$/, "."));
 }
 
 /**
  * Open a dialog with a form, and submit its values.
  *
- * @param fields objects with `name`, `element`, `input` and `read()`
+ * @param fields objects with `name`, `element`, `input` and `read()`; hidden ones are not read
  * @param content the form's content, if it needs a layout other than one field below another
  * @param cancelLabel the label of the cancel button
  * @param send an async function of `(values, { key, isRetry })`; `isRetry` means that an earlier
@@ -131,7 +180,8 @@ export function openFormDialog({
   const idempotency = new IdempotencyKeys();
   let busy = false;
   const submit = async () => {
-    const values = Object.fromEntries(fields.map((field) => [field.name, field.read()]));
+    const visible = fields.filter(({ element }) => !element?.hidden);
+    const values = Object.fromEntries(visible.map((field) => [field.name, field.read()]));
     const invalid = fields.find(({ name }) => values[name] === null);
     invalid?.input.focus();
     if (invalid || busy) return;
@@ -145,7 +195,11 @@ export function openFormDialog({
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       idempotency.recordFailure(error);
-      setChildren(problem, errorNotice(error));
+      const field = visible.find(({ name }) => name === error.details.field);
+      if (field?.showError) {
+        showFieldError(field, error);
+        field.input.focus();
+      } else setChildren(problem, errorNotice(error));
     } finally {
       busy = false;
       confirmButton.removeAttribute("aria-busy");

@@ -17,6 +17,9 @@ const FIELDS = {
   group: "Variant group",
   option: "Size or colour",
   tax: "Tax",
+  tax_class: "Tax class",
+  weight_grams: "Weight in grams",
+  requires_shipping: "Needs shipping",
   hidden: "Hidden",
 };
 

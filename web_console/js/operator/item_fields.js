@@ -3,9 +3,14 @@
 import { h, setText } from "../lib/dom.js";
 import { decimals, formatAmount, formatInteger, formatMoney } from "../lib/format.js";
 import { parseAmount, parseInteger, parseRate } from "../lib/input.js";
+import { SelectField } from "./fields.js";
+import { CheckboxField } from "./form_dialog.js";
+import { capitalise } from "./quorum.js";
+import { USUAL_TAX_CLASSES } from "./settings_tax.js";
 
 const PRICE_MAX = 90_000_000;
 const STOCK_MAX = 1_000_000_000;
+const WEIGHT_GRAMS_MAX = 100_000_000;
 const ID_MAX = 64;
 const TEXT_MAX = 100;
 const DESCRIPTION_MAX = 5_000;
@@ -37,6 +42,12 @@ const PARSERS = {
       ? [stock]
       : [null, `a whole number from 0 to ${formatInteger(STOCK_MAX)}`];
   },
+  weight_grams: (text) => {
+    const grams = parseInteger(text.replace(/\s*g$/, "") || "0");
+    return grams !== null && grams <= WEIGHT_GRAMS_MAX
+      ? [grams]
+      : [null, "a whole number of grams, such as 1250"];
+  },
   tax: (text) => [
     text && parseRate(text),
     "a percentage such as 8.1. Below 1, include the sign: 0.5 %",
@@ -47,9 +58,13 @@ function isValidText(text, maxLength) {
   return [...text].length <= maxLength && !/\p{Cc}/u.test(text);
 }
 
+/** The keyboard for each field that holds a number. */
+const INPUT_MODES = { price: "decimal", stock: "numeric", tax: "decimal", weight_grams: "numeric" };
+
 /** Formatters for the fields whose values are not shown as plain strings. */
 const FORMATTERS = {
   price: formatAmount,
+  weight_grams: (grams) => (grams ? String(grams) : ""),
   tax: (rate) => (rate > 0 && rate < 1 ? `${rate} %` : rate),
 };
 
@@ -75,8 +90,8 @@ export class ItemField {
       name,
       autocomplete: "off",
       rows: lines > 1 ? lines : null,
-      dir: ["price", "stock", "tax"].includes(name) ? null : "auto",
-      inputmode: { price: "decimal", stock: "numeric", tax: "decimal" }[name],
+      dir: INPUT_MODES[name] ? null : "auto",
+      inputmode: INPUT_MODES[name],
       list: options && `${id}-options`,
       "aria-describedby": `${id}-hint ${id}-error`,
       oninput: () => {
@@ -122,38 +137,47 @@ export class ItemField {
   }
 }
 
-/** The "For sale" switch, which is the inverse of the item's `hidden` field. */
-export class VisibilityField {
-  name = "hidden";
+/** A switch that is on unless the item says otherwise. If `isInverted`, on means false. */
+export class ItemSwitch extends CheckboxField {
   touched = false;
 
-  constructor() {
-    this.input = h("input", {
-      type: "checkbox",
-      role: "switch",
-      "aria-describedby": "item-shown-hint",
-      onchange: () => {
-        this.touched = true;
-      },
+  constructor(name, label, { hint, isInverted = false }) {
+    super(name, label, { hint, isSwitch: true });
+    this.isInverted = isInverted;
+    this.input.addEventListener("change", () => {
+      this.touched = true;
     });
-    this.element = h(
-      "div",
-      {},
-      h("label", { class: "switch" }, this.input, "For sale"),
-      h(
-        "p",
-        { class: "hint", id: "item-shown-hint" },
-        "When this is off, only you and your staff can see the product.",
-      ),
-    );
   }
 
-  showValue(hidden) {
-    if (!this.touched) this.input.checked = !hidden;
+  showValue(value) {
+    if (!this.touched) super.showValue(value !== this.isInverted);
   }
 
   read() {
-    return !this.input.checked;
+    return this.input.checked !== this.isInverted;
+  }
+}
+
+/** The choice among the shop's tax classes. The standard class is the empty string. */
+export class TaxClassField extends SelectField {
+  touched = false;
+
+  constructor(shop) {
+    super("tax_class", "Tax class", [], { hint: "The rates of each class are in the settings." });
+    this.shop = shop;
+    this.input.addEventListener("change", () => {
+      this.touched = true;
+    });
+  }
+
+  showValue(taxClass) {
+    if (this.touched) return;
+    const [standard] = USUAL_TAX_CLASSES;
+    const toValue = (name) => (name === standard ? "" : name);
+    const chosen = taxClass || standard;
+    const names = new Set([...USUAL_TAX_CLASSES, ...(this.shop.info?.tax_classes ?? []), chosen]);
+    this.setChoices([...names].map((name) => [toValue(name), capitalise(name)]));
+    if (this.value !== toValue(chosen)) super.showValue(toValue(chosen));
   }
 }
 

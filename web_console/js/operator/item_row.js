@@ -11,9 +11,12 @@ import { pictureUrl } from "./item_api.js";
 import { itemUrl } from "./item_groups.js";
 import { capitalise } from "./quorum.js";
 
-export const LOW_STOCK = 10;
-
 let dismissUndo = () => {}; // Dismisses the undo toast. Only the last change can be undone.
+
+/** Return whether an item's stock has reached the shop's `low_stock` setting. */
+export function isLowOnStock({ stock }, shop) {
+  return stock <= (shop.info?.low_stock ?? 0);
+}
 
 /** The heading row above the variants of one product. */
 export class GroupRow {
@@ -45,8 +48,8 @@ export class ItemRow {
   #stockAtEdit = null; // The stock when the user began to edit it.
   #pending = false;
 
-  constructor(item, restock) {
-    Object.assign(this, { item, restock });
+  constructor(item, restock, shop) {
+    Object.assign(this, { item, restock, shop });
     const { id } = item;
     this.image = h("img", {
       alt: "",
@@ -128,7 +131,8 @@ export class ItemRow {
     const { stock } = this.item;
     this.#stockAtEdit = null;
     this.stock.value = stock;
-    this.stock.dataset.level = stock === 0 ? "out" : stock < LOW_STOCK ? "low" : "";
+    this.stock.dataset.level =
+      stock === 0 ? "out" : isLowOnStock(this.item, this.shop) ? "low" : "";
     this.stock.removeAttribute("aria-invalid");
   }
 

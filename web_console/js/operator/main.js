@@ -17,7 +17,6 @@ import { loginView, logOut, noAccessView } from "./login.js";
 import { Model, usesPostgres } from "./model.js";
 import { Navigation } from "./navigation.js";
 import { PackingSlips } from "./packing_slips.js";
-import { watchSettings } from "./settings.js";
 import { SetupChecklist } from "./setup.js";
 import { Shop } from "./shop.js";
 import { Views } from "./views.js";
@@ -33,7 +32,6 @@ const ANNOUNCED_KINDS = [
   "members",
 ];
 const STOCK_TABS = ["items", "cluster"]; // The tabs that show stock.
-const { shop: SHOP_NAME = "cartnet" } = document.documentElement.dataset;
 const byId = (id) => document.getElementById(id);
 
 class OperatorPage {
@@ -49,14 +47,15 @@ class OperatorPage {
     this.shop = new Shop();
     this.slips = new PackingSlips(this.shop);
     this.navigation = new Navigation(byId("nav"), byId("cluster-nav"));
-    setText(byId("shop-name"), SHOP_NAME);
+    setText(byId("shop-name"), this.#shopName);
     byId("theme").append(themeSwitch());
     byId("theme-below").append(themeSwitch()); // Used when the header is too narrow.
     byId("connect").addEventListener("click", () => this.socket.retryNow());
     this.socket.addEventListener("state", () => {
       if (this.#stopWatches.length) this.#updateSubtitle();
+      if (this.socket.open) this.shop.refresh(); // A restart may have changed the settings.
     });
-    watchSettings(this.socket, this.shop, () => this.#views?.unsaved);
+    this.shop.subscribe(() => this.#onShopChange());
     addEventListener("hashchange", () => this.#route());
     onStorageChange("session", () => this.#restart());
     onOutcome((code, _method, path) => {
@@ -86,6 +85,17 @@ class OperatorPage {
       ),
     );
     this.#start();
+  }
+
+  get #shopName() {
+    return this.shop.info?.name ?? document.documentElement.dataset.shop ?? "cartnet";
+  }
+
+  #onShopChange() {
+    setText(byId("shop-name"), this.#shopName);
+    this.#setTitle(byId("title").textContent);
+    this.#views?.current?.draw();
+    if (this.#stopWatches.length) showCurrencyNotice(this.shop, byId("currency"));
   }
 
   async #start() {
@@ -223,7 +233,7 @@ class OperatorPage {
       return;
     }
     this.navigation.show(route.name, isSubpage);
-    byId("setup").hidden = isSubpage || route.name !== "orders";
+    byId("setup").hidden = route.name !== "sales";
     this.#setHeader(view.title, view);
     setChildren(byId("view"), view.element);
     this.#updateSubtitle();
@@ -250,7 +260,7 @@ class OperatorPage {
 
   #setTitle(title) {
     setText(byId("title"), title);
-    document.title = `${title} · ${SHOP_NAME}`;
+    document.title = `${title} · ${this.#shopName}`;
   }
 
   /** Update the subtitle, and the warnings about out-of-date cluster or stock data. */

@@ -4,9 +4,12 @@ import { h, setAttribute, setChildren, setText } from "../lib/dom.js";
 
 /** Each tab's `[title, required permission]`. Null means that only the operator may open it. */
 const TABS = {
+  sales: ["Overview", "orders"],
   orders: ["Orders", "orders"],
   items: ["Products", "catalogue"],
   people: ["Customers", "customers"],
+  discounts: ["Discounts", "settings"],
+  settings: ["Settings", "settings"],
   programs: ["API tokens", null],
   cluster: ["Cluster", "cluster"],
 };
@@ -48,7 +51,7 @@ function parseHash(hash) {
 
 /** Two rows of links: `nav` holds the tabs, and `subnav` the views of the Cluster tab. */
 export class Navigation {
-  current = "orders";
+  current = "sales";
   #allowedTabs = [];
 
   constructor(nav, subnav) {
@@ -95,7 +98,7 @@ export class Navigation {
       const isActive = [name, this.current].includes(each.dataset.view);
       const exact = isActive && !isSubpage && each.dataset.view === name;
       setAttribute(each, "aria-current", isActive && (exact ? "page" : "true"));
-      if (isActive) each.scrollIntoView({ block: "nearest", inline: "nearest" });
+      if (isActive) each.scrollIntoView({ block: "nearest", inline: "center" });
     }
   }
 

@@ -8,6 +8,7 @@ export const PERMISSIONS = {
   payments: ["Payments", "record payments and refunds"],
   catalogue: ["Products", "edit products, prices and stock"],
   customers: ["Customers", "change email addresses, log customers out and delete accounts"],
+  settings: ["Settings", "change the shop's settings and discount codes"],
   cluster: ["Cluster", "inspect, stop and start replicas"],
 };
 

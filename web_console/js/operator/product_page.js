@@ -6,16 +6,17 @@ import { h, setChildren, setText } from "../lib/dom.js";
 import { formatInteger } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
 import { errorNotice } from "./error_notice.js";
+import { fieldRow } from "./fields.js";
 import { icon } from "./icons.js";
 import { IdempotencyKeys } from "./idempotency.js";
 import { changeItem, getItem, putItem, removeItem } from "./item_api.js";
-import { ItemField, readAll, VisibilityField } from "./item_fields.js";
+import { ItemField, ItemSwitch, readAll, TaxClassField } from "./item_fields.js";
 import { itemUrl, newItemId, variantsOf } from "./item_groups.js";
 import { PictureField } from "./picture_field.js";
 import { VariantsCard } from "./variants_card.js";
 
-/** The required fields. Other fields are sent only if they have a value. */
-const REQUIRED = ["name", "price", "stock"];
+/** The values of an item's absent fields, where they are not the empty string. */
+const DEFAULTS = { hidden: false, requires_shipping: true, weight_grams: 0 };
 
 /** The view with the product form. */
 export class ProductPage {
@@ -29,8 +30,15 @@ export class ProductPage {
    * @param id the id of the item to edit, or null to add one
    * @param variantOf the id of an existing item, if the new item is a variant of it
    */
-  constructor(model, { id = null, variantOf = null, retitle }) {
-    Object.assign(this, { model, id, variantOf, retitle, idempotency: new IdempotencyKeys() });
+  constructor(model, { id = null, variantOf = null, shop, retitle }) {
+    Object.assign(this, {
+      model,
+      id,
+      variantOf,
+      shop,
+      retitle,
+      idempotency: new IdempotencyKeys(),
+    });
     if (id === null) this.title = variantOf === null ? "Add product" : "Add variant";
     this.backLink = h("a", { class: "back-link", href: "#items" }, icon("back"), "Products");
     this.#makeFields();
@@ -98,8 +106,18 @@ export class ProductPage {
       options: [...categories].sort(),
       hint: "Customers can browse by category.",
     });
-    this.tax = text("tax", "Tax rate (%)", { hint: "Leave empty to use the shop's default rate." });
-    this.visibility = new VisibilityField();
+    this.taxClass = new TaxClassField(this.shop);
+    this.tax = text("tax", "Tax rate (%)", { hint: "Leave empty to use the rate of the class." });
+    this.visibility = new ItemSwitch("hidden", "For sale", {
+      hint: "When this is off, only you and your staff can see the product.",
+      isInverted: true,
+    });
+    this.shipped = new ItemSwitch("requires_shipping", "Needs shipping", {
+      hint: "Turn this off for services and digital goods.",
+    });
+    this.weight = text("weight_grams", "Weight (grams)", {
+      hint: "Counts towards the weight limits of shipping methods.",
+    });
     this.picture = new PictureField();
     this.variants = new VariantsCard(this.model, this.id, this.variantOf);
     this.#listFields();
@@ -120,8 +138,11 @@ export class ProductPage {
       this.picture,
       ...this.variants.fields,
       this.category,
-      this.tax,
       this.visibility,
+      this.shipped,
+      this.weight,
+      this.taxClass,
+      this.tax,
     ].filter(Boolean);
   }
 
@@ -144,20 +165,31 @@ export class ProductPage {
     );
     // For a new variant, show the variant fields first.
     const main = [basics, this.variants.element];
+    const shippingAndTax = card(
+      "Shipping and tax",
+      h("h2", { class: "card-title" }, "Shipping and tax"),
+      h(
+        "div",
+        { class: "field-row" },
+        h("div", { class: "field" }, this.shipped.element),
+        this.weight.element,
+      ),
+      fieldRow(this.taxClass, this.tax),
+    );
     return h(
       "div",
       { class: "two-columns" },
-      h("div", {}, this.id === null && this.variantOf !== null ? main.reverse() : main),
+      h(
+        "div",
+        {},
+        this.id === null && this.variantOf !== null ? main.reverse() : main,
+        shippingAndTax,
+      ),
       h(
         "div",
         {},
         card("Image", h("h2", { class: "card-title" }, "Image"), this.picture.element),
-        card(
-          "Visibility, category and tax",
-          this.visibility.element,
-          this.category.element,
-          this.tax.element,
-        ),
+        card("Visibility and category", this.visibility.element, this.category.element),
       ),
     );
   }
@@ -380,13 +412,13 @@ export class ProductPage {
   }
 }
 
-/** Return a new item's values without the optional fields that are empty. */
+/** Return a new item's values without the fields that have their default. */
 function withoutEmpty(values) {
   return Object.fromEntries(
-    Object.entries(values).filter(([name, value]) => REQUIRED.includes(name) || value),
+    Object.entries(values).filter(([name, value]) => value !== emptyValue(name)),
   );
 }
 
 function emptyValue(name) {
-  return name === "hidden" ? false : "";
+  return DEFAULTS[name] ?? "";
 }

@@ -12,16 +12,16 @@ import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
 import { FILE_TYPES, openImport } from "./import_file.js";
 import { sortItems } from "./item_groups.js";
-import { GroupRow, ItemRow, LOW_STOCK } from "./item_row.js";
+import { GroupRow, ItemRow, isLowOnStock } from "./item_row.js";
 import { usesPostgres } from "./model.js";
 import { searchField } from "./sections.js";
 
 const PAGE_SIZE = 100;
 
-/** The list's filters, each as `[label, predicate]`. */
+/** The list's filters, each as `[label, predicate(item, shop)]`. */
 const FILTERS = {
   all: ["All", () => true],
-  low: ["Low stock", ({ stock, hidden }) => stock < LOW_STOCK && !hidden],
+  low: ["Low stock", (item, shop) => isLowOnStock(item, shop) && !item.hidden],
   hidden: ["Hidden", ({ hidden }) => hidden],
 };
 
@@ -39,8 +39,9 @@ export class Products {
   #inventory = null;
   #filter = "all";
 
-  constructor(model, socket) {
-    Object.assign(this, { model, socket });
+  constructor(model, socket, shop) {
+    Object.assign(this, { model, socket, shop });
+    shop.subscribe(() => this.#drawItems());
     this.actions = [
       h("a", { class: "button primary", href: "#add-item" }, "Add product"),
       h("a", { class: "button", href: "#import" }, "Import"),
@@ -133,7 +134,7 @@ export class Products {
     this.rows = new KeyedList(
       body,
       (row) => (row.variants ? `group ${row.group}` : `item ${row.id}`),
-      (row) => (row.variants ? new GroupRow() : new ItemRow(row, restock)),
+      (row) => (row.variants ? new GroupRow() : new ItemRow(row, restock, this.shop)),
     );
     this.more = h("button", {
       type: "button",
@@ -144,6 +145,11 @@ export class Products {
       },
     });
     this.emptyState = h("div", { class: "empty" });
+  }
+
+  /** Apply the filter of a URL such as `#items?show=low`. */
+  opened(query) {
+    if (Object.hasOwn(FILTERS, query.get("show"))) this.#setFilter(query.get("show"));
   }
 
   /** Redraw only if the inventory has changed. Cluster reports call this four times a second. */
@@ -189,7 +195,7 @@ export class Products {
     const matchesSearch = searchPredicate(text);
     const [, matchesFilter] = FILTERS[this.#filter];
     const matching = sortItems(
-      [...items.values()].filter((item) => matchesFilter(item) && matchesSearch(item)),
+      [...items.values()].filter((item) => matchesFilter(item, this.shop) && matchesSearch(item)),
     );
     const shown = matching.slice(0, this.#limit);
     // Keep rows that have a pending change or an error message, even if they no longer match.

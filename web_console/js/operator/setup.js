@@ -1,177 +1,165 @@
-// The setup checklist of a new shop. It disappears when it is complete or dismissed.
+// The setup guide of a new shop. It disappears when it is complete or dismissed.
 
-import { api } from "../lib/api.js";
+import { ApiError, api } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { h, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
 import { hasOnlySamples } from "./products.js";
-import { suggestedConfig } from "./setup_config.js";
 
-/** The setup steps that need settings in cartnet.ini, each as `[name, explanation]`. */
-const SETTINGS = {
-  name: ["shop name", "Shown on every page, in emails and on packing slips."],
-  currency: ["currency", "Prices have no currency until you set one."],
-  ask: ["customer details", "You need a name and an address to ship an order."],
+/** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
+const SETTINGS_STEPS = {
+  details: [
+    "Enter your shop's details",
+    "The name and address appear on invoices.",
+    ({ name, address }) => name !== "cartnet" && address !== null,
+  ],
+  currency: [
+    "Choose a currency",
+    "Prices have none until you do.",
+    ({ currency }) => currency !== null,
+  ],
+  shipping: [
+    "Set up shipping",
+    "Choose the countries that you ship to, and the prices.",
+    ({ shipping, shipping_methods: methods }) => shipping !== null || methods.length > 0,
+  ],
+  tax: [
+    "Set up tax",
+    "Enter the rates of the places that you sell to.",
+    ({ tax, tax_rates: rates }) => tax !== null || rates.length > 0,
+  ],
   payment: [
-    "payment",
-    "Customers are told how to pay only with payment = outside. With a payment provider, use " +
-      "payment_url in place of payment_text.",
+    "Choose how customers pay",
+    "By card, by bank transfer or on delivery.",
+    ({ payment, payment_methods: methods }) => payment !== "none" || methods.length > 0,
   ],
-  imprint: [
-    "legal pages",
-    "Most countries require a legal notice, terms and a privacy policy. The links appear in the " +
-      "shop's footer.",
+  checkout: [
+    "Ask for an email address",
+    "You need it to confirm an order.",
+    ({ ask }) => ask.includes("email"),
   ],
-  mail: [
-    "email",
-    "Customers get order and shipping confirmations, and you are notified of new orders.",
+  legal: [
+    "Link your legal pages",
+    "Most countries require a legal notice, terms and a privacy policy.",
+    ({ pages }) => pages.length > 0,
   ],
 };
 
-/** The setup checklist, which updates itself. */
+const MAIL_SECTION = `[mail]
+server = mail.example
+user = shop@example
+password = ...
+from = shop@example
+owner = you@example`;
+
+/** The setup guide, which updates itself. */
 export class SetupChecklist {
-  #hasMail = null; // Whether email is configured, or null until that is known.
+  #settings = null;
+  #hasMail = false;
+  #isDismissed = readStored("setup.hidden", false);
   #shownSignature = "";
 
   constructor(model, shop) {
-    Object.assign(this, { model, shop });
+    this.model = model;
     this.element = h("div", {});
-    if (readStored("setup.hidden", false)) return;
-    this.stop = model.subscribe(() => this.#draw());
+    model.subscribe(() => this.#draw());
+    shop.subscribe(() => this.#load());
     this.#load();
   }
 
   async #load() {
-    await this.shop.ready;
+    if (this.#isDismissed) return;
     try {
-      const { receivers } = await api("GET", "/receivers");
+      const [settings, { receivers }] = await Promise.all([
+        api("GET", "/settings"),
+        api("GET", "/receivers"),
+      ]);
+      if (settings.version < this.#settings?.version) return;
+      this.#settings = settings;
       this.#hasMail = receivers.some(({ name }) => name.startsWith("mail to "));
-    } catch {
-      return; // Skip the checklist until the next page load.
+      this.#draw();
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error; // The guide can wait for the next page load.
     }
-    this.#draw();
   }
 
   #draw() {
-    const { info } = this.shop;
     const { items, inventory } = this.model;
-    if (info === null || this.#hasMail === null || !inventory.received) return;
-    const done = {
-      name: info.name !== "cartnet",
-      currency: info.currency !== null,
-      ask: info.ask.length > 0,
-      payment:
-        info.payment_minutes !== null && (info.payment_url !== null || info.payment_text !== null),
-      imprint: info.pages.length > 0,
-      mail: this.#hasMail,
-    };
-    const missing = Object.keys(done).filter((name) => !done[name]);
-    const onlySamples = hasOnlySamples(items);
-    const signature = JSON.stringify([missing, onlySamples]);
+    if (this.#isDismissed || this.#settings === null || !inventory.received) return;
+    const links = [
+      hasOnlySamples(items) && ["#import", "Import your products", "They replace the samples."],
+      ...Object.entries(SETTINGS_STEPS).map(
+        ([section, [title, explanation, isDone]]) =>
+          !isDone(this.#settings) && [`#settings?show=${section}`, title, explanation],
+      ),
+    ].filter(Boolean);
+    const signature = JSON.stringify([links, this.#hasMail]);
     if (signature === this.#shownSignature) return;
     this.#shownSignature = signature;
-    const count = missing.length + Number(onlySamples);
-    setChildren(
-      this.element,
-      count > 0 &&
+    const steps = links.map(([href, ...texts]) => h("a", { href }, label(...texts), icon("arrow")));
+    if (!this.#hasMail) steps.push(mailStep());
+    setChildren(this.element, steps.length > 0 && this.#card(steps));
+  }
+
+  #card(steps) {
+    return h(
+      "section",
+      { class: "card setup", "aria-labelledby": "setup-title" },
+      h(
+        "header",
+        { class: "card-head" },
         h(
-          "section",
-          { class: "card setup", "aria-labelledby": "setup-title" },
-          h(
-            "header",
-            { class: "card-head" },
-            h(
-              "div",
-              { class: "grow" },
-              h("h2", { class: "card-title", id: "setup-title" }, "Setup guide"),
-              h("p", { class: "muted small" }, `${plural(count, "step")} left`),
-            ),
-            h(
-              "button",
-              { type: "button", class: "button small quiet", onclick: () => this.#hide() },
-              "Dismiss",
-            ),
-          ),
-          h(
-            "ul",
-            {},
-            onlySamples &&
-              h(
-                "li",
-                {},
-                h("a", { href: "#import" }, h("span", {}, "Import your products"), icon("arrow")),
-              ),
-            missing.length > 0 &&
-              h("li", {}, settingsStep(missing, suggestedConfig(info, missing))),
-          ),
+          "div",
+          { class: "grow" },
+          h("h2", { class: "card-title", id: "setup-title" }, "Setup guide"),
+          h("p", { class: "muted small" }, `${plural(steps.length, "step")} left`),
         ),
+        h(
+          "button",
+          { type: "button", class: "button small quiet", onclick: () => this.#dismiss() },
+          "Dismiss",
+        ),
+      ),
+      h(
+        "ul",
+        {},
+        steps.map((step) => h("li", {}, step)),
+      ),
     );
   }
 
-  #hide() {
+  #dismiss() {
     writeStored("setup.hidden", true);
-    this.stop();
+    this.#isDismissed = true;
     this.element.replaceChildren();
     document.getElementById("title").focus();
   }
 }
 
-function settingsStep(missing, { lines, keep }) {
-  const code = (text) => h("code", {}, text);
+function label(title, explanation) {
+  return h("span", {}, title, h("small", { class: "muted" }, explanation));
+}
+
+/** Create the step for email, whose password stays in the configuration file. */
+function mailStep() {
   return h(
     "details",
     {},
-    h(
-      "summary",
-      {},
-      h(
-        "span",
-        {},
-        "Configure your shop",
-        h(
-          "small",
-          { class: "muted" },
-          `Still to set: ${missing.map((name) => SETTINGS[name][0]).join(", ")}`,
-        ),
-      ),
-    ),
+    h("summary", {}, label("Connect a mail server", "It sends order and shipping confirmations.")),
     h(
       "div",
       { class: "stack-s" },
       h(
-        "ul",
-        { class: "setup-why" },
-        missing.map((name) =>
-          h(
-            "li",
-            {},
-            h("strong", {}, SETTINGS[name][0]),
-            h("span", { class: "muted" }, SETTINGS[name][1]),
-          ),
-        ),
-      ),
-      h(
         "p",
         {},
-        "Copy these lines into ",
-        code("cartnet.ini"),
-        " and fill in your own values. ",
-        keep && [
-          "They replace the ",
-          code("[shop]"),
-          " section. If the old section has ",
-          keep.map((key, index) => [
-            index === 0 ? "" : index === keep.length - 1 ? " or " : ", ",
-            code(key),
-          ]),
-          ", keep those lines. ",
-        ],
-        "Restart cartnet to apply them.",
+        "Add these lines to ",
+        h("code", {}, "cartnet.ini"),
+        " with your own values, and restart cartnet.",
       ),
-      h("pre", { tabindex: "0" }, lines),
-      h("div", {}, copyButton(lines, "Copy settings")),
+      h("pre", { tabindex: "0" }, MAIL_SECTION),
+      h("div", {}, copyButton(MAIL_SECTION, "Copy lines")),
     ),
   );
 }

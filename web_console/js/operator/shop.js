@@ -1,40 +1,63 @@
-// The shop's settings, and date formatting in the shop's time zone.
+// The shop's public settings, and dates in the shop's time zone.
 
-import { api } from "../lib/api.js";
+import { ApiError, api } from "../lib/api.js";
+import { setCurrency } from "../lib/format.js";
+import { Store } from "../lib/store.js";
 
-/** The shop's settings. Dates use the browser's time zone until `ready` resolves. */
-export class Shop {
+const REFRESH_MS = 30_000;
+const DAY_SECONDS = 24 * 3600;
+
+/**
+ * The shop's public settings, which keep themselves up to date. Dates use the browser's time zone
+ * until `ready` resolves.
+ */
+export class Shop extends Store {
   info = null; // The response of GET /shop, or null if it has not loaded.
   #withYear = formatter("numeric");
   #withoutYear = formatter();
   #withZone = formatter("numeric", undefined, "short");
+  #date = dateFormatter();
   #day = dayFormatter();
 
   constructor() {
-    this.ready = this.#load();
+    super();
+    this.ready = this.refresh();
+    const refreshIfVisible = () => document.hidden || this.refresh();
+    setInterval(refreshIfVisible, REFRESH_MS);
+    document.addEventListener("visibilitychange", refreshIfVisible);
   }
 
-  async #load() {
+  /** Load the settings again. A failure is left to the page's other requests to report. */
+  async refresh() {
     try {
-      await this.refresh();
-    } catch {
-      // The page's other requests will report the outage.
+      this.#update(await api("GET", "/shop"));
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
     }
   }
 
-  /**
-   * Reload the settings, and resolve to whether they have changed.
-   * @throws ApiError
-   */
-  async refresh() {
-    const before = this.info;
-    this.info = await api("GET", "/shop");
-    const { timezone } = this.info;
+  /** Take over a response of the settings calls, which GET /shop may not reflect yet. */
+  applySettings({ version, name, address, currency, decimals, timezone, low_stock, tax_rates }) {
+    this.#update({
+      ...this.info,
+      ...{ name, address, currency, decimals, timezone, low_stock },
+      tax_classes: tax_rates.map((rate) => rate.class),
+      settings_version: version,
+    });
+  }
+
+  #update(info) {
+    const isOutdated = info.settings_version < this.info?.settings_version;
+    if (isOutdated || JSON.stringify(info) === JSON.stringify(this.info)) return;
+    this.info = info;
+    const { timezone } = info;
     this.#withYear = formatter("numeric", timezone);
     this.#withoutYear = formatter(undefined, timezone);
     this.#withZone = formatter("numeric", timezone, "short");
+    this.#date = dateFormatter(timezone);
     this.#day = dayFormatter(timezone);
-    return JSON.stringify(this.info) !== JSON.stringify(before);
+    setCurrency(info);
+    this.changed();
   }
 
   /** Format a Unix timestamp in seconds as a date and time, omitting the current year. */
@@ -53,6 +76,31 @@ export class Shop {
   formatDay(date) {
     return this.#day.format(date);
   }
+
+  /** Format a Unix timestamp in seconds as a date, for example "23 Nov 2026". */
+  formatDate(seconds) {
+    return this.#date.format(new Date(seconds * 1000));
+  }
+
+  /** Return the Unix time at which a day such as "2026-11-23" starts, or the day `offset` later. */
+  startOfDay(day, offset = 0) {
+    const utcStart = Date.parse(day) / 1000 + offset * DAY_SECONDS;
+    const wanted = new Date(utcStart * 1000).toISOString().slice(0, 10);
+    // Search for it, because a change of the clocks can skip or repeat midnight.
+    let [before, start] = [utcStart - DAY_SECONDS, utcStart + DAY_SECONDS];
+    while (start - before > 1) {
+      const middle = Math.floor((before + start) / 2);
+      if (this.formatDay(new Date(middle * 1000)) < wanted) before = middle;
+      else start = middle;
+    }
+    return start;
+  }
+
+  /** Return whether a day starts at a Unix timestamp in seconds. */
+  isMidnight(seconds) {
+    const day = (time) => this.formatDay(new Date(time * 1000));
+    return day(seconds - 1) !== day(seconds);
+  }
 }
 
 function formatter(year, timeZone, timeZoneName) {
@@ -65,6 +113,10 @@ function formatter(year, timeZone, timeZoneName) {
     timeZone,
     timeZoneName,
   });
+}
+
+function dateFormatter(timeZone) {
+  return new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeZone });
 }
 
 function dayFormatter(timeZone) {

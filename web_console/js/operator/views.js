@@ -6,6 +6,7 @@ import { Charts } from "./charts.js";
 import { CommandMenu } from "./commands.js";
 import { CustomerDetail } from "./customer_detail.js";
 import { Customers } from "./customers.js";
+import { Discounts } from "./discounts.js";
 import { ImportPage } from "./import.js";
 import { OrderDetail } from "./order_detail.js";
 import { Orders } from "./orders.js";
@@ -14,6 +15,8 @@ import { ProductPage } from "./product_page.js";
 import { Products } from "./products.js";
 import { ReplicaDetail } from "./replica_detail.js";
 import { Replicas } from "./replicas.js";
+import { SalesOverview } from "./sales_overview.js";
+import { SettingsPage } from "./settings_page.js";
 import { Timeline } from "./timeline.js";
 
 /**
@@ -32,9 +35,12 @@ export class Views {
     const { model, shop, slips } = page;
     const menu = new CommandMenu(model);
     this.topLevel = {
-      orders: new Orders(model, shop, slips),
-      items: new Products(model, page.socket),
+      sales: new SalesOverview({ model, shop, account }),
+      orders: new Orders(model, shop, slips, account),
+      items: new Products(model, page.socket, shop),
       people: new Customers(shop, account),
+      discounts: new Discounts(shop),
+      settings: new SettingsPage(shop),
       programs: new ApiTokens(shop),
       overview: new Overview(model, menu),
       replicas: new Replicas(model, menu),
@@ -49,7 +55,8 @@ export class Views {
 
   /** Whether the current view or an earlier one has unsaved changes. */
   get unsaved() {
-    return this.#unsaved.size > 0 || Boolean(this.current?.unsaved);
+    const views = [this.current, ...Object.values(this.topLevel)];
+    return this.#unsaved.size > 0 || views.some((view) => view?.unsaved);
   }
 
   /** Switch to the view for a route, and return `{ view, isSubpage }`. */
@@ -73,7 +80,7 @@ export class Views {
     this.current = null;
     view?.stop?.();
     if (!view?.unsaved) return;
-    this.#unsaved.set(key, view);
+    if (key !== null) this.#unsaved.set(key, view);
     if (warn) {
       toast(`“${view.title}” has unsaved changes.`, [
         "Continue editing",
@@ -96,8 +103,9 @@ export class Views {
           backUrl: this.topLevel.orders.url,
           retitle: onTitle,
         }),
-      items: () => new ProductPage(model, { id, retitle: onTitle }),
-      "add-item": () => new ProductPage(model, { variantOf: query.get("like"), retitle: onTitle }),
+      items: () => new ProductPage(model, { id, shop, retitle: onTitle }),
+      "add-item": () =>
+        new ProductPage(model, { variantOf: query.get("like"), shop, retitle: onTitle }),
       import: () => new ImportPage(model),
       people: () => new CustomerDetail(id, { shop, account: this.account }),
       replicas: () => new ReplicaDetail(model, socket, id),

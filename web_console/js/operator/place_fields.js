@@ -1,0 +1,136 @@
+// Form fields that choose countries and regions by name. Their values are codes.
+
+import { ApiError, api } from "../lib/api.js";
+import { h, icon, setChildren } from "../lib/dom.js";
+import { normaliseText } from "../lib/input.js";
+import { reportEdit, SelectField } from "./fields.js";
+import { TextField } from "./form_dialog.js";
+
+/** The code for every country that no shipping method names. */
+export const OTHER_COUNTRIES = "*";
+
+const collator = new Intl.Collator("en", { sensitivity: "base" });
+const addressForms = new Map();
+
+/** Resolve to a Map from each country's code to its name, sorted by name. */
+export async function loadCountries() {
+  return new Map(toChoices((await api("GET", "/countries")).countries));
+}
+
+function toChoices(places) {
+  return places.map(({ code, name }) => [code, name]).sort((a, b) => collator.compare(a[1], b[1]));
+}
+
+/** Resolve to the regions that a country's addresses name, as pairs of code and name. */
+async function loadRegions(country) {
+  if (!addressForms.has(country))
+    addressForms.set(country, await api("GET", `/countries/${country}`));
+  const { rows, regions } = addressForms.get(country);
+  return rows.flat().includes("region") ? toChoices(regions) : [];
+}
+
+/** Create the fields `country` and `region`. The region is hidden if the country has none. */
+export function placeFields(countries, { anyRegion, ...options }) {
+  const choices = [[undefined, "Choose a country"], ...countries];
+  const country = new SelectField("country", "Country", choices, options);
+  return [country, new RegionField(country, anyRegion)];
+}
+
+class RegionField extends SelectField {
+  /** @param anyRegion the label of the empty choice */
+  constructor(country, anyRegion) {
+    super("region", "State or region", [[undefined, anyRegion]]);
+    this.country = country;
+    country.input.addEventListener("input", () => this.showValue(null));
+  }
+
+  showValue(region) {
+    this.setChoices(this.choices.slice(0, 1));
+    super.showValue(region);
+    this.element.hidden = !region;
+    if (this.country.value) this.#load(this.country.value);
+  }
+
+  async #load(country) {
+    try {
+      const regions = await loadRegions(country);
+      if (country !== this.country.value || !regions.length) return;
+      const { value } = this;
+      this.setChoices([this.choices[0], ...regions]);
+      if (this.value !== value) super.showValue(value);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.showError("The regions could not be loaded. Choose the country again.");
+    }
+    this.element.hidden = false;
+  }
+}
+
+/** A field for several countries. Each name that is typed or picked becomes a removable chip. */
+export class CountriesField extends TextField {
+  #codes = [];
+
+  constructor(name, label, countries) {
+    super(name, label, {
+      placeholder: "Add a country",
+      hint: "“Rest of the world” stands for every country that no other method names.",
+      missing: "Add at least one country.",
+      check: (text) => text && "Choose a country from the list.",
+      onchange: () => this.#addTyped(),
+      onkeydown: (event) => {
+        if (event.key !== "Enter") return;
+        event.preventDefault(); // Do not submit the form.
+        this.#addTyped();
+        if (this.input.value) this.read();
+      },
+    });
+    this.names = new Map([[OTHER_COUNTRIES, "Rest of the world"], ...countries]);
+    this.chips = h("div", { class: "chips" });
+    const options = [...this.names.values()].map((value) => h("option", { value }));
+    const list = h("datalist", { id: `${this.input.id}-options` }, options);
+    this.input.setAttribute("list", list.id);
+    this.input.before(this.chips, list);
+  }
+
+  get value() {
+    if (this.input.value.trim()) return null;
+    return this.#codes.length ? this.#codes : undefined;
+  }
+
+  showValue(codes = []) {
+    super.showValue("");
+    this.#showCodes(codes);
+  }
+
+  /** Add the country whose name was typed, or the only one that starts with the text. */
+  #addTyped() {
+    const text = normaliseText(this.input.value);
+    const names = [...this.names];
+    const exact = names.filter(([, name]) => collator.compare(name, text) === 0);
+    const matches = exact.length
+      ? exact
+      : names.filter(([, name]) => collator.compare(name.slice(0, text.length), text) === 0);
+    if (matches.length !== 1) return;
+    this.showValue([...new Set([...this.#codes, matches[0][0]])]);
+    reportEdit(this.element);
+  }
+
+  #showCodes(codes) {
+    this.#codes = codes;
+    const chip = (code) => {
+      const name = this.names.get(code) ?? code;
+      const onclick = () => {
+        this.#showCodes(codes.filter((each) => each !== code));
+        this.input.focus();
+        reportEdit(this.element);
+      };
+      return h(
+        "button",
+        { type: "button", class: "chip", "aria-label": `Remove ${name}`, onclick },
+        name,
+        icon("close"),
+      );
+    };
+    setChildren(this.chips, codes.map(chip));
+  }
+}
