@@ -10,5 +10,6 @@ Read in this order::
     timeouts.py     timeouts, sleeps and backoff on an injected clock
     escapes.py      makes untrusted text safe for messages and logs
     currencies.py   the decimals of each currency, and amount formatting
+    i18n.py         marks text for translation
     logs/           log files, the audit log and terminal output
 """

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.accounts import staff_rules
+from cartnet.shop.api.errors import still_upgrading
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -38,6 +40,12 @@ class StaffHandlers:
                 "bad_request",
                 "send this call to a balancer, not to a shard: only balancers "
                 "generate API tokens",
+            )
+        is_old = self._dispatcher.store.version < versions.V7
+        if is_old and "settings" in getattr(context.args, "rights", ()):
+            # Replicas on an older release do not know this right.
+            raise still_upgrading(
+                "the inventory", "grant the right settings when that has finished"
             )
         command = self._dispatcher.build_command(
             context, self._dispatcher.session_hash(context)

@@ -2,28 +2,27 @@
 
 from __future__ import annotations
 
-import unicodedata
 from dataclasses import dataclass
 from datetime import datetime
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, NamedTuple
 from zoneinfo import ZoneInfo
 
+from cartnet.base.i18n import _
+from cartnet.shop.notifications.mail_layout import (
+    isolate_bidi,
+    order_table,
+    refund_table,
+)
 from cartnet.shop.pricing.shop_currency import configured_currency
+from cartnet.shop.refunds.history import CANCELLATION
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from cartnet.shop.orders.results import Order, ShownLine
+    from cartnet.base.currencies import Currency
+    from cartnet.shop.orders.results import Order
+    from cartnet.shop.refunds.results import Refund
     from cartnet.shop.settings.cache import SettingsCache
-
-_ISOLATED: Final = "\u2068{}\u2069"
-"""Wraps text in Unicode bidirectional isolates, so that right-to-left text cannot
-reorder its surroundings.
-"""
-
-_DIRECTIONAL_CLASSES: Final = frozenset(
-    {"R", "AL", "AN", "RLE", "RLO", "LRE", "LRO", "PDF", "RLI"}
-)
 
 
 @dataclass(frozen=True)
@@ -52,73 +51,182 @@ def _change_time(order: Order) -> int:
 def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     """Return the mail to the customer about an order's latest change, if one is due."""
     address = order.contact and order.contact.email
-    if not address:
+    news = _news(shop, order) if address else None
+    if not address or news is None:
         return None
-    name = f"order {_order_reference(order)}"
+    subject = news.subject % {"number": _order_reference(order)}
+    name = shop.current.name
+    signature = "\n".join(filter(None, [name, shop.current.address]))
+    text = "\n\n".join([*news.paragraphs, *_order_summary(shop, order), signature])
+    return MailMessage(address, f"{name}: {subject}", text, _change_time(order))
+
+
+class _News(NamedTuple):
+    """The part of a customer's mail that depends on the order's latest change.
+
+    :ivar subject: a template for the order's ``number``.
+    """
+
+    subject: str
+    paragraphs: list[str]
+
+
+def _news(shop: SettingsCache, order: Order) -> _News | None:
+    is_pickup = order.shipping_method is not None and order.shipping_method.pickup
     match latest_change(order):
-        case ("unpaid", "unpaid") if shop.current.payment_text is not None:
-            subject = f"Please pay for your {name}"
-            until = _date(shop, order.pay_by or 0)
-            opening = [
-                f"Thank you for your order. Your items are reserved until {until}.",
-                f"Please pay {_money(shop, order, order.total or 0)} with the reference"
-                f' "{name}":'
-                f" {isolate_bidi(shop.current.payment_text)}",
-            ]
+        case ("unpaid" | "extended", "unpaid"):
+            return _payment_request(shop, order)
         case ("placed" | "paid", "placed"):
-            subject, opening = f"Your {name}", ["Thank you for your order."]
+            return _News(_("Your order %(number)s"), [*_confirmation(shop, order)])
         case ("paid", "cancelled"):
-            subject = f"Your payment for {name} arrived too late"
-            opening = [
+            apology = _(
                 "Unfortunately, your order had already been cancelled when we "
-                "received your payment.",
-                *_refund_promise(shop, order),
-            ]
-        case ("refunded", _):
-            subject = f"Your refund for {name}"
-            opening = ["We have refunded your payment."]
-        case ("shipped", _):
-            subject, opening = (
-                f"Your {name} is on its way",
-                ["We have shipped your order."],
+                "received your payment."
             )
+            return _News(
+                _("Your payment for order %(number)s arrived too late"),
+                [apology, *_refund_promise(shop, order)],
+            )
+        case ("refunded", _):
+            return _News(
+                _("Your refund for order %(number)s"),
+                [_("We have refunded your payment.")],
+            )
+        case ("refund_due" | "refund_pending" | "refund_done", _):
+            return _partial_refund(shop, order)
+        case ("packed", _) if is_pickup:
+            ready = _("Your order is ready for you to collect.")
+            return _News(
+                _("Your order %(number)s is ready"),
+                [ready, *_shipping_instructions(order), *_note(order)],
+            )
+        case ("shipped", _) if not is_pickup:
+            shipped = _("We have shipped your order.")
             if order.tracking:
-                opening = [f"Your tracking number is {isolate_bidi(order.tracking)}"]
-            if order.changes and (note := order.changes[-1].note):
-                opening.append(isolate_bidi(note))
+                shipped = _("Your tracking number is %(tracking)s") % {
+                    "tracking": isolate_bidi(order.tracking)
+                }
+            return _News(
+                _("Your order %(number)s is on its way"), [shipped, *_note(order)]
+            )
         case ("cancelled", _):
-            subject, opening = (
-                f"Your {name} has been cancelled",
+            return _News(
+                _("We have received the return of your order %(number)s")
+                if order.delivery == "returned"
+                else _("Your order %(number)s has been cancelled"),
                 [*_cancellation_reason(order), *_refund_promise(shop, order)],
             )
-            if order.delivery == "returned":
-                subject = f"We have received the return of your {name}"
         case _:
             return None
-    signature = (
-        [shop.current.name]
-        if shop.current.address is None
-        else [f"{shop.current.name}\n{shop.current.address}"]
+
+
+def _payment_request(shop: SettingsCache, order: Order) -> _News | None:
+    """Ask for the payment of a new order, or announce its extended deadline.
+
+    A new order gets no such mail if the customer pays straight after the checkout.
+    """
+    if order.pay_by is None:
+        return None  # The order has been paid or cancelled since.
+    method = order.payment_method
+    instructions = shop.current.payment_instructions(method)
+    values = {
+        "deadline": _date(shop, order.pay_by),
+        "total": _currency(shop, order).format(order.total or 0),
+        "number": _order_reference(order),
+    }
+    is_transfer = method is not None and method.id == "bank_transfer"
+    is_card = method is not None and method.id == "stripe"
+    requests = []
+    if is_transfer or (instructions is not None and not is_card):
+        request = _('Please pay %(total)s with the reference "order %(number)s"')
+        details = "." if instructions is None else _after_colon(instructions)
+        requests.append(request % values + details)
+    if order.changes:
+        extension = _(
+            "You have more time to pay: we will keep your items until %(deadline)s."
+        )
+        return _News(
+            _("More time to pay for your order %(number)s"),
+            [extension % values, *requests],
+        )
+    if not requests:
+        return None
+    thanks = _("Thank you for your order. Your items are reserved until %(deadline)s.")
+    return _News(
+        _("Please pay for your order %(number)s"), [thanks % values, *requests]
     )
-    text = "\n\n".join([*opening, *_order_summary(shop, order), *signature])
-    return MailMessage(
-        address, f"{shop.current.name}: {subject}", text, _change_time(order)
-    )
+
+
+def _after_colon(text: str) -> str:
+    separator = "\n" if "\n" in text else " "
+    return f":{separator}{isolate_bidi(text)}"
+
+
+def _confirmation(shop: SettingsCache, order: Order) -> Iterator[str]:
+    yield _("Thank you for your order.")
+    method = order.payment_method
+    if method is not None and method.id == "on_delivery":
+        yield _("Please pay %(total)s when you receive it.") % {
+            "total": _currency(shop, order).format(order.total or 0)
+        }
+        if method.instructions:
+            yield isolate_bidi(method.instructions)
+    yield from _shipping_instructions(order)
+
+
+def _shipping_instructions(order: Order) -> Iterator[str]:
+    if order.shipping_method and order.shipping_method.instructions:
+        yield isolate_bidi(order.shipping_method.instructions)
+
+
+def _note(order: Order) -> Iterator[str]:
+    """Yield the staff's message about an order's latest change, if there is one."""
+    if order.changes and (note := order.changes[-1].note):
+        yield isolate_bidi(note)
+
+
+def _partial_refund(shop: SettingsCache, order: Order) -> _News | None:
+    """Announce a refund when it is created. Its later changes are not mailed."""
+    *earlier, change = order.changes or ()
+    refund = _find_refund(order, change.refund)
+    is_new = all(each.refund != change.refund for each in earlier)
+    if refund is None or not refund.amount or not is_new:
+        return None
+    currency = _currency(shop, order)
+    if refund.status == "done":
+        announcement = _("We have refunded %(amount)s to you.")
+    else:
+        announcement = _("We will refund %(amount)s to you.")
+    paragraphs = [announcement % {"amount": currency.format(refund.amount)}]
+    if refund.lines or refund.shipping:
+        paragraphs.append(refund_table(order, refund, currency))
+    return _News(_("Your refund for order %(number)s"), [*paragraphs, *_note(order)])
 
 
 def _cancellation_reason(order: Order) -> Iterator[str]:
     """Yield the reason for an order's cancellation, if it is known."""
-    [*_, change] = order.changes or ()
+    change = (order.changes or ())[-1]
     if change.by is None:
-        yield "We did not receive your payment in time."
+        yield _("We did not receive your payment in time.")
     elif change.note:
-        yield f"Reason: {isolate_bidi(change.note)}"
+        yield _("Reason: %(reason)s") % {"reason": isolate_bidi(change.note)}
 
 
 def _refund_promise(shop: SettingsCache, order: Order) -> Iterator[str]:
-    """Yield the promise of a refund, if the order was paid."""
-    if order.payment is not None:
-        yield f"We will refund {_money(shop, order, order.payment.amount)} to you."
+    """Yield the promise to refund what is left of a cancelled order's payment."""
+    amount = order.payment.amount if order.payment else 0
+    if order.refunds:
+        change = (order.changes or ())[-1]
+        refund = _find_refund(order, change.refund or CANCELLATION)
+        amount = refund.amount if refund else 0
+    if amount:
+        yield _("We will refund %(amount)s to you.") % {
+            "amount": _currency(shop, order).format(amount)
+        }
+
+
+def _find_refund(order: Order, refund_id: str | None) -> Refund | None:
+    return next((each for each in order.refunds if each.id == refund_id), None)
 
 
 def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | None:
@@ -132,6 +240,8 @@ def owner_mail(shop: SettingsCache, owner: str, order: Order) -> MailMessage | N
         details += [each for each in fields if each]
         if contact.note:
             details.append(f"Note: {contact.note}")
+    if order.payment_method and order.payment_method.id == "on_delivery":
+        details.append("Pays on delivery")
     customer = "\n".join(isolate_bidi(each) for each in details)
     text = "\n\n".join([f"From\n{customer}", *_order_summary(shop, order, "operator")])
     return MailMessage(
@@ -174,32 +284,19 @@ def password_reset_mail(
 
 
 def _order_summary(shop: SettingsCache, order: Order, page: str = "") -> Iterator[str]:
-    yield (
-        f"Order {_order_reference(order)}, placed on "
-        f"{_date(shop, order.placed_at or 0)}"
-    )
-    rows = [_summary_row(shop, order, line) for line in order.lines]
-    if order.shipping is not None:
-        rows.append(("Shipping", _money(shop, order, order.shipping)))
-    rows.append(("Total", _money(shop, order, order.total or 0)))
-    if order.tax is not None:
-        rows.append(("Tax included", _money(shop, order, order.tax)))
-    width = max(len(amount) for _, amount in rows)
-    yield "\n".join(f"{amount:>{width}}  {label}" for label, amount in rows)
+    yield _("Order %(number)s, placed on %(date)s") % {
+        "number": _order_reference(order),
+        "date": _date(shop, order.placed_at or 0),
+    }
+    yield order_table(order, _currency(shop, order))
     if shop.config.url is not None:
         link = f"{shop.config.url.rstrip('/')}/{page}#/orders/{order.id}"
         yield link if page or not order.access_key else f"{link}?key={order.access_key}"
 
 
-def _summary_row(shop: SettingsCache, order: Order, line: ShownLine) -> tuple[str, str]:
-    label = f"{line.quantity} x {isolate_bidi(line.name or line.item)}"
-    return label, _money(shop, order, line.quantity * (line.price or 0))
-
-
-def _money(shop: SettingsCache, order: Order, amount: int) -> str:
+def _currency(shop: SettingsCache, order: Order) -> Currency:
     # Only orders of a shop that an older release created can lack a currency.
-    fallback = configured_currency(shop.config, created_before_v7=True)
-    return order.currency_or(fallback).format(amount)
+    return order.currency_or(configured_currency(shop.config, created_before_v7=True))
 
 
 def _date(shop: SettingsCache, at: int) -> str:
@@ -209,10 +306,3 @@ def _date(shop: SettingsCache, at: int) -> str:
 
 def _order_reference(order: Order) -> str:
     return order.id if order.number is None else str(order.number)
-
-
-def isolate_bidi(text: str) -> str:
-    """Isolate user input, so that right-to-left text cannot reorder the mail."""
-    if any(unicodedata.bidirectional(each) in _DIRECTIONAL_CLASSES for each in text):
-        return "\n".join(_ISOLATED.format(line) for line in text.split("\n"))
-    return text

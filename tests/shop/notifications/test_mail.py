@@ -9,9 +9,9 @@ from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.currencies import format_amount
 from cartnet.config.shop import ShopConfig
+from cartnet.shop.notifications.mail_layout import isolate_bidi
 from cartnet.shop.notifications.mail_texts import (
     customer_mail,
-    isolate_bidi,
     owner_mail,
 )
 from cartnet.shop.orders.results import Change, Contact, Order, Paid, ShownLine
