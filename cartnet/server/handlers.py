@@ -108,7 +108,7 @@ def make_handlers(
                 leader_task=leader_jobs,
                 receivers=configuration.subscriber_names,
                 shop=configuration.shop,
-                has_stripe=configuration.stripe is not None,
+                has_stripe=environment.stripe is not None,
             )
         case other:
             assert_never(other)
