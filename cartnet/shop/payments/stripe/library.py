@@ -166,7 +166,8 @@ class StripeLibrary:
             event = stripe.Webhook.construct_event(
                 body, signature, self._webhook_secret
             )
-        except (stripe.SignatureVerificationError, ValueError):
+        except (stripe.SignatureVerificationError, TypeError, ValueError):
+            # The library raises the last two for a header or body in a wrong encoding.
             raise ApiError(
                 "bad_request",
                 "the header Stripe-Signature is invalid or too old: check [stripe]"

@@ -1,0 +1,192 @@
+"""The state of a Stripe account, as the JSON objects that the API returns."""
+
+from __future__ import annotations
+
+import copy
+import re
+import secrets
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+Json = dict[str, Any]
+
+DAY = 24 * 3600
+MINIMUMS = {"gbp": 30}
+"""The smallest charges that differ from 50 minor units, as far as the tests need."""
+
+
+class RequestError(Exception):
+    """An error response of the API."""
+
+    def __init__(
+        self,
+        message: str,
+        code: str | None = None,
+        status: int = 400,
+        kind: str = "invalid_request_error",
+    ) -> None:
+        super().__init__(message)
+        self.status = status
+        self.body = {"error": {"type": kind, "code": code, "message": message}}
+
+
+class Account:
+    """Checkout Sessions, refunds and events. Tests may call it from any thread.
+
+    :ivar refund_status: The status in which new refunds start.
+    :ivar events: Every event so far, oldest first.
+    """
+
+    def __init__(self, page_url: str, now: Callable[[], float] = time.time) -> None:
+        self.now = now
+        self.lock = threading.RLock()
+        self.sessions: dict[str, Json] = {}
+        self.refunds: dict[str, Json] = {}
+        self.events: list[Json] = []
+        self.refund_status = "succeeded"
+        self._page_url = page_url
+
+    # --- Sessions ---
+
+    def create_session(self, params: Json) -> Json:
+        now = int(self.now())
+        expires_at = params.get("expires_at", now + DAY)
+        if not now + 30 * 60 <= expires_at <= now + DAY:
+            raise RequestError("expires_at must be 30 minutes to 24 hours from now.")
+        email = params.get("customer_email")
+        if email and not re.fullmatch(r"[!-?A-~]+@[a-z0-9.-]+\.[a-z]{2,}", email):
+            raise RequestError(f"Invalid email address: {email}", "email_invalid")
+        lines = params["line_items"]
+        total = sum(ln["quantity"] * ln["price_data"]["unit_amount"] for ln in lines)
+        currency = lines[0]["price_data"]["currency"]
+        if not re.fullmatch("[a-z]{3}", currency):
+            raise RequestError(f"Invalid currency: {currency}")
+        if total < MINIMUMS.get(currency, 50):
+            raise RequestError("The total is below the minimum.", "amount_too_small")
+        if total > 99_999_999:
+            raise RequestError("The total is above the maximum.", "amount_too_large")
+        session_id = _new_id("cs_test")
+        session = self.sessions[session_id] = {
+            "metadata": {},
+            **params,
+            "id": session_id,
+            "object": "checkout.session",
+            "amount_total": total,
+            "currency": currency,
+            "expires_at": expires_at,
+            "status": "open",
+            "payment_status": "unpaid",
+            "payment_intent": None,
+            "url": f"{self._page_url}/{session_id}",
+        }
+        return session
+
+    def session(self, session_id: str) -> Json:
+        """Return a session by its id, or by the address of its page."""
+        with self.lock:
+            session = self.sessions.get(session_id.rpartition("/")[2])
+            if session is None:
+                message = f"No such checkout.session: {session_id}"
+                raise RequestError(message, "resource_missing", 404)
+            if session["status"] == "open" and self.now() >= session["expires_at"]:
+                self._end(session, "expired", "checkout.session.expired")
+            return session
+
+    def expire(self, session_id: str) -> Json:
+        with self.lock:
+            session = self._open_session(session_id)
+            self._end(session, "expired", "checkout.session.expired")
+            return session
+
+    def pay(self, session_id: str, payment_status: str = "paid") -> str:
+        """Pay as the customer would, and return the id of the PaymentIntent."""
+        with self.lock:
+            session = self._open_session(session_id)
+            session["payment_intent"] = payment = _new_id("pi")
+            session["payment_status"] = payment_status
+            self._end(session, "complete", "checkout.session.completed")
+            return payment
+
+    def clear(self, session_id: str) -> None:
+        """Let the money of a payment method that settles later arrive."""
+        with self.lock:
+            session = self.session(session_id)
+            session["payment_status"] = "paid"
+            self._emit("checkout.session.async_payment_succeeded", session)
+
+    def sessions_of(self, payment: str) -> list[Json]:
+        return [s for s in self.sessions.values() if s["payment_intent"] == payment]
+
+    def _open_session(self, session_id: str) -> Json:
+        session = self.session(session_id)
+        if session["status"] != "open":
+            raise RequestError(f"This Checkout Session is {session['status']}.")
+        return session
+
+    def _end(self, session: Json, status: str, event: str) -> None:
+        session |= {"status": status, "url": None}
+        self._emit(event, session)
+
+    # --- Refunds ---
+
+    def refund(self, payment: str, amount: int, metadata: Json | None = None) -> Json:
+        """Create a refund. Without metadata, it is like one from the dashboard."""
+        with self.lock:
+            self.refunds_of(payment)
+            session = self.sessions_of(payment)[0]
+            if not 0 < amount <= session["amount_total"] - self.refunded(payment):
+                raise RequestError("The refund is more than the unrefunded amount.")
+            refund_id = _new_id("re")
+            refund = self.refunds[refund_id] = {
+                "id": refund_id,
+                "object": "refund",
+                "amount": amount,
+                "currency": session["currency"],
+                "payment_intent": payment,
+                "metadata": metadata or {},
+                "status": self.refund_status,
+            }
+            self._emit("refund.created", refund)
+            return refund
+
+    def finish_refund(self, refund_id: str) -> None:
+        with self.lock:
+            refund = self.refunds[refund_id]
+            refund["status"] = "succeeded"
+            self._emit("refund.updated", refund)
+
+    def fail_refund(self, refund_id: str) -> None:
+        """Let a refund fail, as it can even after it has succeeded."""
+        with self.lock:
+            refund = self.refunds[refund_id]
+            refund |= {"status": "failed", "failure_reason": "expired_or_canceled_card"}
+            self._emit("refund.failed", refund)
+
+    def refunds_of(self, payment: str) -> list[Json]:
+        with self.lock:
+            if not self.sessions_of(payment):
+                message = f"No such payment_intent: {payment}"
+                raise RequestError(message, "resource_missing")
+            return [r for r in self.refunds.values() if r["payment_intent"] == payment]
+
+    def refunded(self, payment: str) -> int:
+        """Return the amount of a payment that has gone back, or is on its way."""
+        refunds = self.refunds_of(payment)
+        return sum(each["amount"] for each in refunds if each["status"] != "failed")
+
+    def _emit(self, kind: str, subject: Json) -> None:
+        self.events.append(
+            {
+                "id": _new_id("evt"),
+                "object": "event",
+                "type": kind,
+                "created": int(self.now()),
+                "data": {"object": copy.deepcopy(subject)},
+            }
+        )
+
+
+def _new_id(prefix: str) -> str:
+    return f"{prefix}_{secrets.token_hex(12)}"

@@ -1,0 +1,1 @@
+"""Tests of card payments and unmatched payments."""

@@ -1,0 +1,123 @@
+"""A shop in memory that talks to the fake Stripe through Stripe's real library."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from types import SimpleNamespace
+from typing import Any
+from unittest import mock
+
+from twisted.internet.defer import Deferred
+from twisted.logger import Logger
+from twisted.python.failure import Failure
+
+from cartnet.config.shop import ShopConfig
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.payments.records import PaymentRecords
+from cartnet.shop.payments.stripe.job import StripeJob
+from cartnet.shop.payments.stripe.library import StripeLibrary
+from tests.fake_stripe.server import SECRET_KEY, WEBHOOK_SECRET, FakeStripe, sign
+from tests.shop import market
+from tests.shop.memory import EPOCH, memory_seams, quiet
+
+URL = "https://shop.example"
+
+
+def inline_library(stripe: FakeStripe, secret_key: str = SECRET_KEY) -> StripeLibrary:
+    """Return a client that makes its requests in the calling thread."""
+
+    def run(on_result: Any, request: Any) -> None:
+        try:
+            result = request()
+        except Exception:
+            on_result(False, Failure())
+        else:
+            on_result(True, result)
+
+    reactor = SimpleNamespace(callFromThread=lambda call, result: call(result))
+    library = StripeLibrary(secret_key, WEBHOOK_SECRET, stripe.url, reactor, quiet())
+    library._threads.callInThreadWithCallback = run  # type: ignore[assignment]
+    return library
+
+
+class CardShop(market.Market):
+    """Sells the item A for 10.00, to be paid by card within 30 minutes.
+
+    :ivar job_log: The events that the background job has logged.
+    """
+
+    def __init__(self, stripe: FakeStripe) -> None:
+        self.stripe, self.account = stripe, stripe.account
+
+        def environment(clock: Any, token_bytes: Any) -> Any:
+            self.account.now = wall = lambda: EPOCH + clock.seconds()
+            plain = memory_seams(clock, token_bytes)
+            return replace(plain, wall=wall, stripe=inline_library(stripe))
+
+        with mock.patch.object(market, "memory_seams", environment):
+            super().__init__(ShopConfig(url=URL), has_stripe=True)
+        self.change(currency="EUR", payment_methods=[{"id": "stripe"}])
+        self.staff("put_item", item="A", name="A", price=1000, stock=1000)
+        self.ada = self.log_in("s1", "ada")
+        self.job_log: list[Any] = []
+        self.job = self.new_job()
+
+    def new_job(self) -> StripeJob:
+        shards = {name: self.clients[name] for name in ("s1", "s2")}
+        records = PaymentRecords(self.clients["it"], ShardIds(shards), self.clock, 3)
+        logger = Logger(observer=self.job_log.append)
+        return StripeJob(
+            self.router.stripe, records, [*shards.values()], self.environment, logger
+        )
+
+    def stop(self) -> None:
+        self.job.on_step_down()
+        super().stop()
+        assert not [event for event in self.job_log if "log_failure" in event]
+
+    def skip(self, seconds: float) -> None:
+        """Jump ahead in time, then let the background tasks run."""
+        self.clock.advance(seconds)
+        self.run(3)
+
+    def staff(self, call: str, **args: Any) -> Any:
+        return self.ask(call, self.operator, **args)
+
+    def change(self, **settings: Any) -> None:
+        version = self.staff("get_settings")["version"]
+        self.staff("change_settings", expected_version=version, **settings)
+
+    def get(self, order: str) -> Any:
+        return self.staff("get_order", order=order)
+
+    def unmatched(self) -> list[tuple[str, int, str]]:
+        payments = self.staff("list_unmatched_payments")["payments"]
+        return [(p["reference"], p["amount"], p["reason"]) for p in payments]
+
+    def start(self, **checkout: Any) -> tuple[str, str]:
+        """Order one unit, and return the order's id and the address of its page."""
+        order = self.order(self.ada, **checkout)["id"]
+        return order, self.ask("start_payment", self.ada, order=order)["url"]
+
+    def paid_order(self) -> tuple[str, str]:
+        """Order one unit and pay. Return the ids of the order and of the payment."""
+        order, page = self.start()
+        payment = self.account.pay(page)
+        self.deliver()
+        return order, payment
+
+    def refund(self, order: str, amount: int) -> None:
+        key = f"refund{len(self.get(order).get('refunds', ()))}-{order}"
+        self.staff("refund_order", order=order, amount=amount, key=key)
+
+    def refunds(self, order: str) -> list[tuple[int, str]]:
+        return [(r["amount"], r["status"]) for r in self.get(order).get("refunds", ())]
+
+    def deliver(self, *events: Any) -> None:
+        """Deliver some events as webhooks, by default the latest."""
+        service = self.router.stripe
+        for each in events or self.account.events[-1:]:
+            body = json.dumps(each).encode()
+            if event := service.api.parse_event(body, sign(body)):
+                self.wait(Deferred.fromCoroutine(service.handle_event(event)))

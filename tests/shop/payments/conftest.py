@@ -1,0 +1,23 @@
+"""Fixtures for the tests of card payments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.fake_stripe.server import FakeStripe
+from tests.shop.payments.card_shop import CardShop
+
+
+@pytest.fixture
+def stripe() -> Iterator[FakeStripe]:
+    with FakeStripe() as stripe:
+        yield stripe
+
+
+@pytest.fixture
+def shop(stripe: FakeStripe) -> Iterator[CardShop]:
+    shop = CardShop(stripe)
+    yield shop
+    shop.stop()

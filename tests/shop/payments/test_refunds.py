@@ -1,0 +1,235 @@
+"""Stripe pays each refund once, and the order shows what Stripe has paid."""
+
+from __future__ import annotations
+
+import random
+
+import pytest
+from twisted.internet.defer import Deferred
+
+from cartnet.base.errors import ApiError
+from tests.fake_stripe.account import DAY
+
+
+@pytest.fixture
+def paid(shop):
+    return shop.paid_order()
+
+
+def only_refund(shop):
+    (refund,) = shop.account.refunds
+    return refund
+
+
+def test_refunds_and_a_cancellation_go_back_to_the_card(shop, paid):
+    order, payment = paid
+    shop.job.on_elected()
+
+    shop.refund(order, 300)
+    shop.staff("cancel_order", order=order)
+    shop.run(2)
+
+    assert shop.refunds(order) == [(300, "done"), (700, "done")]
+    assert shop.account.refunded(payment) == 1000
+
+
+def test_a_new_leader_does_not_repeat_a_refund_after_its_key_has_expired(shop, paid):
+    order, payment = paid
+    shop.refund(order, 300)
+    shop.stripe.lost_responses = 1
+    with pytest.raises(ApiError, match="Stripe cannot be reached"):
+        shop.wait(Deferred.fromCoroutine(shop.router.stripe.send_refunds(order)))
+    shop.account.events.clear()
+    assert shop.refunds(order) == [(300, "pending")]
+    assert shop.account.refunded(payment) == 300
+
+    shop.skip(2 * DAY)
+    shop.job.on_elected()
+    shop.run(2)
+
+    assert shop.refunds(order) == [(300, "done")]
+    assert shop.account.refunded(payment) == 300
+
+
+def test_two_leaders_that_both_miss_a_refund_send_it_once(shop, paid, monkeypatch):
+    order, payment = paid
+    shop.refund(order, 300)
+    shop.stripe.lost_responses = 1
+    monkeypatch.setattr(shop.stripe, "_page", lambda path, *_: _empty_list(path))
+
+    shop.job.on_elected()
+    shop.run(3)
+
+    assert shop.stripe.requests.count("POST /v1/refunds") == 2
+    assert shop.refunds(order) == [(300, "done")]
+    assert shop.account.refunded(payment) == 300
+
+
+def _empty_list(path):
+    return {"object": "list", "url": path, "data": [], "has_more": False}
+
+
+def test_a_pending_refund_is_followed_without_webhooks(shop, paid):
+    order, _ = paid
+    shop.account.refund_status = "pending"
+    shop.job.on_elected()
+    shop.refund(order, 300)
+    shop.run(5)
+    assert shop.refunds(order) == [(300, "pending")]
+
+    shop.account.finish_refund(only_refund(shop))
+    shop.skip(30)
+
+    assert shop.refunds(order) == [(300, "done")]
+
+
+def test_a_refund_that_fails_later_is_due_until_it_is_paid_otherwise(shop, paid):
+    order, payment = paid
+    shop.job.on_elected()
+    shop.refund(order, 300)
+    shop.run(2)
+
+    shop.account.fail_refund(only_refund(shop))
+    shop.deliver(*reversed(shop.account.events))
+    shop.run(5)
+    (refund,) = shop.get(order)["refunds"]
+    assert (refund["status"], refund["failure"]) == ("due", "expired_or_canceled_card")
+    assert shop.account.refunded(payment) == 0
+
+    shop.account.refund(payment, 300)
+    shop.deliver(*shop.account.events)
+    assert shop.refunds(order) == [(300, "done")]
+
+
+def test_a_refund_that_stripe_refuses_is_due(shop, paid):
+    order, payment = paid
+    shop.refund(order, 800)
+    shop.account.refund(payment, 500)
+
+    shop.job.on_elected()
+    shop.run(2)
+
+    (refund,) = shop.get(order)["refunds"]
+    assert refund["status"] == "due"
+    assert "unrefunded amount" in refund["failure"]
+
+
+def test_a_refund_of_a_payment_that_stripe_does_not_know_is_due(shop, paid):
+    order, _ = paid
+    shop.account.sessions.clear()
+    shop.refund(order, 800)
+
+    shop.job.on_elected()
+    shop.run(2)
+
+    assert shop.refunds(order) == [(800, "due")]
+
+
+def test_a_dashboard_refund_may_overtake_its_payment(shop):
+    order, page = shop.start()
+    shop.account.refund(shop.account.pay(page), 250)
+
+    shop.deliver(*reversed(shop.account.events), *shop.account.events)
+
+    assert shop.get(order)["status"] == "placed"
+    assert shop.refunds(order) == [(250, "done")]
+
+
+@pytest.mark.parametrize("status", ["succeeded", "pending"])
+def test_a_refund_that_a_restore_forgot_is_not_paid_again(shop, paid, status):
+    order, payment = paid
+    shop.account.refund_status = status
+    forgotten = shop.account.refund(payment, 300, {"cartnet_refund": "999999"})
+    shop.account.events.clear()
+    shop.refund(order, 300)
+
+    shop.job.on_elected()
+    shop.run(3)
+    shop.account.finish_refund(forgotten["id"])
+    shop.skip(10)
+
+    assert shop.refunds(order) == [(300, "done")]
+    assert shop.account.refunded(payment) == 300
+
+
+def test_a_late_payment_is_settled_by_a_refund_in_the_dashboard(shop):
+    order, page = shop.start()
+    shop.stripe.is_down = True
+    shop.ask("cancel_order", shop.ada, order=order)
+    shop.stripe.is_down = False
+    payment = shop.account.pay(page)
+    shop.deliver()
+    assert shop.get(order)["payment"]["refund"] == "due"
+
+    shop.account.refund(payment, 1000)
+    shop.deliver()
+
+    assert shop.get(order)["payment"]["refund"] == "done"
+
+
+def test_amounts_are_converted_in_both_directions(shop):
+    shop.change(currency="ISK")
+    order, payment = shop.paid_order()
+    shop.job.on_elected()
+
+    shop.refund(order, 300)
+    shop.run(2)
+    shop.account.refund(payment, 20_000)
+    shop.deliver()
+
+    assert shop.account.sessions_of(payment)[0]["amount_total"] == 100_000
+    assert shop.account.refunded(payment) == 50_000
+    assert shop.refunds(order) == [(300, "done"), (200, "done")]
+
+
+@pytest.mark.parametrize(
+    "seed",
+    [*range(3), *(pytest.param(n, marks=pytest.mark.full) for n in range(3, 40))],
+)
+def test_the_order_ends_up_agreeing_with_stripe(shop, paid, seed):
+    order, payment = paid
+    account, chance = shop.account, random.Random(seed)
+    shop.job.on_elected()
+
+    def step():
+        refunds = [*account.refunds.values()]
+        pending = [each["id"] for each in refunds if each["status"] == "pending"]
+        amount = chance.choice([10, 20])
+        match chance.randrange(8):
+            case 0 if len(shop.refunds(order)) < 15:
+                shop.refund(order, amount)
+            case 1:
+                account.refund(payment, amount)
+            case 2 if pending:
+                account.finish_refund(chance.choice(pending))
+            case 3 if refunds:
+                account.fail_refund(chance.choice(refunds)["id"])
+            case 4:
+                shop.deliver(chance.choice(account.events))
+            case 5:
+                shop.stripe.lost_responses = 1
+            case 6:
+                shop.job.on_step_down()
+                shop.job.on_elected()
+
+    for _ in range(30):
+        account.refund_status = chance.choice(["pending", "succeeded"])
+        step()
+        shop.run(0.5)
+    account.refund_status = "succeeded"
+    for refund in [*account.refunds.values()]:
+        if refund["status"] == "pending":
+            account.finish_refund(refund["id"])
+    shop.skip(600)
+    shop.skip(600)
+
+    refunds = shop.refunds(order)
+    assert {status for _, status in refunds} <= {"done", "due"}
+    done = sum(amount for amount, status in refunds if status == "done")
+    assert done == account.refunded(payment)
+    ours = [
+        r["metadata"]["cartnet_refund"]
+        for r in account.refunds.values()
+        if r["metadata"]
+    ]
+    assert len(ours) == len(set(ours))

@@ -1,0 +1,220 @@
+"""Card payments with real processes, on both engines, against the fake Stripe."""
+
+from __future__ import annotations
+
+import http.client
+import random
+from contextlib import closing
+from urllib.parse import urlsplit
+
+import pytest
+
+from tests.fake_stripe.server import SECRET_KEY, WEBHOOK_SECRET, FakeStripe
+from tests.system.clusters import temporary_cluster
+from tests.system.conditions import eventually
+from tests.system.customers import RetryingClient
+
+ENGINES = ["replicas", "postgresql"]
+SMALL = {"lb": 1, "s1": 1, "it": 1}
+OPERATOR = "the operator's password"
+
+
+@pytest.fixture
+def stripe():
+    with FakeStripe() as stripe:
+        yield stripe
+
+
+@pytest.fixture(params=ENGINES)
+def engine(request, tmp_path):
+    if request.param == "replicas":
+        return ""
+    return request.getfixturevalue("server").database(tmp_path.name)
+
+
+def configure(cluster, stripe):
+    """Connect a cluster to Stripe, with the secrets in its environment."""
+    url = f"http://127.0.0.1:{cluster.console_port}"
+    listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+    cluster.configure(
+        extra=f"[console]\nlisten = {listen}\n[shop]\nurl = {url}\n"
+        f"[operator]\npassword = {OPERATOR}\n[stripe]\napi_base = {stripe.url}\n"
+    )
+    cluster.environment = {
+        "STRIPE_SECRET_KEY": SECRET_KEY,
+        "STRIPE_WEBHOOK_SECRET": WEBHOOK_SECRET,
+    }
+    return url
+
+
+class Shop:
+    """The operator and one customer of a shop that takes cards."""
+
+    def __init__(self, cluster, **settings):
+        self.operator = RetryingClient("operator", cluster.balancers, OPERATOR)
+        self.ada = RetryingClient("ada", cluster.balancers)
+        self.operator.log_in()
+        self.ada.sign_up()
+        settings |= {"currency": "EUR", "payment_methods": [{"id": "stripe"}]}
+        self.operator.call("change_settings", {"expected_version": 0, **settings})
+
+    def close(self):
+        self.operator.close()
+        self.ada.close()
+
+    def checkout(self):
+        self.ada.call("add_to_cart", {"item": "B", "quantity": 1})
+        return self.ada.call("checkout")["id"]
+
+    def page_of(self, order):
+        return self.ada.call("start_payment", {"order": order})["url"]
+
+    def get(self, order):
+        return self.operator.call("get_order", {"order": order})
+
+    def refund(self, order, amount):
+        self.operator.call("refund_order", {"order": order, "amount": amount})
+
+    def wait_for_refunds(self, order, *wanted):
+        def refunds():
+            found = self.get(order).get("refunds", ())
+            return tuple((each["amount"], each["status"]) for each in found)
+
+        eventually(lambda: refunds() == wanted, f"the refunds are {wanted}")
+
+    def wait_for_status(self, order, status):
+        eventually(lambda: self.get(order)["status"] == status, status, pause=0.1)
+
+    def unmatched(self):
+        payments = self.operator.call("list_unmatched_payments")["payments"]
+        return [(each["reference"], each["reason"]) for each in payments]
+
+
+def press_pay(page):
+    """Submit the form on Stripe's page, and return where it leads."""
+    parts = urlsplit(page)
+    with closing(http.client.HTTPConnection(parts.netloc, timeout=30)) as connection:
+        connection.request("POST", parts.path)
+        return connection.getresponse().getheader("Location")
+
+
+@pytest.mark.standard
+def test_pay_refund_and_pay_twice(tmp_path, stripe, engine):
+    groups = {"lb": 1} if engine else SMALL
+    with temporary_cluster(tmp_path / "shop", groups, engine=engine) as cluster:
+        stripe.shop_url = url = configure(cluster, stripe)
+        cluster.start_all()
+        with closing(Shop(cluster)) as shop:
+            order = shop.checkout()
+            page = shop.page_of(order)
+            assert press_pay(page) == f"{url}/#/orders/{order}?paid=1"
+            shop.wait_for_status(order, "placed")
+            event = stripe.account.events[0]
+            assert stripe.post_event(url, event) == 204
+            assert stripe.post_event(url, event, secret="whsec_other") == 400
+
+            shop.refund(order, 100)
+            shop.wait_for_refunds(order, (100, "done"))
+            stripe.account.fail_refund(*stripe.account.refunds)
+            shop.wait_for_refunds(order, (100, "due"))
+
+            # Staff record a cash payment, which must end the session.
+            other = shop.checkout()
+            session = stripe.account.session(shop.page_of(other))
+            cash = {"order": other, "amount": shop.get(other)["total"]}
+            shop.operator.call("confirm_payment", {**cash, "reference": "cash"})
+            eventually(lambda: session["status"] == "expired", "the session has ended")
+
+            second = stripe.account.create_session(session)["id"]
+            payment = stripe.account.pay(second)
+            assert eventually(shop.unmatched, "it is due") == [
+                (payment, "already_paid")
+            ]
+            stripe.account.refund(payment, cash["amount"])
+            eventually(lambda: not shop.unmatched(), "nothing is due")
+        cluster.stop()
+        assert SECRET_KEY not in cluster.logs()
+        assert WEBHOOK_SECRET not in cluster.logs()
+
+
+def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engine):
+    groups = {"lb": 3} if engine else {"lb": 1, "s1": 3, "it": 3}
+    with temporary_cluster(tmp_path / "shop", groups, engine=engine) as cluster:
+        url = configure(cluster, stripe)
+        cluster.start("console", "--role", "console", "--admin", "none")
+        cluster.start_each()
+        with closing(Shop(cluster, payment_minutes=1)) as shop:
+            abandoned = shop.checkout()
+            abandoned_page = shop.page_of(abandoned)
+            orders = [shop.checkout() for _ in range(6)]
+            payments = [stripe.account.pay(shop.page_of(order)) for order in orders]
+            for event in stripe.account.events[:3]:
+                assert stripe.post_event(url, event) == 204
+
+            # Stripe pays these refunds, but the leader dies before it learns that.
+            stripe.is_down = True
+            for order in orders[:3]:
+                shop.refund(order, 100)
+            victims = ["lb0", "lb1"] if engine else [*map(cluster.leader, ("it", "s1"))]
+            stripe.lost_responses, stripe.is_down = 3, False
+            eventually(lambda: stripe.account.refunds, "Stripe has made a refund")
+            cluster.kill(*victims)
+
+            events = 2 * stripe.account.events[:4] + stripe.account.events[6:]
+            random.Random(1).shuffle(events)
+            for event in events:
+                eventually(lambda e=event: stripe.post_event(url, e) == 204, "accepted")
+            for order in orders:
+                shop.wait_for_status(order, "placed")
+            for order in orders[:3]:
+                shop.wait_for_refunds(order, (100, "done"))
+            shop.wait_for_status(abandoned, "cancelled")
+
+            refunded = [stripe.account.refunded(payment) for payment in payments]
+            assert refunded == [100, 100, 100, 0, 0, 0]
+            assert stripe.account.session(abandoned_page)["status"] == "expired"
+            assert shop.unmatched() == []
+
+
+def test_a_restored_shop_finds_the_money_that_it_forgot(tmp_path, stripe):
+    backup = str(tmp_path / "backup")
+    with temporary_cluster(tmp_path / "before", SMALL) as before:
+        url = configure(before, stripe)
+        before.start_all()
+        with closing(Shop(before)) as shop:
+            kept = shop.checkout()
+            assert before.tool("backup", backup).returncode == 0
+            stripe.shop_url = url
+            lost = shop.checkout()
+            payments = [stripe.account.pay(shop.page_of(o)) for o in (kept, lost)]
+            shop.wait_for_status(lost, "placed")
+            shop.refund(kept, 100)
+            shop.wait_for_refunds(kept, (100, "done"))
+        stripe.shop_url = None
+        before.stop()
+
+    with temporary_cluster(tmp_path / "after", SMALL, ports=ports_of(before)) as after:
+        configure(after, stripe)
+        assert after.tool("restore", backup).returncode == 0
+        after.start_all()
+        with closing(shop):
+            shop.operator.log_in()
+            shop.wait_for_refunds(kept, (100, "done"))
+            assert shop.get(kept)["payment"]["reference"] == payments[0]
+            due = eventually(shop.unmatched, "the lost order's payment is due")
+            assert due == [(payments[1], "unknown_order")]
+
+
+def ports_of(cluster):
+    return sorted([*cluster.ports, cluster.console_port])
+
+
+def test_a_start_without_the_key_or_the_library_says_what_is_missing(tmp_path, stripe):
+    with temporary_cluster(tmp_path / "shop", SMALL) as cluster:
+        configure(cluster, stripe)
+        (tmp_path / "stripe.py").write_text("raise ImportError('not installed')")
+        cluster.environment["PYTHONPATH"] = str(tmp_path)
+        assert "pip install '.[stripe]'" in cluster.failed_start()
+
+        cluster.environment = {"STRIPE_SECRET_KEY": ""}
+        assert "[stripe] needs secret_key" in cluster.failed_start()
