@@ -23,7 +23,6 @@ from cartnet.shop.catalogue.commands import (
     ChangeItem,
     PutItem,
     SetStock,
-    StagedItem,
     StageItems,
 )
 from cartnet.shop.catalogue.feed import CatalogueFeed
@@ -222,8 +221,10 @@ def require_initialised(query: Callable[[Tables], T]) -> Callable[[Tables], T]:
 
 def _reject_newer_fields(command: Command, version: int) -> None:
     """Reject item fields that a follower on an older release could not apply."""
-    if version < versions.V5_ITEM_DETAILS and _sets_any(
-        command, (*ITEM_DETAIL_FIELDS, "by")
+    if (
+        version < versions.V5_ITEM_DETAILS
+        and isinstance(command, PutItem | ChangeItem)
+        and _sets_any(command, (*ITEM_DETAIL_FIELDS, "by"))
     ):
         raise still_upgrading(
             "the inventory", "items can only have a name, price and stock until then"
@@ -238,7 +239,5 @@ def _reject_newer_fields(command: Command, version: int) -> None:
         )
 
 
-def _sets_any(change: Command | StagedItem, fields: Iterable[str]) -> bool:
-    return isinstance(change, PutItem | ChangeItem | StagedItem) and any(
-        getattr(change, name) is not None for name in fields
-    )
+def _sets_any(item: object, fields: Iterable[str]) -> bool:
+    return any(getattr(item, name, None) is not None for name in fields)

@@ -52,9 +52,7 @@ def _has_shipping_or_tax_fields(item: DescribedItem) -> bool:
 def _cell(item: DescribedItem, name: str, decimals: int, decimal: str) -> str:
     if name == "price":
         return format_amount(item.price, decimals, decimal)
-    if name == "stock":
-        return str(item.stock)
     value = getattr(item, name)
     if isinstance(value, bool):
         return "yes" if value else "no"
-    return escape_cell(str(value or ""))
+    return str(value) if isinstance(value, int) else escape_cell(value or "")
