@@ -37,12 +37,12 @@ _REFUND_DUE: Final = f"orders WHERE {HAS_REFUND_DUE}"
 _SALES: Final = (
     "SELECT placed_at, log_index, currency, decimals, total,"
     " (SELECT SUM(amount) FROM refunds WHERE order_index = orders.log_index),"
-    " status IS NULL AND (COALESCE(breakdown, '') NOT LIKE ?"
+    " CASE WHEN status IS NULL AND (COALESCE(breakdown, '') NOT LIKE ?"
     " OR EXISTS (SELECT 1 FROM payments WHERE payments.log_index = orders.log_index))"
-    " FROM orders WHERE placed_at >= ? AND placed_at < ?"
+    " THEN 1 ELSE 0 END FROM orders WHERE placed_at >= ? AND placed_at < ?"
     " AND (placed_at > ? OR log_index > ?) ORDER BY placed_at, log_index LIMIT ?"
 )
-"""Selects the next orders of a period. The last column is whether an order is paid.
+"""Selects the next orders of a period. The last column is 1 for a paid order.
 
 As for refunds, a placed order that has no payment method counts as paid.
 """

@@ -196,6 +196,23 @@ class OrderExportTests(SynchronousTestCase):
         ):
             self.assertEqual(self.rows(self.send(f"?{query}")[1]), [], query)
 
+    def test_saved_time_zone(self) -> None:
+        """Times follow the time zone in the saved settings."""
+        self.order(1)
+        (before,) = self.rows(self.send()[1])
+        response = self.console.api(
+            "PATCH",
+            "/settings",
+            {"expected_version": 0, "timezone": "Asia/Tokyo"},
+            Authorization=f"Bearer {self.console.operator()}",
+        )
+        self.assertEqual(response.status, 200, response.body)
+        self.console.clock.advance(1)
+
+        (after,) = self.rows(self.send()[1])
+        hours = int(after["Time"][:2]) - int(before["Time"][:2])
+        self.assertEqual(hours % 24, 9)
+
     def test_errors(self) -> None:
         """A missing permission or an invalid query gets an error instead of a file."""
         path = "/orders.csv"

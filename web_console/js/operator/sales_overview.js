@@ -148,7 +148,7 @@ function salesCard(sales, index, namesCurrency, timezone) {
     [
       h(
         "div",
-        { class: "card-pad" },
+        { class: "card-pad sales-summary" },
         h("p", { class: "tile-value" }, money(sum("amount"))),
         h(
           "p",

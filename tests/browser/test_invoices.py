@@ -1,0 +1,173 @@
+"""The pages' arithmetic: invoices add up, and refund previews match the server."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from random import Random
+from typing import Any
+
+import pytest
+from playwright.sync_api import Page
+
+from cartnet.base.errors import ApiError
+from cartnet.config.shop import ShopConfig
+from tests.browser.browsers import Browsers
+from tests.shop.market import Market
+
+pytestmark = pytest.mark.standard
+
+ADDRESS = {"name": "Ann", "line1": "Markt 1", "postcode": "28195", "city": "Bremen"}
+RATES = ("19", "8.875", "7", "0")
+SHOP = {"name": "Today's name", "address": "New Street 2", "timezone": "Asia/Tokyo"}
+OLD_ORDER = {
+    "id": "a1-7",
+    "status": "placed",
+    "lines": [{"item": "A", "name": "Tea", "quantity": 2, "price": 1250}],
+    "shipping": 700,
+    "tax": 240,
+    "total": 3200,
+    "placed_at": 1_795_389_300,
+    "user": "~",
+}
+
+IMPORT = (
+    """(path) => import(new URL(path, document.querySelector("[type=module]").src))"""
+)
+
+RENDER = f"""async ([orders, shop]) => {{
+    const {{ invoice, creditNote }} = await ({IMPORT})("../lib/invoice.js");
+    const amount = (cell) => Number(cell.textContent.replace("\u2212", "-")
+        .replace(/[^-\\d]/g, ""));
+    const read = (sheet) => {{
+        const column = (selector) => [...sheet.querySelectorAll(selector)].map(amount);
+        return {{
+            text: sheet.textContent,
+            lines: column(".invoice-lines tbody td:last-child"),
+            totals: column(".invoice-lines tfoot td"),
+            net: column(".invoice-taxes td:nth-of-type(1)"),
+            tax: column(".invoice-taxes td:nth-of-type(2)"),
+        }};
+    }};
+    return orders.map((order) => [
+        invoice(order, shop),
+        ...(order.refunds ?? []).map((refund) => creditNote(order, refund, shop)),
+    ].map(read));
+}}"""
+"""A script that returns the figures on each order's invoice and credit notes."""
+
+PREVIEW = f"""async (cases) => {{
+    const {{ Refundable }} = await ({IMPORT})("../operator/refund_amounts.js");
+    return cases.map(([order, counts, shipping]) =>
+        new Refundable(order).amountFor(counts, shipping));
+}}"""
+
+Refund = tuple[dict[str, Any], list[int], bool, int]
+"""The order before a refund, its units, its shipping flag, and their amount."""
+
+
+def random_order(market: Market, random: Random, customer: str) -> Any:
+    """Save random tax settings, and place an order with random prices and a code."""
+    version = market.ask("get_settings", market.operator)["version"]
+    rates = {name: random.choice(RATES) for name in ("standard", "reduced")}.items()
+    market.ask(
+        "change_settings",
+        market.operator,
+        expected_version=version,
+        prices_include_tax=random.random() < 0.5,
+        shipping=random.choice([None, 0, 499]),
+        shipping_tax=random.choice(["goods", "none", "standard"]),
+        tax_rates=[{"country": "DE", "class": name, "rate": n} for name, n in rates],
+    )
+    terms = random.choice([{"percent": "33.3"}, {"amount": 701}, {"percent": "100"}])
+    market.ask("put_discount", market.operator, code="CODE", **terms)
+    for item in random.sample("ABCD", random.randint(1, 4)):
+        market.ask(
+            "put_item",
+            market.operator,
+            item=item,
+            name=item,
+            price=random.choice([1, 333, random.randrange(90_000_000)]),
+            stock=100,
+            tax_class=random.choice(["standard", "reduced"]),
+        )
+        market.ask("add_to_cart", customer, item=item, quantity=random.randint(1, 7))
+    code = {"discount_code": "CODE"} if random.random() < 0.6 else {}
+    return market.ask(
+        "checkout", customer, address={**ADDRESS, "country": "DE"}, **code
+    )
+
+
+@pytest.fixture(scope="module")
+def history() -> Iterator[tuple[list[Any], list[Refund]]]:
+    """Provide random orders in their final state, and the refunds made on the way."""
+    market, random = Market(ShopConfig(currency="EUR", name="Old name")), Random(1)
+    customer = market.log_in("s1", "ann")
+    orders, refunds = [], []
+    for _ in range(40):
+        order = random_order(market, random, customer)
+        left = {line["item"]: line["quantity"] for line in order["lines"]}
+        for _ in range(4):
+            counts = {item: random.randint(0, left[item]) for item in left}
+            lines = [{"item": item, "quantity": n} for item, n in counts.items() if n]
+            shipping = random.random() < 0.3
+            extra = random.choice([0, 0, 1, order["total"] // 4])
+            try:
+                refunded = market.ask(
+                    "refund_order",
+                    market.operator,
+                    key=f"refund-{random.random()}",
+                    order=order["id"],
+                    lines=lines,
+                    shipping=shipping,
+                    amount=extra,
+                )
+            except ApiError:
+                continue  # Nothing was selected, or the extra amount is too large.
+            amount = refunded["refunds"][-1]["amount"] - extra
+            refunds.append((order, list(counts.values()), shipping, amount))
+            order, left = refunded, {item: left[item] - counts[item] for item in left}
+        orders.append(order)
+    assert len(refunds) > 80
+    yield orders, refunds
+    market.stop()
+
+
+@pytest.fixture
+def page(browsers: Browsers) -> Page:
+    opened = browsers.page()
+    opened.goto("/operator")
+    return opened
+
+
+def test_previews_match(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
+    _, refunds = history
+    previews = page.evaluate(PREVIEW, [list(refund[:3]) for refund in refunds])
+    assert previews == [refund[3] for refund in refunds]
+
+
+def test_documents_add_up(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
+    """Lines add up to the total, and so do the net amounts and taxes."""
+    orders = [*history[0], OLD_ORDER]
+    rendered = page.evaluate(RENDER, [orders, SHOP])
+    for order, (invoice, *notes) in zip(orders, rendered, strict=True):
+        *parts, total = invoice["totals"]
+        assert total == order["total"] == sum(parts or invoice["lines"])
+        assert sum(invoice["lines"]) == invoice["totals"][0]
+        assert sum(invoice["net"]) + sum(invoice["tax"]) == total
+        assert sum(invoice["tax"]) == order["tax"]
+        for refund, note in zip(order.get("refunds", ()), notes, strict=True):
+            assert [sum(note["lines"])] == note["totals"] == [refund["amount"]]
+            assert sum(note["net"]) + sum(note["tax"]) == refund["amount"]
+            assert sum(note["tax"]) == refund["tax"]
+
+
+def test_parties(page: Page, history: tuple[list[Any], list[Refund]]) -> None:
+    """The stored seller wins over today's, and an erased buyer is left out."""
+    rendered = page.evaluate(RENDER, [[history[0][0], OLD_ORDER], SHOP])
+    stored, old = [documents[0]["text"] for documents in rendered]
+
+    assert "Old name" in stored
+    assert "Today's name" not in stored
+    assert "CustomerAnn\nMarkt 1" in stored
+    assert "Invoice a1-7Today's name\nNew Street 2Invoice number" in old
+    assert "November 23, 2026" in old
