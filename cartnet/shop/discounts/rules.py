@@ -51,6 +51,11 @@ def find_valid(tables: Tables, now: int, code: str) -> Discount | Declined:
     return discount
 
 
+def any_exist(tables: Tables) -> bool:
+    """Return whether there is any code, whether or not it is valid at present."""
+    return bool(tables.select(DiscountRow, "removed = 0 LIMIT 1"))
+
+
 def list_all(tables: Tables) -> Discounts:
     rows = sorted(tables.select(DiscountRow, "removed = 0"), key=lambda row: row.code)
     return Discounts(tuple(map(_to_response, rows)))

@@ -110,6 +110,8 @@ class Quote(msgspec.Struct, frozen=True):
     include them.
 
     :ivar version: The version of the cart.
+    :ivar has_discount_codes: Whether the shop has any codes, so that a page need not
+        ask for one in vain.
     :ivar requires_shipping: Whether any line has to be shipped or collected.
     :ivar shipping_options: The methods that can deliver this cart to the address, and
         the pickups.
@@ -126,6 +128,7 @@ class Quote(msgspec.Struct, frozen=True):
     subtotal: int
     discount: int
     discount_code: str | None
+    has_discount_codes: bool
     requires_shipping: bool
     shipping_options: tuple[ShippingOption, ...]
     shipping_method: str | None

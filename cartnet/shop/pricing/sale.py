@@ -132,6 +132,7 @@ def quote_cart(
         subtotal=sum([line.price * line.quantity for line in quoted]),
         discount=sum([line.discount for line in quoted]),
         discount_code=choice.discount_code,
+        has_discount_codes=discounts.any_exist(tables),
         requires_shipping=any(item.requires_shipping for item, _ in lines),
         shipping_options=shipping.options,
         shipping_method=None if shipping.chosen is None else shipping.chosen.id,
