@@ -229,7 +229,7 @@ def test_errors_appear_at_their_field(browsers: Browsers, shop: ShopHelper) -> N
     rates = [{"country": each, "rate": "20"} for each in ("DE", "AT", "FR")]
     change(shop, tax_rates=rates)
     page = open_page(browsers, shop, "settings")
-    method = add_method(page, "Parcel", "5,999.1", "Atlantis")
+    method = add_method(page, "Parcel", "5.9001", "Atlantis")
     click(page, "Save")
     expect(field(method, "Price")).to_be_focused()
     expect_error(field(method, "Price"), "Enter an amount")
@@ -237,6 +237,10 @@ def test_errors_appear_at_their_field(browsers: Browsers, shop: ShopHelper) -> N
     assert violations(page) == []
     click(method, "Remove shipping method")
 
+    outside = page.get_by_role("switch", name="Outside provider")
+    outside.check()
+    fill(page, {"Payment page": "not a link"})
+    outside.uncheck()  # An error that is out of sight must not block saving.
     stripe = page.get_by_role("switch", name="Stripe")
     stripe.check()
     click(page, "Save")

@@ -201,13 +201,14 @@ export class FieldList {
     return this.rows[index]?.find(path);
   }
 
-  /** Add a row for each value, and focus the first empty field. */
+  /** Add a row for each value, and focus the first field that needs an entry. */
   add(values) {
     const start = this.rows.length;
     for (const value of values) this.#appendRow().showValue(value);
     reportEdit(this.element);
-    const empty = this.rows[start].fields.filter(({ value }) => value === undefined);
-    (empty.find(({ missing }) => missing) ?? empty.find(({ unit }) => unit))?.input.focus();
+    this.rows[start].fields
+      .find(({ missing, value }) => missing && value === undefined)
+      ?.input.focus();
   }
 
   #appendRow() {

@@ -175,7 +175,8 @@ export class TaxClassField extends SelectField {
     const [standard] = USUAL_TAX_CLASSES;
     const toValue = (name) => (name === standard ? "" : name);
     const chosen = taxClass || standard;
-    const names = new Set([...USUAL_TAX_CLASSES, ...(this.shop.info?.tax_classes ?? []), chosen]);
+    const taxed = this.shop.info?.tax_rates?.map((rate) => rate.class) ?? [];
+    const names = new Set([...USUAL_TAX_CLASSES, ...taxed, chosen]);
     this.setChoices([...names].map((name) => [toValue(name), capitalise(name)]));
     if (this.value !== toValue(chosen)) super.showValue(toValue(chosen));
   }

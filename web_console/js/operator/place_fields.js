@@ -63,6 +63,7 @@ class RegionField extends SelectField {
       this.showError("The regions could not be loaded. Choose the country again.");
     }
     this.element.hidden = false;
+    reportEdit(this.element);
   }
 }
 

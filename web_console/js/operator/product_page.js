@@ -276,6 +276,7 @@ export class ProductPage {
   draw() {
     if (!this.#item) return;
     if (this.id !== null) this.#syncWithInventory();
+    this.taxClass.showValue(this.#item.tax_class); // The shop's classes may have changed.
     this.variants.draw();
   }
 

@@ -60,16 +60,18 @@ export class SettingsPage {
   draw() {}
 
   async opened(query) {
-    const isBuilt = this.#saved !== null;
+    const before = this.#saved;
+    const isBuilt = before !== null;
     if (isBuilt) this.#goTo(query.get("show"));
     try {
       const [settings, countries] = await Promise.all([
         api("GET", "/settings"),
         isBuilt ? null : loadCountries(),
       ]);
-      if (this.#saved === null) this.#build(countries);
       // With edits, keep the old version, so that saving reports the conflict.
-      if (this.#saved === null || !this.unsaved) this.#merge(settings);
+      if (this.#saved !== before || this.unsaved) return;
+      if (!isBuilt) this.#build(countries);
+      this.#merge(settings);
       if (!isBuilt) this.#goTo(query.get("show"));
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -153,17 +155,17 @@ export class SettingsPage {
       setAttribute(link, "aria-current", index === Math.max(0, current) && "true");
   }
 
+  /** Return the fields to save. A hidden field counts only if it has been cleared. */
   #editedFields() {
     return this.#fields.filter(
       (field) =>
         toJson(field.value) !== this.#unedited.get(field) &&
-        !(field.element.hidden && field.value === null),
+        (!field.element.hidden || field.value === undefined),
     );
   }
 
   /** Show `settings` in all fields except those in `kept`. */
   #merge(settings, kept = []) {
-    if (settings.version < this.#saved?.version) return; // A slow response was overtaken.
     for (const field of this.#fields) {
       if (!kept.includes(field)) {
         field.showValue(settings[field.name], settings);
@@ -203,7 +205,7 @@ export class SettingsPage {
     if (this.#busy || !edited.length) return;
     this.problem.replaceChildren();
     this.#refused?.showError(null);
-    if (!areValid(edited)) {
+    if (!areValid(edited.filter(({ element }) => !element.hidden))) {
       this.#focusError();
       return;
     }

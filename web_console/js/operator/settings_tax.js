@@ -175,7 +175,6 @@ class TaxRates extends FieldList {
       const isRepeated = place !== "" && places.has(place);
       places.add(place);
       country.check = () => isRepeated && `${place} already has a row.`;
-      standard.missing = others.every(({ value }) => value === undefined) && "Enter a rate.";
       for (const { input } of others) input.placeholder = standard.value ?? "";
       row.element.ariaLabel = place || "New tax rate";
     }
@@ -193,7 +192,8 @@ class TaxRates extends FieldList {
       h("div", { class: "removable", role: "group" }, columns, removeButton),
     );
     row.addClass = (taxClass) => {
-      const field = percentField(`rate ${taxClass}`, `${capitalise(taxClass)} rate`);
+      const missing = taxClass === USUAL_TAX_CLASSES[0] && "Enter a rate, or 0.";
+      const field = percentField(`rate ${taxClass}`, `${capitalise(taxClass)} rate`, { missing });
       row.fields.push(Object.assign(field, { taxClass }));
       columns.append(field.element);
     };

@@ -13,6 +13,7 @@ const DAY_SECONDS = 24 * 3600;
  */
 export class Shop extends Store {
   info = null; // The response of GET /shop, or null if it has not loaded.
+  #appliedAt = -Infinity;
   #withYear = formatter("numeric");
   #withoutYear = formatter();
   #withZone = formatter("numeric", undefined, "short");
@@ -38,16 +39,19 @@ export class Shop extends Store {
 
   /** Take over a response of the settings calls, which GET /shop may not reflect yet. */
   applySettings({ version, name, address, currency, decimals, timezone, low_stock, tax_rates }) {
+    this.#appliedAt = performance.now();
     this.#update({
       ...this.info,
-      ...{ name, address, currency, decimals, timezone, low_stock },
-      tax_classes: tax_rates.map((rate) => rate.class),
+      ...{ name, address, currency, decimals, timezone, low_stock, tax_rates },
       settings_version: version,
     });
   }
 
   #update(info) {
-    const isOutdated = info.settings_version < this.info?.settings_version;
+    // An older version that persists is real: the shop has been restored from a backup.
+    const isOutdated =
+      info.settings_version < this.info?.settings_version &&
+      performance.now() - this.#appliedAt < REFRESH_MS;
     if (isOutdated || JSON.stringify(info) === JSON.stringify(this.info)) return;
     this.info = info;
     const { timezone } = info;
