@@ -20,9 +20,9 @@ def main() -> None:
     with FakeStripe(options.port) as stripe, contextlib.suppress(KeyboardInterrupt):
         stripe.shop_url = options.shop
         print(
-            "Add these lines to the end of cartnet.ini, then start the shop:\n\n"
-            f"url = {options.shop}\n\n{stripe.ini}\n"
-            "The first line belongs in [shop]. Press Ctrl-C to stop.",
+            "Add these lines to cartnet.ini at the end of the [shop] section, then"
+            f" restart the shop:\n\nurl = {options.shop}\n\n{stripe.ini}\n"
+            "Press Ctrl-C to stop.",
             flush=True,
         )
         signal.pause()

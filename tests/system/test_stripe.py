@@ -143,6 +143,7 @@ def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engi
         url = configure(cluster, stripe)
         cluster.start("console", "--role", "console", "--admin", "none")
         cluster.start_each()
+        cluster.wait_for_output("console", "serving after")
         with closing(Shop(cluster, payment_minutes=1)) as shop:
             abandoned = shop.checkout()
             abandoned_page = shop.page_of(abandoned)
@@ -174,6 +175,21 @@ def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engi
             assert refunded == [100, 100, 100, 0, 0, 0]
             assert stripe.account.session(abandoned_page)["status"] == "expired"
             assert shop.unmatched() == []
+
+
+def test_a_silent_stripe_delays_neither_sales_nor_a_stop(tmp_path, stripe):
+    with temporary_cluster(tmp_path / "shop", SMALL) as cluster:
+        configure(cluster, stripe)
+        cluster.start_all()
+        with closing(Shop(cluster)) as shop:
+            order = shop.checkout()
+            shop.page_of(order)
+
+            with stripe.account.lock:  # Every request to the API now waits.
+                cancelled = shop.ada.call("cancel_order", {"order": order})
+                assert cancelled["status"] == "cancelled"
+                assert shop.get(shop.checkout())["status"] == "unpaid"
+                cluster.stop()
 
 
 def test_a_restored_shop_finds_the_money_that_it_forgot(tmp_path, stripe):

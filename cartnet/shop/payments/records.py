@@ -95,6 +95,8 @@ class PaymentRecords:
         order = await self.find_order(payment.order)
         if order is None:
             await self._ids.confirm_lost(self.deadline())
+        elif is_paid_by(order, payment.reference):
+            return
         if _mismatch(payment, order) is None:
             try:
                 await self.call_shard(

@@ -122,7 +122,7 @@ def test_an_expired_session_is_replaced_while_there_is_time(shop):
 def test_other_payment_methods_and_refused_amounts_get_no_session(shop):
     methods = [{"id": "stripe"}, {"id": "bank_transfer", "days": 7}]
     shop.change(payment_methods=[{**each, "instructions": "IBAN"} for each in methods])
-    shop.staff("put_item", item="A", name="A", price=60_000_000)
+    shop.staff("put_item", item="A", name="A", price=60_000_000, stock=9)
     by_bank = shop.order(shop.ada, payment_method="bank_transfer")["id"]
     shop.ask("add_to_cart", shop.ada, item="A", quantity=1)
     too_dear = shop.order(shop.ada, payment_method="stripe")["id"]

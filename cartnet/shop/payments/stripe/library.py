@@ -5,6 +5,7 @@ The library blocks, so its requests run in threads of their own.
 
 from __future__ import annotations
 
+from contextlib import suppress
 from functools import partial
 from threading import Thread
 from typing import TYPE_CHECKING, Any, Final, Literal, TypeVar
@@ -91,15 +92,12 @@ class StripeLibrary:
         def create() -> stripe.checkout.Session:
             sessions, params = self._api.checkout.sessions, _to_params(session)
             if session.email is not None:
-                try:
+                # If Stripe dislikes the address, its page asks for another.
+                with suppress(stripe.InvalidRequestError):
                     return sessions.create(
                         {**params, "customer_email": session.email},
                         {"idempotency_key": f"{key}-email"},
                     )
-                except stripe.InvalidRequestError as error:
-                    # If Stripe dislikes the address, its page asks for another.
-                    if error.code != "email_invalid":
-                        raise
             return sessions.create(params, {"idempotency_key": key})
 
         return self._request(lambda: _to_session(create()))
