@@ -113,7 +113,7 @@ class ShopHelper:
         return f"{prefix}{next(self._numbers)}"
 
     def put_item(
-        self, item: str, name: str, price: int = 250, stock: int = 20, **details: str
+        self, item: str, name: str, price: int = 250, stock: int = 20, **details: object
     ) -> str:
         arguments = {
             "item": item,

@@ -98,9 +98,32 @@ def _refused(code: str, status: int, **details: Any) -> Scene:
     return then
 
 
+def _changed_while_ordering(change: Callable[[Page, ShopHelper], object]) -> Scene:
+    """Return a scene in which ``change`` happens just before the order arrives."""
+
+    def then(page: Page, shop: ShopHelper) -> None:
+        def forward(route: Route) -> None:
+            change(page, shop)
+            route.continue_()
+
+        page.route(CHECKOUT, forward)
+        page.locator("#confirm:not([aria-disabled])").click()
+        page.locator("#changed").wait_for()
+
+    return then
+
+
+def _raise_price(page: Page, shop: ShopHelper) -> None:
+    shop.put_item("KETTLE", "Field kettle", shop.price("KETTLE") + 400, 8)
+
+
+def _add_totes(page: Page, shop: ShopHelper) -> None:
+    line = {"item": "TOTE", "quantity": 2}
+    page.context.request.post("/api/v1/cart/items", data=line)
+
+
 def _new_price(page: Page, shop: ShopHelper) -> None:
-    price = shop.price("KETTLE")
-    shop.put_item("KETTLE", "Field kettle", price + 400, 8)
+    _raise_price(page, shop)
     page.locator(".line-note s").wait_for()
 
 
@@ -278,37 +301,6 @@ RETURNED: Final = {
 }
 TRANSFER: Final = "Lamps & Co, 8001 Zürich\nIBAN CH93 0076 2011 6238 5295 7"
 SHORTAGE: Final = {"shortages": [{"item": "MUG-350", "wanted": 9, "stock": 4}]}
-HIGHER_PRICE: Final = {
-    "total": 14520,
-    "lines": [
-        {"item": "LAMP-01", "name": "Desk lamp, brass", "quantity": 1, "price": 7250},
-        {"item": "NOTE-A5", "name": "Linen notebook A5", "quantity": 3, "price": 1290},
-        {"item": "TRAY-OAK", "name": "Oak pencil tray", "quantity": 1, "price": 3400},
-    ],
-}
-OTHER_CART: Final = {
-    "cart": {
-        "version": 1000,
-        "items": [
-            {
-                "item": "NOTE-A5",
-                "name": "Linen notebook A5",
-                "quantity": 1,
-                "price": 1290,
-            },
-            {
-                "item": "TRAY-OAK",
-                "name": "Oak pencil tray",
-                "quantity": 1,
-                "price": 3400,
-            },
-            {"item": "TOTE", "name": "Canvas tote", "quantity": 2, "price": 2400},
-        ],
-        "total": 9490,
-        "pending": None,
-        "checkout_takes": ["version"],
-    }
-}
 EMPTIED: Final = {"cart": {"version": 1000, "items": [], "total": 0, "pending": None}}
 
 MAIN: Final[Mapping[str, Scene]] = {
@@ -356,14 +348,14 @@ STATES: Final[Mapping[str, Scene]] = {
     "checkout, price changed": shopper(
         "/#/checkout",
         "#confirm",
-        CART,
-        then=_refused("price_changed", 409, **HIGHER_PRICE),
+        {**CART, "KETTLE": 1},
+        then=_changed_while_ordering(_raise_price),
     ),
     "checkout, changed": shopper(
         "/#/checkout",
         "#confirm",
         CART,
-        then=_refused("cart_changed", 409, **OTHER_CART),
+        then=_changed_while_ordering(_add_totes),
     ),
     "checkout, emptied": shopper(
         "/#/checkout",

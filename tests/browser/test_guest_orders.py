@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import configparser
 import re
 
 import pytest
@@ -145,26 +144,3 @@ def test_page_works_until_the_decimals_are_known(browsers):
     page.unroute("**/api/v1/shop")
 
     expect(page.locator("#view")).to_contain_text(re.compile(r"RWF\s250"))
-
-
-def test_setup_card_completes_a_bank_transfer(chromium, tmp_path):
-    """The setup guide adds the missing payment settings and keeps the shop's IBAN."""
-    extra = "[shop]\npayment_text = My own IBAN\n"
-    with temporary_cluster(
-        tmp_path / "c", UNREPLICATED, console=True, extra=extra
-    ) as cluster:
-        cluster.warnings.append(
-            r"warning  .*payment_text: customers never see this.*\n"
-        )
-        cluster.start_all()
-        with (
-            cluster.operator() as operator,
-            open_browsers(chromium, cluster) as browsers,
-        ):
-            page = open_page(browsers, ShopHelper(cluster, operator), "orders")
-            page.get_by_text("Configure your shop").click()
-            lines = configparser.ConfigParser(interpolation=None)
-            lines.read_string(page.locator(".setup pre").inner_text())
-    assert lines["shop"]["payment"] == "outside"
-    assert lines["shop"]["payment_text"] == "My own IBAN"
-    assert lines["shop"]["payment_minutes"] == "20160"

@@ -18,6 +18,7 @@ from tests.browser.browsers import (
     open_browsers,
     violations,
 )
+from tests.browser.shops import BERLIN, EMAIL, fill_address
 from tests.system.clusters import ProcessCluster, temporary_cluster
 
 SETTINGS = """[shop]
@@ -89,10 +90,10 @@ def open_checkout(
     return page
 
 
-def fill_in(page: Page, contact: dict[str, str] = ROBIN) -> None:
+def fill_in(page: Page) -> None:
     page.get_by_label("Terms of sale").check()
-    for name, text in contact.items():
-        page.locator(f"#contact-{name}").fill(text)
+    page.get_by_label("Email address").fill(EMAIL)
+    fill_address(page, BERLIN)
 
 
 def order(
@@ -167,14 +168,15 @@ def test_contact_details_are_validated_and_remembered(
     page = open_checkout(browsers, shop, user, {"A": 1}, width=375)
 
     page.locator("#confirm").click()
-    name = page.get_by_label("Name", exact=True)
-    expect(name).to_be_focused()
+    email, name = page.get_by_label("Email address"), page.get_by_label("Full name")
+    expect(email).to_be_focused()
     expect(name).to_have_accessible_description("Enter a name.")
     expect(name).to_have_attribute("autocomplete", "name")
     assert violations(page) == []
-    fill_in(page, {**ROBIN, "email": "robin@exam,ple", "note": "Ring twice"})
+    fill_in(page)
+    email.fill("robin@exam,ple")
+    page.get_by_label("Order note").fill("Ring twice")
     page.locator("#confirm").click()
-    email = page.get_by_label("Email address")
     expect(email).to_be_focused()
     expect(email).to_have_accessible_description(re.compile("valid email"))
     page.reload()
@@ -188,12 +190,17 @@ def test_contact_details_are_validated_and_remembered(
     page.locator("#confirm").click()
     expect(page.locator("#to-pay")).to_be_visible()
     (placed,) = shop.operator.call("find_orders", {"user": user})["orders"]
-    assert placed["contact"] == {**ROBIN, "note": "Ring twice"}
+    assert placed["contact"] == {
+        "name": "Robin Weber",
+        "email": EMAIL,
+        "address": "Kastanienallee 7\n10435 Berlin\nGERMANY",
+        "note": "Ring twice",
+    }
 
     with shop.customer(user) as elsewhere:
         elsewhere.call("add_to_cart", {"item": "B", "quantity": 1})
     page.goto("/#/checkout")
-    expect(page.get_by_label("Address", exact=True)).to_have_value(ROBIN["address"])
+    expect(page.get_by_label("Street address")).to_have_value(BERLIN["line1"])
     expect(page.get_by_label("Order note")).to_have_value("")
     page.get_by_role("button", name="Clear details").click()
     page.reload()
@@ -223,8 +230,8 @@ def test_contact_details_are_stored_per_user(
     page.reload()
     page.get_by_role("button", name="Add Item A").click()
     page.locator("#to-checkout").click()
-    for name in ROBIN:
-        expect(page.locator(f"#contact-{name}")).to_have_value("")
+    for label in ("Email address", "Full name", "Street address"):
+        expect(page.get_by_label(label)).to_have_value("")
     kept = "Object.keys(localStorage).filter((name) => name.includes('contact'))"
     assert page.evaluate(kept) == [f"cartnet.contact.{ann}"]
 
@@ -234,8 +241,9 @@ def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:
     user = shop.create_account()
     item = shop.put_item(shop.unique_name("LIVE"), "Live item", stock=9)
     page = open_checkout(browsers, shop, user, {item: 2})
-    fill_in(page, {"name": "Robin", "address": "Here"})
+    fill_in(page)
     email = page.get_by_label("Email address")
+    email.clear()
     email.press_sequentially("robin@")
 
     shop.put_item(item, "Live item", stock=1)
@@ -246,6 +254,56 @@ def test_typing_is_not_disturbed(browsers: Browsers, shop: ShopHelper) -> None:
 
     expect(email).to_have_value("robin@example.org")
     assert shop.operator.call("find_orders", {"user": user})["orders"] == []
+
+
+UPGRADING = {"code": "unavailable", "message": "wait", "details": {"upgrading": True}}
+OLD_CONSOLE = {"code": "bad_request", "message": "checkout has no argument 'address'"}
+
+
+@pytest.mark.parametrize(
+    ("status", "error"), [(503, UPGRADING), (404, {"code": "not_found"})]
+)
+def test_address_is_one_text_without_quotes(
+    browsers: Browsers, shop: ShopHelper, status: int, error: dict[str, Any]
+) -> None:
+    """During an upgrade, the checkout uses only the arguments of release 0.5.0."""
+    browsers.allow_error(f"status of {status}")
+    user = shop.create_account()
+    page = open_checkout(browsers, shop, user, {"A": 1})
+    page.route("**/quote", lambda it: it.fulfill(status=status, json={"error": error}))
+    page.reload()
+    page.get_by_label("Terms of sale").check()
+    for name, text in ROBIN.items():
+        page.locator(f"#contact-{name}").fill(text)
+
+    with page.expect_request("**/checkout") as sent:
+        page.get_by_role("button", name="Place order for 9.50").click()
+
+    arguments = {"expected_total": 950, "version": 1, "contact": ROBIN}
+    assert sent.value.post_data_json == arguments
+    expect(page.locator("#to-pay")).to_be_visible()
+
+
+@pytest.mark.parametrize(("status", "error"), [(503, UPGRADING), (400, OLD_CONSOLE)])
+def test_refused_address_is_kept_as_text(
+    browsers: Browsers, shop: ShopHelper, status: int, error: dict[str, Any]
+) -> None:
+    """If an upgrade keeps the shop from taking an address, it need not be retyped."""
+    browsers.allow_error(f"status of {status}")
+    page = open_checkout(browsers, shop, shop.create_account(), {"A": 1})
+    fill_in(page)
+    refusal = {"error": error}
+    page.route(
+        "**/checkout", lambda it: it.fulfill(status=status, json=refusal), times=1
+    )
+
+    page.locator("#confirm").click()
+
+    expect(page.locator("#refused")).to_contain_text("The shop is being updated")
+    address = page.get_by_label("Address", exact=True)
+    expect(address).to_have_value("Kastanienallee 7\n10435 Berlin\nGermany")
+    page.locator("#confirm").click()
+    expect(page.locator(".receipt-facts")).to_contain_text("Robin Weber")
 
 
 def test_external_payment(browsers: Browsers, shop: ShopHelper) -> None:

@@ -3,7 +3,7 @@
 import { ApiError, api, newIdempotencyKey } from "../lib/api.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { Store, sleep } from "../lib/store.js";
-import { totalOf } from "./agreement.js";
+import { totalOf } from "./offer.js";
 import { withRetry } from "./session.js";
 
 const FALLBACK_DELAY_MS = 4000;

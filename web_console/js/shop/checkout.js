@@ -3,7 +3,7 @@
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { Store } from "../lib/store.js";
-import { contactFieldOf } from "./contact.js";
+import { fieldOf } from "./declines.js";
 
 const KEY_MS_MAX = 23 * 3600 * 1000; // The server keeps idempotency keys for 24 hours.
 const RETRY_MS_MIN = 1000;
@@ -22,8 +22,8 @@ const RETRY_MS_MAX = 8000;
  * - `placed`: the checkout succeeded and created `order`.
  * - `forgotten`: the checkout began so long ago that its idempotency key may have expired.
  *
- * Before the first request, `record` (`{ key, total, version, contact, lines, at }`) is stored in
- * the browser, so that a reload or another tab continues with the same request.
+ * Before the first request, `record` (the offer with `key`, `contact`, `choices` and `at`) is stored
+ * in the browser, so that a reload or another tab continues with the same request.
  */
 export class Checkout extends Store {
   state = "idle";
@@ -31,6 +31,7 @@ export class Checkout extends Store {
   error = null;
   order = null;
   attempts = 0;
+  isRefusedByUpgrade = false; // Whether `error` means that the shop cannot take choices yet.
   inFlight = false; // Whether a request is in flight, which may place the order.
   pricesAtFailure = new Map(); // The cart's prices by item id when the checkout last failed.
   #timer = 0;
@@ -49,16 +50,16 @@ export class Checkout extends Store {
   }
 
   /**
-   * Order `lines` for `total`. Repeated calls place only one order.
+   * Order an offer's lines for its total. Repeated calls place only one order.
    *
-   * @param version the version of the reviewed cart, or undefined if the server does not accept one
    * @param contact the customer's details, or undefined if the shop does not need or accept them
+   * @param choices the other arguments, such as `address`; undefined ones are not sent
    */
-  placeOrder(lines, total, version, contact) {
+  placeOrder(offer, contact, choices) {
     if (this.inProgress || this.session.user === null) return;
     this.record = readStored(this.#storageKey);
     if (this.record === null) {
-      this.record = { key: newIdempotencyKey(), total, version, contact, lines, at: Date.now() };
+      this.record = { ...offer, key: newIdempotencyKey(), contact, choices, at: Date.now() };
       writeStored(this.#storageKey, this.record);
       this.#setState("sending");
     } else {
@@ -126,10 +127,9 @@ export class Checkout extends Store {
     let order = null;
     let error = null;
     try {
-      order = await api("POST", "/checkout", {
-        body: { expected_total: record.total, version: record.version, contact: record.contact },
-        key: record.key,
-      });
+      const { total, version, contact, choices, key } = record;
+      const body = { expected_total: total, version, contact, ...choices };
+      order = await api("POST", "/checkout", { body, key });
     } catch (caught) {
       error = caught;
     }
@@ -155,18 +155,25 @@ export class Checkout extends Store {
   #onError(error) {
     this.error = error;
     this.pricesAtFailure = new Map(this.cart.lines.map((line) => [line.item, line.price]));
+    const mayBePlaced = this.state === "unknown";
+    const isAboutField = fieldOf(error) !== null;
+    const hasChoices = Object.values(this.record.choices ?? {}).some(Boolean);
+    this.isRefusedByUpgrade = hasChoices && !isAboutField && refusesChoices(error);
     if (error.code === "unauthenticated") {
       // Keep the record, so that the checkout resumes after the next login.
       this.session.onUnauthenticated();
-    } else if (error.outcomeUnknown) {
+    } else if (error.outcomeUnknown || (mayBePlaced && this.isRefusedByUpgrade)) {
       this.#scheduleRetry("unknown");
+    } else if (this.isRefusedByUpgrade || (isAboutField && !mayBePlaced)) {
+      this.#refuse();
     } else if (error.isTransient || error.code === "rate_limited") {
       // This request placed no order, but an earlier one may have. In that case stay in `unknown`.
-      this.#scheduleRetry(this.state === "unknown" ? "unknown" : "waiting", error.retryAfter);
+      this.#scheduleRetry(mayBePlaced ? "unknown" : "waiting", error.retryAfter);
     } else if (
       error.code === "bad_request" &&
       this.record.version !== undefined &&
-      contactFieldOf(error) === null
+      !isAboutField &&
+      !hasChoices
     ) {
       // Behind a load balancer, a console of an older release may reject `version`. Retry without
       // it. The idempotency key stays valid, because it does not cover the version.
@@ -175,9 +182,13 @@ export class Checkout extends Store {
       this.#send();
     } else {
       if (error.code === "cart_changed") this.cart.applyServerCart(error.details.cart);
-      this.#clearRecord();
-      this.#setState("refused");
+      this.#refuse();
     }
+  }
+
+  #refuse() {
+    this.#clearRecord();
+    this.#setState("refused");
   }
 
   #scheduleRetry(state, seconds = null) {
@@ -197,4 +208,12 @@ export class Checkout extends Store {
     this.state = state;
     this.changed();
   }
+}
+
+/** Return whether an error comes from a process or a group that has not been upgraded yet. */
+function refusesChoices({ code, message, details }) {
+  return (
+    Boolean(details.upgrading) ||
+    (code === "bad_request" && /has no argument|upgrade has finished/.test(message))
+  );
 }

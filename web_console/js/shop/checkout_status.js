@@ -1,9 +1,13 @@
-// The notices for a checkout whose outcome is not known yet, or can no longer be determined.
+// The notices for a checkout that was refused, or whose outcome is not known.
 
 import { h, icon } from "../lib/dom.js";
 import { formatInteger, formatMoney, formatTime, plural } from "../lib/format.js";
-import { totalOf } from "./agreement.js";
-import { errorReference } from "./components.js";
+import { gettext } from "../lib/i18n.js";
+import { CHANGED_ELSEWHERE } from "./changes_notice.js";
+import { errorNotice, errorReference, errorText } from "./components.js";
+import { declineText, fieldOf } from "./declines.js";
+import { shortageNotice } from "./shortage.js";
+import { totalsList } from "./totals.js";
 
 /** Create the notice for a checkout that may have succeeded but has no response yet. */
 export function unknownOutcomeNotice(checkout) {
@@ -97,8 +101,8 @@ export function retryingNotice(checkout) {
 }
 
 function submittedLines({ record }) {
-  const { lines, total, contact } = record;
-  const sum = totalOf(lines);
+  const { lines, contact, choices } = record;
+  const name = choices?.address?.name ?? contact?.name;
   return h(
     "div",
     { class: "card-pad review-foot" },
@@ -123,20 +127,8 @@ function submittedLines({ record }) {
         ),
       ),
     ),
-    total > sum &&
-      h(
-        "div",
-        { class: "row between muted" },
-        "Shipping",
-        h("span", { class: "num" }, formatMoney(total - sum)),
-      ),
-    h(
-      "div",
-      { class: "row between" },
-      h("strong", {}, "Total"),
-      h("strong", { class: "num" }, formatMoney(total)),
-    ),
-    contact?.name && h("p", { class: "small muted" }, "For ", h("bdi", {}, contact.name)),
+    totalsList(record),
+    name && h("p", { class: "small muted" }, "For ", h("bdi", {}, name)),
   );
 }
 
@@ -156,6 +148,45 @@ export function expiredCheckoutNotice() {
         "Before you order again, check your orders to see whether it was placed.",
       ),
       h("p", {}, h("a", { href: "/#/orders" }, "Your orders")),
+    ),
+  );
+}
+
+/** Return the reason why a checkout was refused. */
+export function refusalText({ error, isRefusedByUpgrade }) {
+  if (isRefusedByUpgrade)
+    return gettext("The shop is being updated. Check your details, then place the order again.");
+  if (error.code === "cart_changed") return `${CHANGED_ELSEWHERE}.`;
+  if (error.code === "price_changed")
+    return gettext("A price changed while you were ordering. Check the total, then try again.");
+  if (fieldOf(error) === null) return errorText(error);
+  return declineText(error) ?? gettext("Check your details, then place the order again.");
+}
+
+/** Create the notice for a refused checkout. */
+export function refusalNotice(shop) {
+  const { checkout, cart } = shop;
+  const { error } = checkout;
+  if (error.code === "out_of_stock") return shortageNotice(shop, error);
+  if (error.code === "empty_cart") return errorNotice(error, { title: "The cart was empty" });
+  let [title, text] = ["The order was not placed", refusalText(checkout)];
+  if (error.code === "cart_changed") {
+    title = CHANGED_ELSEWHERE;
+    text =
+      cart.displayLines().length > 0
+        ? "Nothing was ordered. Review your updated cart, then place the order."
+        : "Your cart is now empty, and nothing was ordered here. If you checked out there, you " +
+          "will find it in your orders.";
+  }
+  return h(
+    "section",
+    { class: "notice warn", "aria-labelledby": "refused-title", id: "refused" },
+    icon("alert"),
+    h(
+      "div",
+      {},
+      h("h2", { class: "title", id: "refused-title" }, title),
+      h("p", { class: "muted wrap-anywhere" }, text),
     ),
   );
 }

@@ -1,7 +1,7 @@
 // Small components that several shop views share.
 
 import { announceError } from "../lib/announce.js";
-import { h, icon, setAttribute, setText, svg } from "../lib/dom.js";
+import { h, icon, setAttribute, setChildren, setText, svg } from "../lib/dom.js";
 import { formatInteger, formatMoney, formatTime } from "../lib/format.js";
 import { parseInteger } from "../lib/input.js";
 
@@ -261,15 +261,37 @@ export function sellerAddress({ name, address }) {
   return [h("strong", {}, first), lines.filter(Boolean).map((line) => `\n${line}`)];
 }
 
-/** Create the row for the shipping cost. Returns null if the shop has no shipping setting. */
-export function shippingRow(shipping) {
-  if (shipping === null) return null;
-  return h(
-    "div",
-    { class: "row between muted shipping" },
-    "Shipping",
-    h("span", { class: "num" }, shipping === 0 ? "Free" : formatMoney(shipping)),
+/** Create a card of the checkout form. The caller fills its `body`. */
+export function formSection(id, titleText) {
+  const title = h("h2", { id: `${id}-title` }, titleText);
+  const body = h("div", { class: "card-pad stack-l" });
+  const element = h(
+    "section",
+    { class: "card", id, "aria-labelledby": title.id },
+    h("div", { class: "card-head" }, title),
+    body,
   );
+  return { element, title, body };
+}
+
+/**
+ * Return a function `(state, create)` that replaces the children of `element` with the result of
+ * `create()`, but only if the JSON of `state` has changed. The control with the same `data-focus`
+ * as before keeps the focus.
+ */
+export function redrawer(element) {
+  let drawn;
+  return (state, create) => {
+    const signature = JSON.stringify(state);
+    if (signature === drawn) return;
+    drawn = signature;
+    const focused = document.activeElement?.dataset?.focus;
+    setChildren(element, create());
+    if (focused)
+      element
+        .querySelector(`[data-focus="${CSS.escape(focused)}"]`)
+        ?.focus({ preventScroll: true });
+  };
 }
 
 /** Create grey placeholder lines for loading content. `widths` are percentages. */

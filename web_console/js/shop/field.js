@@ -5,34 +5,52 @@ import { h, icon, setAttribute, setChildren } from "../lib/dom.js";
 /**
  * Create a field. Its `setError(text)` shows an error below the input, and "" clears it.
  *
- * @param attributes the input's attributes; with `rows`, it becomes a textarea
+ * @param attributes the input's attributes; `tag` can make it a `textarea` or a `select`
  * @param hint help text, or null
  */
-export function field(id, label, attributes, hint = null) {
-  const error = h("p", { class: "field-error", id: `${id}-error`, hidden: true });
-  const describedBy = hint === null ? `${id}-error` : `${id}-hint ${id}-error`;
-  const input = h(attributes.rows ? "textarea" : "input", {
-    class: "input",
+export function field(id, labelText, { tag = "input", ...attributes }, hint = null) {
+  const input = h(tag, {
+    class: tag === "select" ? "select" : "input",
     id,
-    "aria-describedby": describedBy,
+    "aria-describedby": hint === null ? `${id}-error` : `${id}-hint ${id}-error`,
     ...attributes,
   });
+  const label = h("label", { for: id }, labelText);
   const box = h("div", { class: "input-box" }, input);
+  const error = errorMessage(`${id}-error`, input);
   return {
     input,
+    label,
     box,
     element: h(
       "div",
       { class: "field" },
-      h("label", { for: id }, label),
+      label,
       hint !== null && h("p", { class: "hint", id: `${id}-hint` }, hint),
       box,
-      error,
+      error.element,
     ),
-    setError(text) {
-      setChildren(error, text !== "" && [icon("alert"), text]);
-      error.hidden = text === "";
-      setAttribute(input, "aria-invalid", text === "" ? null : "true");
+    setError: error.set,
+  };
+}
+
+/** Create the error message of a control. `set(text)` shows it, and "" hides it. */
+export function errorMessage(id, control) {
+  const element = h("p", { class: "field-error", id, hidden: true });
+  return {
+    element,
+    set(text) {
+      setChildren(element, text !== "" && [icon("alert"), text]);
+      element.hidden = text === "";
+      setAttribute(control, "aria-invalid", text === "" ? null : "true");
     },
   };
+}
+
+/** Return an input's trimmed text. The server accepts no control characters except newlines. */
+export function textOf(input) {
+  return input.value
+    .replace(/\r\n?/g, "\n")
+    .replace(/(?!\n)\p{Cc}/gu, " ")
+    .trim();
 }

@@ -21,6 +21,7 @@ import { installShortcuts } from "./shortcuts.js";
 import { accountView } from "./view_account.js";
 import { cartPanel, cartView } from "./view_cart.js";
 import { checkoutView } from "./view_checkout.js";
+import { invoiceView } from "./view_invoice.js";
 import { loginView, openLoginDialog } from "./view_login.js";
 import { orderView } from "./view_order.js";
 import { ordersView } from "./view_orders.js";
@@ -138,6 +139,7 @@ const viewFactories = {
   checkout: () => checkoutView(shop),
   orders: () => ordersView(shop),
   order: () => orderView(shop),
+  invoice: () => invoiceView(shop),
   login: () => loginView(shop, false),
   register: () => loginView(shop, true),
   forgot: () => forgotPasswordView(shop),
@@ -178,9 +180,13 @@ function notFoundView() {
 }
 
 function viewName([first = "", ...rest]) {
+  const isDocument = { invoice: 2, "credit-notes": 3 }[rest[1]] === rest.length;
+  if (first === "orders" && isDocument) return "invoice";
   const nested = { items: ["item", 1], orders: ["order", 1], reset: ["reset", 2] }[first];
   if (rest.length > 0) return nested?.[1] === rest.length ? nested[0] : "missing";
-  return first in viewFactories && !["item", "order", "reset"].includes(first) ? first : "missing";
+  return first in viewFactories && !["item", "order", "invoice", "reset"].includes(first)
+    ? first
+    : "missing";
 }
 
 function show(isBack = false, before = null) {
@@ -196,6 +202,7 @@ function show(isBack = false, before = null) {
   drawNavigation();
   reloadIfOutdated();
   if (before === null) return;
+  settings.refresh();
   scrollTo(0, (isBack && scrollPositions.get(location.href)) || 0);
   if (current.focus) current.focus();
   else current.element.querySelector("h1")?.focus({ preventScroll: true });
@@ -212,7 +219,10 @@ function reloadIfOutdated() {
   const typing =
     document.activeElement?.matches("input, textarea") ||
     fields.some((field) => field.value !== field.defaultValue);
-  if (settings.outdated && cart.settled && checkout.state === "idle" && !typing) location.reload();
+  // The checkout stores everything that is typed, and must not show a total in the old currency.
+  const losesInput = typing && document.body.dataset.route !== "checkout";
+  if (settings.outdated && cart.settled && checkout.state === "idle" && !losesInput)
+    location.reload();
 }
 
 function showTitle() {
@@ -288,6 +298,7 @@ function drawNavigation() {
     {
       item: "",
       order: "orders",
+      invoice: "orders",
       login: "account",
       register: "account",
       forgot: "account",

@@ -2,6 +2,7 @@
 
 import { h } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
+import { gettext } from "../lib/i18n.js";
 
 const DELIVERY_BADGES = {
   open: ["ok dot", "Placed"],
@@ -18,6 +19,10 @@ const CHANGE_LABELS = {
   cancelled: "Cancelled",
   refunded: "Refunded",
   settled: "Paid",
+  extended: gettext("Payment deadline extended"),
+  refund_due: gettext("Refund approved"),
+  refund_pending: gettext("Refund sent"),
+  refund_done: gettext("Refund completed"),
 };
 
 /** Return a title such as "Order 1042", or "Order" if the order has no number. */

@@ -103,11 +103,16 @@ export function orderLoader(shop, body, { load, draw, nextDelay, isPublic = () =
   function show(signature) {
     if (signature === drawnSignature) return false;
     drawnSignature = signature;
+    redraw();
+    return true;
+  }
+
+  function redraw() {
+    if (inactive || drawnSignature === null) return;
     const focused = document.activeElement?.dataset?.focus;
     draw();
     if (focused)
       body.querySelector(`[data-focus="${CSS.escape(focused)}"]`)?.focus({ preventScroll: true });
-    return true;
   }
 
   let sessionSignature = `${session.user} ${session.user === undefined && session.unavailable}`;
@@ -125,7 +130,9 @@ export function orderLoader(shop, body, { load, draw, nextDelay, isPublic = () =
   return {
     enter,
     /** Reload now, for example after the order was changed. */
-    reload: () => attempt(latestLoadId),
+    reload: () => inactive || attempt(latestLoadId),
+    /** Draw the loaded data again, because something else that it shows has changed. */
+    redraw,
     leave() {
       inactive = true;
       clearTimeout(timer);

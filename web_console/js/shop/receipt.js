@@ -2,7 +2,11 @@
 
 import { h } from "../lib/dom.js";
 import { formatDateTime, formatInteger, formatMoney } from "../lib/format.js";
+import { gettext } from "../lib/i18n.js";
+import { hasInvoice, paymentMethodName, postalLines } from "../lib/invoice.js";
+import { orderUrl } from "./order_api.js";
 import { statusBadge } from "./order_labels.js";
+import { totalRows } from "./totals.js";
 
 export function receipt(order) {
   return h(
@@ -28,6 +32,12 @@ export function receipt(order) {
         "div",
         { class: "row-s" },
         statusBadge(order),
+        hasInvoice(order) &&
+          h(
+            "a",
+            { class: "button small", href: orderUrl("invoice"), "data-focus": "invoice" },
+            gettext("Invoice"),
+          ),
         order.status === "placed" &&
           h(
             "button",
@@ -51,16 +61,14 @@ export function receipt(order) {
 }
 
 function table(order) {
-  const unitCount = order.lines.reduce((sum, line) => sum + line.quantity, 0);
-  const { shipping = null, tax = null } = order;
-  const footerRow = (className, label, value, count = "") =>
+  const footerRow = ({ kind, label, text }) =>
     h(
       "tr",
-      { class: className },
+      { class: `order-${kind}` },
       h("th", { scope: "row" }, label),
       h("td"),
-      h("td", { class: "num" }, count),
-      h("td", { class: "num" }, value),
+      h("td"),
+      h("td", { class: "num", id: kind === "total" && "order-total" }, text),
     );
   return h(
     "table",
@@ -95,32 +103,28 @@ function table(order) {
         ),
       ),
     ),
-    h(
-      "tfoot",
-      {},
-      shipping !== null &&
-        footerRow(
-          "order-shipping",
-          "Shipping",
-          shipping === 0 ? "Free" : formatMoney(shipping, order),
-        ),
-      footerRow(
-        "order-sum-row",
-        "Total",
-        h("strong", { id: "order-total" }, formatMoney(order.total, order)),
-        formatInteger(unitCount),
-      ),
-      tax !== null && footerRow("order-tax muted", "Tax included", formatMoney(tax, order)),
-    ),
+    h("tfoot", {}, totalRows(order).map(footerRow)),
   );
 }
 
-/** Create the list of the delivery address, contact details, note and tracking number. */
+/** Create the list of the address, contact details, methods, note and tracking number. */
 function deliveryDetails(order) {
   const { name, address, email, phone, note } = order.contact ?? {};
+  const { shipping_method: shipping, payment_method: payment } = order;
+  const described = (title, text) => [title, text && h("span", { class: "muted" }, `\n${text}`)];
+  // While an order is unpaid, the panel above it has the payment instructions.
+  const isDue = order.status === "placed" && !order.payment;
   const details = [
-    (name || address) && ["Shipping address", [name, address].filter(Boolean).join("\n")],
+    (name || address) && [addressLabel(order), postalLines(name, address)],
     (email || phone) && ["Contact", [email, phone].filter(Boolean).join("\n")],
+    shipping && [
+      shipping.pickup ? gettext("Pickup") : gettext("Shipping method"),
+      described(shipping.name, shipping.instructions),
+    ],
+    payment && [
+      gettext("Payment method"),
+      described(paymentMethodName(payment), isDue && payment.instructions),
+    ],
     note && ["Your note", note],
     order.tracking && ["Tracking", tracking(order.tracking)],
   ].filter(Boolean);
@@ -132,6 +136,13 @@ function deliveryDetails(order) {
       h("div", {}, h("dt", {}, label), h("dd", { class: "typed" }, value)),
     ),
   );
+}
+
+function addressLabel({ contact, shipping_method: method, shipping = null }) {
+  if (!contact.address) return gettext("Name");
+  return (method ? method.pickup : shipping === null)
+    ? gettext("Address")
+    : gettext("Shipping address");
 }
 
 /** Return a tracking number as text, or as a link if it is a URL. */

@@ -4,6 +4,7 @@ import { api } from "../lib/api.js";
 import { Store, sleep } from "../lib/store.js";
 
 const RETRY_MS = 5000;
+const REFRESH_MS = 60_000;
 
 /**
  * The shop's settings. The defaults below apply until the promise `ready` resolves, and to any
@@ -14,6 +15,8 @@ const RETRY_MS = 5000;
  * - `guests` is true if customers can buy without an account.
  * - `payment_url` is where orders are paid, and `payment_text` gives other payment instructions.
  * - `shipping`, `shipping_free_from` and `tax` (a percentage) are null if they are not set.
+ * - `shipping_methods`, `tax_rates` and `payment_methods` replace those settings unless empty.
+ * - `country` is the shop's own country, or null, and `ships_to` lists those that it serves.
  * - `mail` is true if the shop emails password reset links, and null if that is unknown.
  */
 export class ShopSettings extends Store {
@@ -28,10 +31,25 @@ export class ShopSettings extends Store {
   shipping = null;
   shipping_free_from = null;
   tax = null;
+  country = null;
+  prices_include_tax = true;
+  tax_rates = [];
+  shipping_methods = [];
+  ships_to = [];
+  payment_methods = [];
   mail = null;
+
+  /** Whether the first request has ended. */
+  loaded = false;
+
+  /** A number that changes whenever the settings do. */
+  revision = 0;
 
   /** Whether the currency settings have changed since this page was loaded. */
   outdated = false;
+
+  #response = null; // The last response, as JSON.
+  #isLoading = false;
 
   constructor(socket) {
     super();
@@ -41,22 +59,21 @@ export class ShopSettings extends Store {
       if (["reconnecting", "offline"].includes(socket.state)) wasDisconnected = true;
       if (!wasDisconnected || socket.state !== "live") return;
       wasDisconnected = false;
-      this.#refresh(); // The server may have restarted with new settings.
+      this.refresh(); // The server may have restarted with new settings.
     });
+    const refreshIfVisible = () => document.hidden || this.refresh();
+    document.addEventListener("visibilitychange", refreshIfVisible);
+    setInterval(refreshIfVisible, REFRESH_MS);
   }
 
-  async #refresh() {
-    await this.ready;
-    const currencySettings = () => JSON.stringify([this.currency, this.decimals]);
-    const before = currencySettings();
-    await this.#load();
-    if (before === currencySettings()) return;
-    this.outdated = true;
-    this.changed();
+  /** Load the settings again, because the owner can change them at any time. */
+  refresh() {
+    if (!this.#isLoading) this.#load();
   }
 
   /** Whether the shop collects payment and has instructions for it. */
   get collectsPayment() {
+    if (this.payment_methods.length > 0) return true;
     return (
       this.payment_minutes !== null && (this.payment_url !== null || this.payment_text !== null)
     );
@@ -68,15 +85,33 @@ export class ShopSettings extends Store {
   }
 
   async #load() {
+    this.#isLoading = true;
     for (;;) {
       try {
-        Object.assign(this, await api("GET", "/shop"));
-        this.changed();
-        return this;
+        this.#apply(await api("GET", "/shop"));
+        break;
       } catch (error) {
-        if (!error.isTransient) return this;
+        if (!error.isTransient) break;
         await sleep(RETRY_MS);
       }
     }
+    this.#isLoading = false;
+    if (!this.loaded) {
+      this.loaded = true;
+      this.changed();
+    }
+    return this;
+  }
+
+  #apply(response) {
+    if (JSON.stringify(response) === this.#response) return;
+    const { currency, decimals } = response;
+    if (this.#response !== null && (currency !== this.currency || decimals !== this.decimals))
+      this.outdated = true;
+    this.#response = JSON.stringify(response);
+    Object.assign(this, response);
+    this.revision += 1;
+    this.loaded = true;
+    this.changed();
   }
 }

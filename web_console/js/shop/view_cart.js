@@ -11,6 +11,7 @@ import {
   setText,
 } from "../lib/dom.js";
 import { formatMoney, isolateText, plural } from "../lib/format.js";
+import { gettext } from "../lib/i18n.js";
 import { toast } from "../lib/toast.js";
 import {
   emptyState,
@@ -18,15 +19,17 @@ import {
   errorText,
   linkButton,
   operatorCard,
-  shippingRow,
   skeletonLines,
   staleNotice,
   stepper,
   unavailableState,
 } from "./components.js";
+import { totalOf } from "./offer.js";
 import { productImage } from "./picture.js";
+import { cartPriceNote, isTotalOpen } from "./price_notes.js";
 import { lineError } from "./product_card.js";
 import { itemUrl } from "./router.js";
+import { shippingPrice } from "./totals.js";
 
 /** Build the cart panel inside the cart section of index.html. */
 export function cartPanel(shop, section) {
@@ -47,6 +50,8 @@ export function cartPanel(shop, section) {
   const list = h("ul", { class: "cart-lines", role: "list", id: "cart-lines" });
   const shipping = h("div", { class: "stack-s small" });
   const total = h("output", { class: "cart-total num", id: "cart-total" });
+  const totalLabel = h("span", { class: "cart-total-label" });
+  const priceNote = h("p", { class: "small muted", id: "price-note" });
   const note = h("p", { class: "small muted" });
   const checkout = h(
     "a",
@@ -64,7 +69,12 @@ export function cartPanel(shop, section) {
     "div",
     { class: "cart-foot stack" },
     shipping,
-    h("div", { class: "row between" }, h("span", { class: "cart-total-label" }, "Total"), total),
+    h(
+      "div",
+      { class: "stack-s" },
+      h("div", { class: "row between" }, totalLabel, total),
+      priceNote,
+    ),
     note,
     checkout,
   );
@@ -200,9 +210,7 @@ export function cartPanel(shop, section) {
     footer.hidden = !shown;
     count.hidden = !shown;
     setText(count, plural(cart.count, "item"));
-    setChildren(shipping, shippingRow(cart.shipping), freeShippingHint());
-    shipping.hidden = cart.shipping === null;
-    setText(total, formatMoney(cart.sum));
+    drawTotal(lines);
     total.classList.toggle("unsettled", !cart.settled);
     const [ready, message] = checkoutReadiness(cart);
     setText(note, message);
@@ -260,10 +268,32 @@ export function cartPanel(shop, section) {
     } else drawOnce(null, () => []);
   }
 
+  /** Show the total, or only the subtotal if the checkout adds to it. */
+  function drawTotal(lines) {
+    const items = lines.map(({ item }) => shop.inventory.items.get(item) ?? {});
+    const isOpen = isTotalOpen(shop.settings, items);
+    shipping.hidden = cart.shipping === null;
+    setChildren(
+      shipping,
+      !isOpen &&
+        h(
+          "div",
+          { class: "row between muted shipping" },
+          gettext("Shipping"),
+          h("span", { class: "num" }, shippingPrice(cart.shipping)),
+        ),
+      freeShippingHint(totalOf(lines)),
+    );
+    setText(totalLabel, isOpen ? gettext("Subtotal") : gettext("Total"));
+    setText(total, formatMoney(isOpen ? totalOf(lines) : cart.sum));
+    setText(priceNote, cartPriceNote(shop.settings, items));
+    priceNote.hidden = priceNote.textContent === "";
+  }
+
   /** Create the hint that shows how much more the customer must spend for free shipping. */
-  function freeShippingHint() {
+  function freeShippingHint(subtotal) {
     const { shipping_free_from: from } = shop.settings;
-    const missing = from - (cart.sum - cart.shipping);
+    const missing = from - subtotal;
     return (
       from !== null &&
       cart.shipping > 0 &&

@@ -4,12 +4,16 @@ import { announce } from "../lib/announce.js";
 import { api, newIdempotencyKey } from "../lib/api.js";
 import { copyButton } from "../lib/clipboard.js";
 import { confirmDialog } from "../lib/dialog.js";
-import { h, icon, setChildren, setText } from "../lib/dom.js";
-import { formatDateTime, formatDeadline, formatMoney } from "../lib/format.js";
+import { h, setChildren, setText } from "../lib/dom.js";
+import { formatDateTime } from "../lib/format.js";
 import { toast } from "../lib/toast.js";
+import { CardPayment } from "./card_payment.js";
 import { emptyState, errorText, heading, linkButton, sellerAddress } from "./components.js";
-import { isExpired, isReturned, orderHistory, orderTitle, timeUntil } from "./order_labels.js";
+import { accessKey, fetchOrder, orderUrl } from "./order_api.js";
+import { isExpired, orderHistory, orderTitle, timeUntil } from "./order_labels.js";
 import { orderLoader, pollDelay } from "./order_loader.js";
+import { cancellationPanel, paymentPanel, thankYouPanel } from "./order_panels.js";
+import { refundsCard } from "./order_refunds.js";
 import { receipt } from "./receipt.js";
 import { currentRoute, navigate, replaceUrl, urlFor } from "./router.js";
 import { withRetry } from "./session.js";
@@ -20,27 +24,17 @@ export function orderView(shop) {
   const title = heading("Order");
   const seller = h("address", { class: "on-paper receipt-shop typed", dir: "auto" });
   const timeLeft = h("strong", { id: "time-left" });
+  const cardPayment = new CardPayment();
   let order = null;
   let missing = null;
   let thankedOrderId = null;
-
-  /** Return the access key from the order's private link, or null. */
-  function accessKey() {
-    return currentRoute().query.get("key");
-  }
-
-  function fetchOrder(id, stale) {
-    const path = `/orders/${encodeURIComponent(id)}`;
-    if (accessKey()) return api("POST", `${path}/view`, { body: { access_key: accessKey() } });
-    return api("GET", `${path}${stale ? "?stale=true" : ""}`);
-  }
 
   async function load(stale) {
     const [, id] = currentRoute().path;
     const before = order?.id === id ? order.status : null;
     missing = null;
     try {
-      order = await fetchOrder(id, stale);
+      order = await fetchOrder(stale);
     } catch (error) {
       if (error.code !== "not_found" && error.code !== "bad_request") throw error;
       missing = before === "pending" ? "refused" : "unknown";
@@ -57,12 +51,24 @@ export function orderView(shop) {
     }
     if (before === "unpaid" && isExpired(order))
       announce("The payment deadline for this order has passed.");
+    followUp();
     if (order.status === "unpaid") setText(timeLeft, `${timeUntil(order.pay_by)} left`);
     return order;
   }
 
+  /** Continue after a checkout (`placed` in the URL) or the return from Stripe (`paid`), once. */
+  function followUp() {
+    const { path, query } = currentRoute();
+    if (path[1] !== order.id || !(query.has("placed") || query.has("paid"))) return;
+    thankedOrderId = order.id;
+    replaceUrl(orderUrl()); // Neither a reload nor the Back button may repeat this.
+    if (order.status !== "unpaid" || order.payment_method?.id !== "stripe") return;
+    if (query.has("paid")) cardPayment.check();
+    else cardPayment.start();
+  }
+
   function draw() {
-    setChildren(seller, sellerAddress(settings));
+    setChildren(seller, sellerAddress(order?.seller ?? settings));
     setText(title, orderTitle(order));
     if (order === null) {
       setChildren(
@@ -89,14 +95,11 @@ export function orderView(shop) {
       );
       return;
     }
-    if (currentRoute().query.has("placed")) {
-      thankedOrderId = order.id;
-      replaceUrl(urlFor(["orders", order.id])); // Do not thank the customer again after a reload.
-    }
     setChildren(
       body,
       statusPanel(),
       receipt(order),
+      refundsCard(order),
       order.placed_at !== null && historyCard(),
       order.access_key && privateLinkCard(),
     );
@@ -104,128 +107,15 @@ export function orderView(shop) {
 
   /** Create the panel above the receipt, if the order's status needs one. */
   function statusPanel() {
-    if (order.status === "unpaid") return paymentPanel();
-    if (order.status === "cancelled") return cancellationPanel();
-    return order.status === "placed" && thankedOrderId === order.id && thankYouPanel();
-  }
-
-  function panel(id, className, iconName, headline, text, ...actions) {
-    return h(
-      "section",
-      { class: "card thanks", id, "aria-labelledby": `${id}-title` },
-      h("span", { class: `thanks-mark ${className}` }, icon(iconName)),
-      h("div", { class: "stack-s" }, h("h2", { id: `${id}-title` }, headline), text),
-      h("div", { class: "row" }, actions),
-    );
-  }
-
-  function thankYouPanel() {
-    const { isGuest } = session;
-    const text = isGuest
-      ? "You can track your order on this page. Create an account now to save the order in it."
-      : "You can track your order on this page.";
-    const secondaryLink = isGuest
-      ? linkButton("/#/register", "Create an account")
-      : linkButton("/#/orders", "Your orders");
-    return panel(
-      "thanks",
-      "ok",
-      "check",
-      "Thank you for your order",
-      h("p", { class: "muted" }, text),
-      linkButton("/", "Continue shopping", "primary"),
-      secondaryLink,
-    );
-  }
-
-  function paymentPanel() {
-    const link = settings.paymentLink(order);
-    const text = settings.payment_text;
-    const name = orderTitle(order).toLowerCase();
-    const cancel = h(
-      "button",
-      {
-        type: "button",
-        class: "button quiet",
-        "data-focus": "cancel",
-        onclick: () => cancelOrder(cancel),
-      },
-      "Cancel order",
-    );
-    return panel(
-      "to-pay",
-      "warn",
-      "clock",
-      `${formatMoney(order.total, order)} to pay`,
-      [
-        h(
-          "p",
-          {},
-          `Your items are reserved until ${formatDeadline(order.pay_by)}: `,
-          timeLeft,
-          ".",
-        ),
-        text && [
-          h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text),
-          h("p", {}, `Use “${name}” as the payment reference.`),
-        ],
-        h(
-          "p",
-          { class: "small muted" },
-          link === null && !text
-            ? `The shop will tell you how to pay. Use “${name}” as the payment reference. `
-            : "",
-          "This page will update when your payment arrives.",
-        ),
-      ],
-      link !== null &&
-        h(
-          "a",
-          { class: "button primary large", href: link, id: "pay", "data-focus": "pay" },
-          "Pay now",
-        ),
-      order.user === session.user && cancel,
-    );
-  }
-
-  /** Return the icon, headline and explanation for a cancelled order. */
-  function cancellationText() {
-    if (isExpired(order))
-      return [
-        "clock",
-        "The payment deadline has passed",
-        "The order was not paid in time, so its items are no longer reserved.",
-      ];
-    if (isReturned(order))
-      return ["box", "This order was returned", "The shop has received the returned items."];
-    return ["close", "This order was cancelled", "Nothing will be shipped."];
-  }
-
-  function cancellationPanel() {
-    const [iconName, headline, text] = cancellationText();
-    const { amount, refund } = order.payment ?? {};
-    const refundText = {
-      due: `Your refund of ${formatMoney(amount, order)} is pending.`,
-      done: `You have been refunded ${formatMoney(amount, order)}.`,
-    }[refund];
-    const reorderButton = h(
-      "button",
-      {
-        type: "button",
-        class: "button primary",
-        "data-focus": "again",
-        onclick: () => reorder(reorderButton),
-      },
-      "Order again",
-    );
-    return panel(
-      "cancelled",
-      "",
-      iconName,
-      headline,
-      [h("p", { class: "muted" }, text), refundText && h("p", {}, refundText)],
-      reorderButton,
-    );
+    if (order.status === "unpaid") {
+      const cancelButton =
+        order.user === session.user && actionButton("Cancel order", "quiet", cancelOrder);
+      return paymentPanel(order, { settings, cardPayment, timeLeft, cancelButton });
+    }
+    if (order.status === "cancelled")
+      return cancellationPanel(order, actionButton("Order again", "primary", reorder));
+    const isNew = order.status === "placed" && thankedOrderId === order.id;
+    return isNew && thankYouPanel(order, session.isGuest);
   }
 
   function historyCard() {
@@ -315,8 +205,11 @@ export function orderView(shop) {
     isPublic: () => Boolean(accessKey()),
     nextDelay: () => (order === null ? null : pollDelay([order])),
   });
-  settings.subscribe(() => {
-    if (order !== null && body.isConnected) draw();
+  settings.subscribe(view.redraw);
+  cardPayment.subscribe(() => {
+    view.redraw();
+    const hasEnded = !["starting", "checking"].includes(cardPayment.state);
+    if (hasEnded && body.isConnected) view.reload();
   });
   return {
     ...view,
@@ -331,6 +224,17 @@ export function orderView(shop) {
     leave() {
       thankedOrderId = null;
       view.leave();
+      cardPayment.reset();
     },
   };
+}
+
+/** Create a button that passes itself to `action`. */
+function actionButton(text, className, action) {
+  const onclick = ({ currentTarget }) => action(currentTarget);
+  return h(
+    "button",
+    { type: "button", class: `button ${className}`, "data-focus": text, onclick },
+    text,
+  );
 }

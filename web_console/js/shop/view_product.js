@@ -16,6 +16,7 @@ import {
   stockLabel,
 } from "./components.js";
 import { productImage } from "./picture.js";
+import { productPriceNote } from "./price_notes.js";
 import { addToCartForm } from "./product_card.js";
 import { currentRoute, itemUrl, replaceUrl, urlFor } from "./router.js";
 
@@ -171,7 +172,7 @@ export function productView(shop) {
         setText(name, nameOf(item));
         const [product] = groupProducts(needsVariant ? variants : [item]);
         setText(price, priceLabel(product));
-        setText(conditions, priceConditions(item));
+        setText(conditions, productPriceNote(settings, item));
         stock.update(product.stock);
         options?.update(needsVariant ? null : item, inventory.items);
         const shown = product.picture ?? inventory.picture(item.id);
@@ -200,20 +201,6 @@ export function productView(shop) {
         setParagraphs(description, descriptionOf(variants));
       },
     };
-  }
-
-  /** Return the text about included tax and shipping costs. */
-  function priceConditions(item) {
-    const tax = Number(item.tax ?? settings.tax ?? 0);
-    const { shipping, shipping_free_from: from } = settings;
-    const free = from === null ? "" : `, free from ${formatMoney(from)}`;
-    return [
-      tax > 0 && `Includes ${tax} % tax.`,
-      shipping !== null &&
-        (shipping === 0 ? "Free shipping." : `Shipping ${formatMoney(shipping)}${free}.`),
-    ]
-      .filter(Boolean)
-      .join(" ");
   }
 
   const drawSoon = oncePerFrame(() => {

@@ -1,0 +1,471 @@
+"""The checkout of shops with shipping methods, tax rates and discount codes."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from collections.abc import Iterator
+
+import pytest
+from playwright.sync_api import Browser, Error, Page, Route, expect
+
+from tests.browser.browsers import (
+    UNREPLICATED,
+    Browsers,
+    ShopHelper,
+    open_browsers,
+    violations,
+)
+from tests.browser.keyboard import keyboard_problems
+from tests.browser.shops import (
+    BANK_ACCOUNT,
+    BERLIN,
+    BROOKLYN,
+    EMAIL,
+    GERMANY,
+    NEW_YORK,
+    OPENING_HOURS,
+    apply_code,
+    change_settings,
+    expect_totals,
+    fill_address,
+    open_guest_checkout,
+    set_up,
+    shown_order,
+)
+from tests.system.clusters import temporary_cluster
+
+CHECKOUT = "**/api/v1/checkout"
+QUOTE = "**/api/v1/cart/quote"
+
+
+@pytest.fixture(scope="module")
+def own_shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ShopHelper]:
+    folder = tmp_path_factory.mktemp("pricing") / "cluster"
+    with temporary_cluster(folder, UNREPLICATED, console=True) as cluster:
+        cluster.start_all()
+        with cluster.operator() as operator:
+            yield ShopHelper(cluster, operator)
+
+
+@pytest.fixture
+def germany(own_shop: ShopHelper) -> ShopHelper:
+    set_up(own_shop, GERMANY)
+    return own_shop
+
+
+@pytest.fixture
+def new_york(own_shop: ShopHelper) -> ShopHelper:
+    set_up(own_shop, NEW_YORK)
+    return own_shop
+
+
+@pytest.fixture
+def browsers(chromium: Browser, own_shop: ShopHelper) -> Iterator[Browsers]:
+    with open_browsers(chromium, own_shop.cluster) as browsers:
+        yield browsers
+
+
+def assert_accessible(page: Page) -> None:
+    assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    assert violations(page) == []
+    assert keyboard_problems(page) == []
+
+
+@pytest.mark.standard
+def test_german_order(browsers: Browsers, germany: ShopHelper) -> None:
+    """Two tax rates are included in the prices, and shipping is taxed like the goods.
+
+    The lamp carries 4.57 of the shipping: 19 % of 61.65 + 4.57 is 10.57, and 7 % of
+    18.00 + 1.33 is 1.26.
+    """
+    page = open_guest_checkout(browsers.page(width=320), {"LAMP": 1, "BOOK": 1})
+    countries = page.get_by_label("Country").get_by_role("option")
+    expect(countries).to_have_text(["Choose…", "Austria", "Germany", "Italy"])
+    fill_address(page, BERLIN)
+    apply_code(page, "welcome")
+    totals = {
+        "Subtotal": "€88.50",
+        "WELCOME": "\u2212€8.85",
+        "Shipping": "€5.90",
+        "Total": "€85.55",
+        "Includes 19 % tax": "€10.57",
+        "Includes 7 % tax": "€1.26",
+    }
+    expect_totals(page, totals)
+    assert_accessible(page)
+
+    page.get_by_role("button", name="Place order for €85.55").click()
+
+    order = shown_order(page, germany)
+    assert (order["total"], order["address"]) == (8555, BERLIN)
+    expect(page.locator("#payment-text")).to_have_text(BANK_ACCOUNT)
+    expect(page.locator("#time-left")).to_have_text(re.compile("1[34] days left"))
+    expect(page.locator(".order-table tfoot td.num")).to_have_text([*totals.values()])
+    facts = page.locator(".receipt-facts dd")
+    expect(facts).to_contain_text(["10435 Berlin", EMAIL, "Parcel", "Bank transfer"])
+    assert_accessible(page)
+
+
+def test_new_york_order_by_keyboard(browsers: Browsers, new_york: ShopHelper) -> None:
+    """Tax is added once the state is known: 8.875 % of 61.65 + 7.00 is 6.09."""
+    page = open_guest_checkout(browsers.page("dark"), {"LAMP": 1})
+    estimate = {"Subtotal": "$68.50", "Shipping": "$7.00"}
+    expect_totals(
+        page,
+        {**estimate, "Tax": "Depends on your address", "Estimated total": "$75.50"},
+    )
+    expect(page.locator("#confirm")).to_have_text("Place order")
+
+    entries = ["212 555 0100", "", "Sam Rivera", "", "210 Court Street", ""]
+    for text in [*entries, "Brooklyn", "New Y", "11201"]:
+        page.keyboard.press("Tab")
+        page.keyboard.type(text)
+    expect_totals(page, {**estimate, "Tax 8.875 %": "$6.70", "Total": "$82.20"})
+    page.get_by_label("Discount code").focus()
+    page.keyboard.type("WELCOME\n")
+    expect(page.get_by_role("button", name="Remove code")).to_be_focused()
+    page.keyboard.press("Tab")
+    expect(page.get_by_role("button", name="Place order for $74.74")).to_be_focused()
+    assert_accessible(page)
+    page.locator("#confirm").press("Enter")
+
+    order = shown_order(page, new_york)
+    assert (order["total"], order["tax"], order["address"]) == (7474, 609, BROOKLYN)
+    expect(page.locator("#thanks")).to_contain_text("Pay $74.74 when you receive it")
+    expect(page.locator(".order-tax")).to_have_text(re.compile(r"8\.875\s%\$6\.09"))
+
+
+def test_price_notes_follow_the_settings(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    shipping = "Shipping is calculated at checkout."
+    page.get_by_role("link", name="Edit cart").click()
+    expect(page.locator("#price-note")).to_have_text(f"Tax included. {shipping}")
+    expect(page.locator(".cart-total-label")).to_have_text("Subtotal")
+
+    change_settings(germany, {"prices_include_tax": False})
+
+    page.get_by_role("link", name="Desk lamp").click()
+    facts = page.locator(".item-facts")
+    expect(facts).to_contain_text(f"Tax is added at checkout. {shipping}")
+    page.goto("/items/COURSE")
+    expect(facts).to_contain_text("Tax is added at checkout.")
+    expect(facts).not_to_contain_text("Shipping")
+
+
+def test_new_currency_reloads_the_checkout(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, BERLIN)
+
+    change_settings(germany, {"currency": "GBP"})
+    page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+
+    expect(page.locator("#confirm")).to_have_text("Place order for £74.40")
+    expect(page.get_by_label("Street address")).to_have_value(BERLIN["line1"])
+
+
+@pytest.mark.parametrize("first", ["country", "address-level1"])
+def test_autofill_of_another_country(
+    browsers: Browsers, germany: ShopHelper, first: str
+) -> None:
+    """A region that is filled before the country's form has loaded is not lost."""
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    values = {
+        "country": "IT",
+        "name": "Andrea Rossi",
+        "address-line1": "Via Roma 1",
+        "postal-code": "20121",
+        "address-level2": "Milano",
+        "address-level1": "Milano",
+    }
+
+    page.evaluate(
+        """(entries) => {
+          for (const [token, value] of entries) {
+            const control = document.querySelector(`[autocomplete="${token}"]`);
+            if (!control.checkVisibility()) continue;
+            control.value = value;
+            for (const type of ["input", "change"])
+              control.dispatchEvent(new Event(type, { bubbles: true }));
+          }
+        }""",
+        [[token, values[token]] for token in sorted(values, key=first.__ne__)],
+    )
+
+    expect(page.get_by_role("combobox", name="Province")).to_have_value("MI")
+    page.get_by_role("button", name="Place order for €81.40").click()
+    assert shown_order(page, germany)["address"] == {
+        "name": "Andrea Rossi",
+        "line1": "Via Roma 1",
+        "city": "Milano",
+        "region": "MI",
+        "postcode": "20121",
+        "country": "IT",
+    }
+
+
+def test_region_is_not_carried_to_another_country(
+    browsers: Browsers, new_york: ShopHelper
+) -> None:
+    """WA is Washington in the United States, and also Western Australia."""
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, {**BROOKLYN, "region": "WA"})
+
+    fill_address(page, {"country": "AU"})
+
+    expect(page.get_by_role("combobox", name="State")).to_have_value("")
+    expect(page.get_by_label("Street address")).to_have_value(BROOKLYN["line1"])
+    expect(page.get_by_role("radio", name="International")).to_be_checked()
+    expect(page.locator("#changed")).to_have_count(0)
+
+
+def test_errors_appear_at_their_fields(browsers: Browsers, germany: ShopHelper) -> None:
+    """Each error names its cause, and all entries survive a reload."""
+    browsers.allow_error("status of 40[049]")
+    large = {"code": "LARGE", "amount": 500, "minimum": 10_000}
+    germany.operator.call("put_discount", large)
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    confirm, code = page.locator("#confirm"), page.get_by_label("Discount code")
+
+    confirm.click()
+    expect(page.get_by_label("Full name")).to_be_focused()
+    expect(page.get_by_label("City")).to_have_accessible_description("Enter a city.")
+    fill_address(page, {**BERLIN, "postcode": "104"})
+    page.get_by_role("radio", name="Express").check()
+    page.get_by_role("radio", name="Payment on delivery").check()
+    confirm.click()
+    postcode = page.get_by_label("Postcode")
+    expect(postcode).to_be_focused()
+    expect(postcode).to_have_accessible_description(re.compile(r"such as \d{5}"))
+    apply_code(page, "NOTHING")
+    expect(code).to_have_accessible_description(re.compile("do not know this code"))
+    apply_code(page, "LARGE")
+    expect(code).to_have_accessible_description(re.compile(r"at least €100\.00"))
+    expect(confirm).to_be_enabled()
+    assert violations(page) == []
+
+    page.reload()
+
+    expect(postcode).to_have_value("104")
+    expect(code).to_have_value("LARGE")
+    expect(page.get_by_role("radio", name="Payment on delivery")).to_be_checked()
+    postcode.fill(BERLIN["postcode"])
+    page.get_by_role("button", name="Place order for €83.40").click()
+    expect(code).to_have_accessible_description(re.compile("not been applied"))
+    confirm.click()
+    assert shown_order(page, germany)["shipping_method"]["id"] == "express"
+
+
+def test_order_too_heavy_to_ship_is_picked_up(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    browsers.allow_error("status of 400")
+    page = open_guest_checkout(browsers.page(), {"LAMP": 6})
+    fill_address(page, BERLIN)
+    methods = page.get_by_role("radiogroup", name="Shipping method")
+    expect(methods).to_contain_text("too heavy")
+    page.locator("#confirm").click()
+    expect(methods).to_be_focused()
+
+    page.get_by_role("radio", name="Pick up").check()
+
+    expect(page.get_by_label("Street address")).to_be_hidden()
+    expect(page.get_by_label("Name", exact=True)).to_have_value(BERLIN["name"])
+    expect(page.get_by_role("radio", name="Our store")).to_be_checked()
+    assert_accessible(page)
+    page.get_by_role("button", name="Place order for €411.00").click()
+    order = shown_order(page, germany)
+    assert order["contact"] == {"name": BERLIN["name"], "email": EMAIL}
+    expect(page.locator(".receipt-facts")).to_contain_text(OPENING_HOURS)
+
+
+def test_cart_without_shipping(browsers: Browsers, germany: ShopHelper) -> None:
+    """The address only decides the tax, so it may be in any country."""
+    page = open_guest_checkout(browsers.page(), {"COURSE": 1})
+    expect(page.get_by_role("heading", name="Billing address")).to_be_visible()
+    expect(page.get_by_role("radio", name="Pick up")).to_have_count(0)
+    expect_totals(page, {"Total": "€119.00", "Includes 19 % tax": "€19.00"})
+    fill_address(page, BROOKLYN)
+    expect_totals(page, {"Total": "€119.00"})
+
+    change_settings(germany, {"tax_rates": []})
+    page.get_by_role("link", name="Edit cart").click()
+    page.get_by_role("link", name="Check out").click()
+
+    expect(page.get_by_label("Name", exact=True)).to_have_value(BROOKLYN["name"])
+    expect(page.locator("#delivery")).to_be_hidden()
+    page.locator("#confirm").click()
+    assert "address" not in shown_order(page, germany)
+
+
+def test_late_quote_does_not_replace_a_newer_one(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, BERLIN)
+    held: list[Route] = []
+    page.route(QUOTE, lambda route: held.append(route), times=1)
+    orders: list[Route] = []
+    page.route(CHECKOUT, lambda route: orders.append(route))
+    confirm = page.locator("#confirm")
+
+    with page.expect_request(QUOTE):
+        page.get_by_role("radio", name="Express").check()
+    expect(confirm).to_be_disabled()
+    confirm.dispatch_event("click")
+    page.get_by_label("Country").select_option("AT")
+    expect(confirm).to_have_text("Place order for €81.40")
+    held[0].fulfill(response=held[0].fetch())
+    page.get_by_label("Postcode").fill("1010")
+
+    assert orders == []
+    with page.expect_request(CHECKOUT) as sent:
+        confirm.click()
+    assert sent.value.post_data_json == {
+        "expected_total": 8140,
+        "version": 1,
+        "contact": {"email": EMAIL},
+        "address": {**BERLIN, "country": "AT", "postcode": "1010"},
+        "shipping_method": "eu",
+        "payment_method": "bank_transfer",
+    }
+
+
+def test_new_shipping_price_needs_consent(
+    browsers: Browsers, new_york: ShopHelper
+) -> None:
+    browsers.allow_error("status of 409")
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    page.get_by_label("Phone number").fill("212 555 0100")
+    fill_address(page, BROOKLYN)
+
+    def raise_price(route: Route) -> None:
+        ground = {**NEW_YORK["shipping_methods"][0], "price": 900}
+        change_settings(new_york, {"shipping_methods": [ground]})
+        route.continue_()
+
+    page.route(CHECKOUT, raise_price, times=1)
+    page.get_by_role("button", name="Place order for $82.20").click()
+
+    changed = page.locator("#changed")
+    expect(changed).to_contain_text("The total was $82.20 and is now $84.38.")
+    expect(changed.get_by_role("rowheader")).to_have_text(["Shipping", "Tax"])
+    page.get_by_label("Company").fill("Typing is not consent")
+    expect(page.locator("#confirm")).to_be_disabled()
+    changed.get_by_role("button", name="Accept new total").click()
+    page.get_by_role("button", name="Place order for $84.38").click()
+    assert shown_order(page, new_york)["total"] == 8438
+
+
+def test_code_that_runs_out_needs_consent(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    browsers.allow_error("status of 409")
+    germany.operator.call("put_discount", {"code": "ONCE", "amount": 500, "uses": 1})
+    pages = [open_guest_checkout(browsers.page(), {"LAMP": 1}) for _ in range(2)]
+    for page in pages:
+        fill_address(page, BERLIN)
+        apply_code(page, "ONCE")
+        expect(page.locator("#confirm")).to_have_text("Place order for €69.40")
+    first, second = pages
+    first.locator("#confirm").click()
+    assert shown_order(first, germany)["discount"] == 500
+
+    second.locator("#confirm").click()
+
+    code = second.get_by_label("Discount code")
+    expect(code).to_have_accessible_description("This code has been used up.")
+    expect(second.locator("#changed")).to_contain_text("was €69.40 and is now €74.40")
+    expect(second.locator("#confirm")).to_be_disabled()
+    assert germany.stock("LAMP") == 49
+
+
+def test_retry_sends_identical_arguments(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    """Neither a reload, new settings nor an older console changes a pending request."""
+    browsers.allow_error("net::ERR_FAILED|status of 400")
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    fill_address(page, BERLIN)
+    apply_code(page, "WELCOME")
+    sent = []
+
+    def fail_twice(route: Route) -> None:
+        sent.append((route.request.headers["idempotency-key"], route.request.post_data))
+        if len(sent) == 1:
+            route.fetch()
+            change_settings(germany, {"shipping_methods": []})
+            route.abort()
+        elif len(sent) == 2:
+            error = {"code": "bad_request", "message": "it has no argument 'address'"}
+            route.fulfill(status=400, json={"error": error})
+        else:
+            with contextlib.suppress(Error):  # The reload may have cancelled it.
+                route.continue_()
+
+    page.route(CHECKOUT, fail_twice)
+    page.get_by_role("button", name="Place order for €67.55").click()
+    expect(page.locator("#unknown")).to_contain_text("Checked 2 times")
+    page.reload()
+
+    assert shown_order(page, germany)["total"] == 6755
+    assert set(sent) == {sent[0]}
+    assert germany.stock("LAMP") == 49
+
+
+def test_total_is_recalculated_after_an_outage(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    browsers.allow_error("status of 503")
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1})
+    error = {"code": "unavailable", "message": "no majority"}
+    page.route(QUOTE, lambda route: route.fulfill(status=503, json={"error": error}))
+
+    page.get_by_role("radio", name="Express").check()
+
+    expect(page.get_by_text("The total could not be calculated")).to_be_visible()
+    expect(page.locator("#confirm")).to_be_disabled()
+    page.unroute(QUOTE)
+    expect(page.get_by_role("button", name="Place order for €83.40")).to_be_enabled()
+
+
+def test_refund_invoice_and_credit_note(
+    browsers: Browsers, germany: ShopHelper
+) -> None:
+    """The private link shows a refund's status, and leads to printable documents."""
+    page = open_guest_checkout(browsers.page(), {"LAMP": 1, "BOOK": 1})
+    fill_address(page, BERLIN)
+    page.locator("#confirm").click()
+    order = shown_order(page, germany)
+    number, target = order["number"], {"order": order["id"]}
+    payment = {"amount": 9440, "reference": "bank"}
+    germany.operator.call("confirm_payment", target | payment)
+    book = {"lines": [{"item": "BOOK", "quantity": 1}]}
+    (refund,) = germany.operator.call("refund_order", target | book)["refunds"]
+
+    phone = browsers.page("dark", width=320)
+    phone.goto(page.locator("#private-link").inner_text())
+    refunds = phone.get_by_role("region", name="Refunds")
+    expect(refunds).to_contain_text(
+        re.compile("€20.00To be refunded.*history of light")
+    )
+    assert_accessible(phone)
+    germany.operator.call("confirm_refund", target | {"refund": refund["id"]})
+    phone.get_by_role("link", name="Credit note").click()
+    document = phone.get_by_role("article")
+    expect(document).to_contain_text(f"Credit note {number}-1")
+    phone.get_by_role("link", name="Back to the order").click()
+    expect(refunds.locator(".badge")).to_have_text("Refunded")
+    phone.get_by_role("link", name="Invoice").click()
+    phone.reload()
+
+    expect(document).to_contain_text("DE123456789")
+    expect(phone).to_have_title(f"Invoice {number} · Licht & Buch")
+    assert_accessible(phone)
+    assert len(re.findall(rb"/Type\s*/Page\b", phone.pdf())) == 1
+    phone.emulate_media(media="print")
+    expect(phone.get_by_role("heading", level=1)).to_be_hidden()

@@ -1,0 +1,66 @@
+// The states in which the checkout page has no order to review, such as an empty cart.
+
+import { h } from "../lib/dom.js";
+import { retryingNotice, unknownOutcomeNotice } from "./checkout_status.js";
+import {
+  emptyState,
+  errorNotice,
+  linkButton,
+  operatorCard,
+  skeletonLines,
+  unavailableState,
+} from "./components.js";
+
+/**
+ * Return what takes the place of the form and the review, or null if they can be shown.
+ *
+ * The result's `create()` returns its element, and its `key` changes whenever that must be redrawn.
+ */
+export function checkoutPlaceholder({ cart, checkout, session, settings }) {
+  const card = (content) => ({
+    key: content.name,
+    create: () => h("div", { class: "card" }, content()),
+  });
+  if (session.user === undefined) return card(session.unavailable ? unavailableState : skeleton);
+  if (session.user === null && session.expired === null)
+    return card(settings.guests ? emptyCart : loginPrompt);
+  if (session.isOperator) return card(operatorCard);
+  if (checkout.state === "unknown")
+    return { key: checkout.attempts, create: () => unknownOutcomeNotice(checkout) };
+  if (checkout.state === "waiting")
+    return { key: [checkout.attempts, checkout.inFlight], create: () => retryingNotice(checkout) };
+  if (cart.loaded && cart.displayLines().length === 0) return card(emptyCart);
+  if (cart.loaded) return settings.loaded ? null : card(skeleton);
+  if (!cart.error) return card(skeleton);
+  if (cart.error.isTransient) return card(unavailableState);
+  const failure = { title: "The cart could not be loaded", retry: () => cart.load() };
+  return { key: cart.error.code, create: () => errorNotice(cart.error, failure) };
+}
+
+function loginPrompt() {
+  return emptyState(
+    "user",
+    "Log in to check out",
+    "Your order will be saved in your account.",
+    linkButton("/#/login?next=checkout", "Log in", "primary"),
+    linkButton("/#/register?next=checkout", "Create an account"),
+  );
+}
+
+function emptyCart() {
+  return emptyState(
+    "bag",
+    "Your cart is empty",
+    "Add a product to your cart before checking out.",
+    linkButton("/", "Go to the shop", "primary"),
+    linkButton("/#/orders", "Your orders"),
+  );
+}
+
+function skeleton() {
+  return h(
+    "div",
+    { class: "card-pad stack skeleton", role: "status", "aria-label": "Loading the cart" },
+    skeletonLines(60, 90, 40),
+  );
+}

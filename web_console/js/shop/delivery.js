@@ -1,0 +1,152 @@
+// The checkout's section for delivery: shipping or pickup, the address and the shipping method.
+
+import { h, setText } from "../lib/dom.js";
+import { gettext } from "../lib/i18n.js";
+import { addressFields } from "./address_fields.js";
+import { choiceList } from "./choice_list.js";
+import { formSection } from "./components.js";
+import { declineText } from "./declines.js";
+import { shippingPrice } from "./totals.js";
+
+const OTHER_COUNTRIES = "*";
+
+const MODES = [
+  { id: "ship", name: gettext("Ship to my address") },
+  { id: "pickup", name: gettext("Pick up") },
+];
+
+export function deliverySection(settings, draft, countries) {
+  const section = formSection("delivery", "");
+  const address = addressFields(draft, countries);
+  const modes = choiceList("delivery-mode", section.title, (id) => {
+    draft.set("delivery", id);
+    forgetMethod();
+  });
+  const methodTitle = h("h3", { id: "shipping-method-title" });
+  const methods = choiceList("shipping-method", methodTitle, (id) =>
+    draft.set("shipping_method", id),
+  );
+  const methodBox = h("div", { class: "stack-s" }, methodTitle, methods.element);
+  const addressHint = h(
+    "p",
+    { class: "small muted" },
+    gettext("Nothing in this order is shipped. Your address is for the invoice."),
+  );
+  section.body.append(modes.element, addressHint, address.element, methodBox);
+  address.element.addEventListener("input", ({ target }) => {
+    if (target.id === "address-country") forgetMethod();
+  });
+  let isPickup = false;
+  let hasAddress = false;
+  let hasMethods = false;
+  let quote = null;
+
+  function forgetMethod() {
+    draft.set("shipping_method", "");
+    methods.setError("");
+  }
+
+  /** Return the id of the method to price, or undefined for the cheapest delivery. */
+  function wantedMethod() {
+    if (!hasMethods) return undefined;
+    const firstPickup = isPickup ? settings.shipping_methods.find((each) => each.pickup) : null;
+    return draft.get("shipping_method") || firstPickup?.id;
+  }
+
+  function drawAddress() {
+    const served = settings.ships_to;
+    const isLimited = hasMethods && served.length > 0 && !served.includes(OTHER_COUNTRIES);
+    const browserCountry = /-([A-Z]{2})\b/.exec(navigator.language)?.[1];
+    const likely = [settings.country, browserCountry, isLimited && served[0]];
+    address.draw(isLimited ? served : null, likely);
+  }
+
+  return {
+    element: section.element,
+    address,
+    /**
+     * Update the section.
+     *
+     * @param quotes the quotes; without one, the section is hidden
+     * @param asksForAddress whether the shop requires an address whatever the order
+     */
+    draw(quotes, asksForAddress) {
+      quote = quotes.quote;
+      const isShipped = quote?.requires_shipping ?? false;
+      const deliveries = settings.shipping_methods.filter((method) => !method.pickup);
+      const hasPickups = deliveries.length < settings.shipping_methods.length;
+      hasMethods = isShipped && settings.shipping_methods.length > 0;
+      isPickup =
+        hasMethods && hasPickups && (deliveries.length === 0 || draft.get("delivery") === "pickup");
+      hasAddress =
+        quote !== null &&
+        !isPickup &&
+        (hasMethods || asksForAddress || settings.tax_rates.length > 0);
+
+      section.element.hidden = !hasAddress && !hasMethods;
+      setText(section.title, isShipped ? gettext("Delivery") : gettext("Billing address"));
+      modes.element.hidden = !(hasMethods && hasPickups && deliveries.length > 0);
+      modes.show(MODES, isPickup ? "pickup" : "ship");
+      addressHint.hidden = isShipped;
+      address.element.hidden = !hasAddress;
+      if (hasAddress) drawAddress();
+      methodBox.hidden = !hasMethods;
+      setText(methodTitle, isPickup ? gettext("Pickup location") : gettext("Shipping method"));
+    },
+    /** Update the list of shipping methods. Until a new quote arrives, it shows the last one's. */
+    drawMethods({ isCurrent, declined }) {
+      if (!hasMethods) return;
+      const options = quote.shipping_options
+        .filter((option) => Boolean(option.pickup) === isPickup)
+        .map(({ id, name, price, instructions }) => ({
+          id,
+          name,
+          price: shippingPrice(price),
+          details: instructions,
+        }));
+      let emptyText = gettext("Choose a country to see the shipping methods.");
+      if (!isCurrent) emptyText = gettext("Loading…");
+      else if (declined !== null) emptyText = declineText(declined) ?? emptyText;
+      const chosen = (!isCurrent && wantedMethod()) || quote.shipping_method;
+      methods.show(options, chosen, emptyText);
+    },
+    get hasAddress() {
+      return hasAddress;
+    },
+    get isReady() {
+      return !hasAddress || address.isReady;
+    },
+    /** The arguments for the quote. */
+    get choices() {
+      const { country, region } = hasAddress ? address.value : {};
+      return {
+        address: country ? { country, region } : undefined,
+        shipping_method: wantedMethod(),
+      };
+    },
+    /** The arguments for the checkout. */
+    get value() {
+      return {
+        address: hasAddress ? address.value : undefined,
+        shipping_method: quote?.shipping_method ?? undefined,
+      };
+    },
+    /** Show the errors, and return the invalid controls. */
+    check() {
+      const invalid = hasAddress ? address.check() : [];
+      if (!hasMethods || quote.shipping_method !== null) return invalid;
+      return [...invalid, methods.setError(gettext("This order needs a delivery method."))];
+    },
+    /** Show the server's error. Returns the control at fault, or null if it is not shown. */
+    showError(field, error) {
+      if (field !== "shipping_method") {
+        const [, name = "country"] = field.split(".");
+        return hasAddress ? address.showError(name, declineText(error)) : null;
+      }
+      if (!hasMethods) return null;
+      draft.set("shipping_method", "");
+      // If no method can carry the order, the list says so in place of its options.
+      return methods.setError(error.details.reason === "too_heavy" ? "" : declineText(error));
+    },
+  };
+}

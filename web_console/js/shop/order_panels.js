@@ -1,0 +1,157 @@
+// The panels above a receipt, for an order that is new, unpaid or cancelled.
+
+import { h, icon } from "../lib/dom.js";
+import { formatDeadline, formatMoney } from "../lib/format.js";
+import { gettext, interpolate } from "../lib/i18n.js";
+import { linkButton } from "./components.js";
+import { isExpired, isReturned, orderTitle } from "./order_labels.js";
+
+function panel(id, className, iconName, headline, text, ...actions) {
+  return h(
+    "section",
+    { class: "card thanks", id, "aria-labelledby": `${id}-title` },
+    h("span", { class: `thanks-mark ${className}` }, icon(iconName)),
+    h("div", { class: "stack-s" }, h("h2", { id: `${id}-title` }, headline), text),
+    actions.some(Boolean) && h("div", { class: "row" }, actions),
+  );
+}
+
+export function thankYouPanel(order, isGuest) {
+  const text = isGuest
+    ? "You can track your order on this page. Create an account now to save the order in it."
+    : "You can track your order on this page.";
+  const isDue = order.payment_method?.id === "on_delivery" && !order.payment;
+  const total = formatMoney(order.total, order);
+  return panel(
+    "thanks",
+    "ok",
+    "check",
+    "Thank you for your order",
+    [
+      isDue && h("p", {}, interpolate(gettext("Pay %(total)s when you receive it."), { total })),
+      h("p", { class: "muted" }, text),
+    ],
+    linkButton("/", "Continue shopping", "primary"),
+    isGuest
+      ? linkButton("/#/register", "Create an account")
+      : linkButton("/#/orders", "Your orders"),
+  );
+}
+
+/**
+ * Create the panel of an unpaid order.
+ *
+ * @param timeLeft the element that shows the time until the deadline
+ * @param cancelButton the button that cancels the order, or false
+ */
+export function paymentPanel(order, { settings, cardPayment, timeLeft, cancelButton }) {
+  if (cardPayment.state === "checking" || cardPayment.state === "paid") {
+    const text = h("p", { class: "muted" }, gettext("This takes only a moment."));
+    return panel("checking", "", "clock", gettext("Confirming your payment"), text);
+  }
+  const [text, button] =
+    order.payment_method?.id === "stripe"
+      ? cardInstructions(order, cardPayment)
+      : otherInstructions(order, settings);
+  return panel(
+    "to-pay",
+    "warn",
+    "clock",
+    `${formatMoney(order.total, order)} to pay`,
+    [
+      h("p", {}, `Your items are reserved until ${formatDeadline(order.pay_by)}: `, timeLeft, "."),
+      text,
+      h("p", { class: "small muted" }, "This page will update when your payment arrives."),
+    ],
+    button,
+    cancelButton,
+  );
+}
+
+function instructions(text) {
+  return text && h("p", { class: "typed payment-text", id: "payment-text", dir: "auto" }, text);
+}
+
+function cardInstructions(order, cardPayment) {
+  const { state, problem } = cardPayment;
+  const unconfirmed = gettext("Your payment is not confirmed yet. If you have paid, please wait.");
+  return [
+    [
+      instructions(order.payment_method.instructions),
+      state === "unconfirmed" && h("p", { class: "notice" }, unconfirmed),
+      problem !== null && h("p", { class: "notice bad", id: "payment-problem" }, problem),
+    ],
+    h(
+      "button",
+      {
+        type: "button",
+        class: "button primary large",
+        id: "pay",
+        "data-focus": "pay",
+        "aria-busy": state === "starting" && "true",
+        onclick: () => cardPayment.start(),
+      },
+      state === "starting" ? gettext("Opening the payment page…") : gettext("Pay by card"),
+    ),
+  ];
+}
+
+function otherInstructions(order, settings) {
+  const method = order.payment_method ?? { id: "outside" };
+  const isOutside = method.id === "outside";
+  const link = isOutside ? settings.paymentLink(order) : null;
+  const text = method.instructions ?? (isOutside ? settings.payment_text : null);
+  const reference = `Use “${orderTitle(order).toLowerCase()}” as the payment reference.`;
+  return [
+    text
+      ? [instructions(text), h("p", {}, reference)]
+      : link === null && h("p", {}, `The shop will tell you how to pay. ${reference}`),
+    link !== null &&
+      h(
+        "a",
+        { class: "button primary large", href: link, id: "pay", "data-focus": "pay" },
+        "Pay now",
+      ),
+  ];
+}
+
+export function cancellationPanel(order, reorderButton) {
+  const [iconName, headline, text] = cancellationText(order);
+  return panel(
+    "cancelled",
+    "",
+    iconName,
+    headline,
+    [h("p", { class: "muted" }, text), refundSummary(order)],
+    reorderButton,
+  );
+}
+
+/** Return the icon, headline and explanation for a cancelled order. */
+function cancellationText(order) {
+  if (isExpired(order))
+    return [
+      "clock",
+      "The payment deadline has passed",
+      "The order was not paid in time, so its items are no longer reserved.",
+    ];
+  if (isReturned(order))
+    return ["box", "This order was returned", "The shop has received the returned items."];
+  return ["close", "This order was cancelled", "Nothing will be shipped."];
+}
+
+function refundSummary(order) {
+  // An earlier release reports a refund only as part of the payment.
+  const { amount, refund: status } = order.payment ?? {};
+  const refunds = order.refunds ?? (status ? [{ amount, status }] : []);
+  const sentence = (message, isDone) => {
+    const sum = refunds
+      .filter((refund) => (refund.status === "done") === isDone)
+      .reduce((total, refund) => total + refund.amount, 0);
+    return sum > 0 && h("p", {}, interpolate(message, { amount: formatMoney(sum, order) }));
+  };
+  return [
+    sentence(gettext("You have been refunded %(amount)s."), true),
+    sentence(gettext("Your refund of %(amount)s is pending."), false),
+  ];
+}

@@ -1,0 +1,60 @@
+// The card that lists an order's refunds, each with its status and its credit note.
+
+import { h } from "../lib/dom.js";
+import { formatDateTime, formatInteger, formatMoney, isolateText } from "../lib/format.js";
+import { gettext, interpolate } from "../lib/i18n.js";
+import { creditNoteNumber } from "../lib/invoice.js";
+import { orderUrl } from "./order_api.js";
+
+const BADGES = {
+  due: ["warn", gettext("To be refunded")],
+  pending: ["accent", gettext("On its way to your card")],
+  done: ["ok", gettext("Refunded")],
+};
+
+/** Create the card, or return null if the order has no refunds. */
+export function refundsCard(order) {
+  const refunds = (order.refunds ?? []).filter(({ amount }) => amount > 0);
+  if (refunds.length === 0) return null;
+  return h(
+    "section",
+    { class: "card order-past", id: "refunds", "aria-labelledby": "refunds-title" },
+    h("div", { class: "card-head" }, h("h2", { id: "refunds-title" }, gettext("Refunds"))),
+    h(
+      "ul",
+      { role: "list" },
+      refunds.map((refund) => refundRow(order, refund)),
+    ),
+  );
+}
+
+function refundRow(order, refund) {
+  const [className, status] = BADGES[refund.status];
+  const parts = refund.lines.map(({ item, quantity }) => {
+    const { name } = order.lines.find((line) => line.item === item);
+    return `${formatInteger(quantity)} × ${isolateText(name)}`;
+  });
+  if (refund.shipping > 0) parts.push(gettext("Shipping"));
+  const number = creditNoteNumber(order, refund);
+  return h(
+    "li",
+    { class: "refund card-pad stack-s" },
+    h(
+      "div",
+      { class: "row between" },
+      h("strong", { class: "num" }, formatMoney(refund.amount, order)),
+      h("span", { class: `badge dot ${className}` }, status),
+    ),
+    parts.length > 0 && h("p", { class: "wrap-anywhere" }, parts.join(", ")),
+    h(
+      "div",
+      { class: "row between small" },
+      h("time", { class: "muted" }, formatDateTime(refund.at)),
+      h(
+        "a",
+        { href: orderUrl("credit-notes", refund.id), "data-focus": `refund ${refund.id}` },
+        interpolate(gettext("Credit note %(number)s"), { number }),
+      ),
+    ),
+  );
+}

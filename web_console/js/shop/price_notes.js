@@ -1,0 +1,61 @@
+// The sentences that tell a customer what a price includes, and what the checkout adds to it.
+
+import { formatMoney } from "../lib/format.js";
+import { gettext, interpolate } from "../lib/i18n.js";
+import { formatRate } from "../lib/invoice.js";
+
+/** Return the text below a product's price. */
+export function productPriceNote(settings, item) {
+  const rate = Number(item.tax ?? settings.tax);
+  // With tax by country, the rate is not known before the checkout.
+  const hasFlatRate = settings.prices_include_tax && settings.tax_rates.length === 0 && rate > 0;
+  const tax = hasFlatRate
+    ? interpolate(gettext("Includes %(rate)s tax."), { rate: formatRate(rate) })
+    : taxNote(settings, [item]);
+  return [tax, shippingNote(settings, [item])].filter(Boolean).join(" ");
+}
+
+/** Return whether the checkout may add shipping or tax to the cart's total. */
+export function isTotalOpen(settings, items) {
+  const hasMethods = settings.shipping_methods.length > 0 && items.some(isShipped);
+  return (
+    hasMethods || (!settings.prices_include_tax && items.some((item) => isTaxed(settings, item)))
+  );
+}
+
+/** Return the text below the cart's total. */
+export function cartPriceNote(settings, items) {
+  const shipping = isTotalOpen(settings, items) && shippingNote(settings, items);
+  return [taxNote(settings, items), shipping].filter(Boolean).join(" ");
+}
+
+function isShipped(item) {
+  return item.requires_shipping ?? true;
+}
+
+function isTaxed(settings, item) {
+  if (settings.tax_rates.length > 0 && (item.tax ?? null) === null) return true;
+  return Number(item.tax ?? settings.tax) > 0;
+}
+
+function taxNote(settings, items) {
+  if (!items.some((item) => isTaxed(settings, item))) return "";
+  return settings.prices_include_tax
+    ? gettext("Tax included.")
+    : gettext("Tax is added at checkout.");
+}
+
+function shippingNote({ shipping_methods: methods, shipping, shipping_free_from: from }, items) {
+  if (!items.some(isShipped)) return "";
+  if (methods.some((method) => !method.pickup))
+    return gettext("Shipping is calculated at checkout.");
+  if (methods.length > 0) return gettext("Pickup only.");
+  if (shipping === null) return "";
+  if (shipping === 0) return gettext("Free shipping.");
+  return interpolate(
+    from === null
+      ? gettext("Shipping %(price)s.")
+      : gettext("Shipping %(price)s, free from %(from)s."),
+    { price: formatMoney(shipping), from: formatMoney(from) },
+  );
+}
