@@ -22,6 +22,7 @@ from cartnet.tools.catalogue_upload import (
     UploadResult,
     fetch_currency,
     fetch_items,
+    probe_currency,
 )
 from cartnet.tools.operator_client import OperatorClient, run_as_operator
 from cartnet.web.files.workbook_process import read_catalogue
@@ -53,7 +54,7 @@ class CatalogueFile:
         self._path = path
         self._stock = stock
         self._contents: ParsedFile | None = None
-        self._decimals = 0
+        self._currency: Currency | None = None
         try:
             self._options = ImportOptions(
                 parse_column_map(columns) if columns else {}, stock, prices
@@ -65,23 +66,21 @@ class CatalogueFile:
         except OSError as error:
             raise ToolError(f"{path}: {error.strerror or error}") from None
 
-    @property
-    def is_parsed(self) -> bool:
-        return self._contents is not None
-
     def parse(self, currency: Currency) -> None:
-        """Parse the file for a shop with the given currency.
+        """Parse the file for a shop with the given currency, unless that is done.
 
         :raises ToolError: if the file has errors.
         """
+        if currency == self._currency:
+            return
         try:
             self._contents = read_catalogue(
                 self._data, self._options, currency.decimals, currency.code
             )
         except UnreadableFile as error:
             raise ToolError(f"{self._path}: {error}") from None
-        self._decimals = currency.decimals
         self._raise_errors(self._contents)
+        self._currency = currency
 
     def plan(self, items: Iterable[DescribedItem]) -> ImportPlan:
         """Compare the parsed file with the shop's current items.
@@ -89,7 +88,8 @@ class CatalogueFile:
         :raises ToolError: if the comparison finds errors in the file.
         """
         assert self._contents is not None, "parse() must be called first"
-        plan = plan_import(self._contents, items, self._stock, self._decimals)
+        assert self._currency is not None
+        plan = plan_import(self._contents, items, self._stock, self._currency.decimals)
         self._raise_errors(self._contents)
         return plan
 
@@ -119,13 +119,18 @@ def import_catalogue(
     """
     file = CatalogueFile(parsed.file, parsed.columns, parsed.stock, parsed.prices)
     if parsed.url is None and configuration.shop.decimals is not None:
-        # Report errors in the file before connecting to the shop.
-        file.parse(Currency(configuration.shop.currency, configuration.shop.decimals))
+        # Report errors in the file without waiting for the shop, unless they may come
+        # from a currency that the saved settings have replaced.
+        configured = Currency(configuration.shop.currency, configuration.shop.decimals)
+        try:
+            file.parse(configured)
+        except ToolError:
+            if probe_currency(configuration) in (None, configured):
+                raise
 
     def upload(client: OperatorClient) -> UploadResult:
         def make_plan(items: list[DescribedItem]) -> ImportPlan:
-            if not file.is_parsed:
-                file.parse(fetch_currency(client))
+            file.parse(fetch_currency(client))
             return file.plan(items)
 
         return CatalogueUpload(client, urandom(8).hex(), progress).run(
@@ -162,9 +167,7 @@ def export_catalogue(parsed: Namespace, configuration: Configuration) -> bytes:
 
     def download(client: OperatorClient) -> bytes:
         items, _ = fetch_items(client)
-        decimals = configuration.shop.decimals
-        if parsed.url is not None or decimals is None:
-            decimals = fetch_currency(client).decimals
+        decimals = fetch_currency(client).decimals
         return export_csv(items, decimals, parsed.separator, parsed.decimal)
 
     try:

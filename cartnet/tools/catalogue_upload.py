@@ -8,6 +8,7 @@ calls has its own idempotency key, so a retry is never applied twice (guarantee 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import closing, suppress
 from itertools import chain
 from typing import TYPE_CHECKING, Final, NamedTuple
 
@@ -25,6 +26,7 @@ from cartnet.tools.operator_client import (
 )
 
 if TYPE_CHECKING:
+    from cartnet.config.configuration import Configuration
     from cartnet.shop.catalogue.spreadsheets.import_plan import ImportPlan
 
 IMPORT_WINDOW_PARTS: Final = 8
@@ -84,6 +86,24 @@ def fetch_currency(client: OperatorClient) -> Currency:
             raise
         shop = _ShopResponse()
     return Currency(shop.currency, shop.decimals)
+
+
+def probe_currency(configuration: Configuration) -> Currency | None:
+    """Ask each balancer once for the currency. Return None if none of them answers."""
+    # Imported here to keep Twisted out of the other commands' startup.
+    from cartnet.tools.line_client import LineConnection
+
+    timeout = configuration.timing.request_timeout
+    for member in configuration.topology.balancers.members:
+        with (
+            suppress(OSError),
+            closing(LineConnection(member.address, timeout, configuration)) as line,
+        ):
+            (result,) = line.send_all([ShopCall("get_shop", {})])
+            if not isinstance(result, ApiError):
+                shop = msgspec.json.decode(result, type=_ShopResponse)
+                return Currency(shop.currency, shop.decimals)
+    return None
 
 
 class UploadResult(NamedTuple):

@@ -84,6 +84,8 @@ class FakeShop:
             if args != {"username": "operator", "password": "correct horse"}:
                 return error("unauthenticated")
             return {"ok": {"session": "it.x", "user": "operator"}}
+        if call == "get_shop":
+            return {"ok": {"currency": None, "decimals": 2}}
         if call in ("get_inventory", "list_items"):
             if call == "list_items" and not self.knows_list_items:
                 return error("bad_request")
