@@ -180,6 +180,12 @@ class Market:
         self.ask("add_to_cart", session, item=item, quantity=1)
         return self.ask("checkout", session, **args)
 
+    def change_settings(self, **changes: Any) -> Any:
+        """Change the settings as the operator, and return them."""
+        version = self.ask("get_settings", self.operator)["version"]
+        args = {"expected_version": version, **changes}
+        return self.ask("change_settings", self.operator, **args)
+
     def stock(self, item: str = "A") -> int:
         items = self.ask("get_inventory")["items"]
         return {each["id"]: each["stock"] for each in items}[item]

@@ -7,12 +7,14 @@ from typing import Any
 import msgspec
 
 from cartnet.base import versions
+from cartnet.config.shop import ShopConfig
 from cartnet.replication.client.group import GroupClient
 from cartnet.replication.cluster.topology import Topology
 from cartnet.replication.rpc.requests import Request, decode_request
 from cartnet.shop.api.definitions import CALL_TABLE
 from cartnet.shop.api.router import Router
 from cartnet.shop.catalogue.cache import CatalogueCache
+from cartnet.shop.settings.cache import SettingsCache
 from cartnet.verification.simulator.world import World
 from tests.replication.client.scripted import (
     CLUSTER,
@@ -79,6 +81,7 @@ class BalancerFixture:
         }
         self.topology = Topology(CLUSTER, tuple(group.group for group in groups))
         self.catalogue = CatalogueCache(self.clients["it"])
+        self.settings = SettingsCache(ShopConfig())
         self.version = versions.NEWEST
         self.router = Router(
             self.topology,
@@ -88,6 +91,7 @@ class BalancerFixture:
             REQUEST_TIMEOUT,
             quiet(),
             version=lambda: self.version,
+            settings=self.settings,
         )
         self.inventory.answer = lambda request: ok()
 

@@ -168,6 +168,22 @@ class CartsTests(SynchronousTestCase):
             lines, [("Apple", 100), ("Apple", 110), ("Red", 110), (None, None)]
         )
 
+    def test_tax_changes(self) -> None:
+        """The total follows the tax that the settings and the items add to prices."""
+        browser = self.watch()
+        settings = self.fixture.settings
+        settings.listen(self.carts.resend)
+
+        settings.advance(b'{"version": 1, "prices_include_tax": false, "tax": "10"}')
+        for revision, change in enumerate(({"stock": 1}, {"tax": "5"}), 6):
+            items = [{**ITEMS[0], **change}]
+            self.fixture.inventory.push(
+                revision=revision, full=False, items=items, removed=[]
+            )
+            self.clock.run_for(0.1)
+
+        self.assertEqual([event["total"] for event in browser.events], [200, 220, 210])
+
     def test_while_the_inventory_is_out(self) -> None:
         """While the inventory is down, carts use the last known prices (L5)."""
         self.fixture.inventory.crash()

@@ -1,0 +1,180 @@
+"""Tests of the mails that a customer gets over the life of a real order."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from cartnet.shop.notifications.mail_texts import customer_mail
+from cartnet.shop.orders.results import Order
+from tests.shop.market import Market, Sink
+
+ADDRESS = {
+    "name": "Ada",
+    "line1": "12 Water Street",
+    "city": "New York",
+    "region": "NY",
+    "postcode": "10004",
+    "country": "US",
+}
+DAY = 24 * 3600
+
+
+class Customer:
+    """A customer of a shop in New York, with two units of an item in the cart."""
+
+    def __init__(self, market):
+        self.market = market
+        market.change_settings(
+            name="Hudson",
+            currency="USD",
+            timezone="America/New_York",
+            prices_include_tax=False,
+            tax_rates=[{"country": "US", "region": "NY", "rate": "8.875"}],
+            shipping_methods=[
+                {"id": "ground", "name": "Ground", "countries": ["US"], "price": 800},
+                {
+                    "id": "store",
+                    "name": "In store",
+                    "pickup": True,
+                    "price": 0,
+                    "instructions": "Ring twice",
+                },
+            ],
+            payment_methods=[
+                {"id": "bank_transfer", "instructions": "Hudson Bank\n100% %(total)s"},
+                {"id": "on_delivery", "instructions": "Cash only"},
+                {"id": "outside"},
+            ],
+        )
+        market.ask("put_discount", market.operator, code="TEN", percent="10")
+        self._session = market.log_in("s1", "ada")
+        market.ask("add_to_cart", self._session, item="B", quantity=2)
+        self._feed = Sink()
+        market.ask("watch_orders", market.operator).subscribe(self._feed)
+
+    def check_out(self, **choices):
+        contact = {"email": "ada@example.org"}
+        self.order = self.market.ask(
+            "checkout", self._session, address=ADDRESS, contact=contact, **choices
+        )
+
+    def staff(self, call, **args):
+        """Have staff change the order."""
+        market = self.market
+        return market.ask(call, market.operator, order=self.order["id"], **args)
+
+    def pay(self):
+        self.staff("confirm_payment", reference="r1", amount=self.order["total"])
+
+    def new_mails(self):
+        self.market.run(2)
+        events, self._feed.events = self._feed.events, []
+        orders = [msgspec.convert(event["order"], Order) for event in events]
+        mails = [customer_mail(self.market.settings, order) for order in orders]
+        return [mail for mail in mails if mail is not None]
+
+
+@pytest.fixture
+def customer():
+    market = Market()
+    yield Customer(market)
+    market.stop()
+
+
+def test_transfer_request_has_the_instructions_and_every_part_of_the_total(customer):
+    customer.check_out(payment_method="bank_transfer", discount_code="ten")
+
+    (mail,) = customer.new_mails()
+
+    assert mail.subject == "Hudson: Please pay for your order 1"
+    deadline, request, _, table, _ = mail.text.split("\n\n")
+    assert deadline.endswith("reserved until 2023-11-28 17:13 (America/New_York).")
+    assert request == (
+        'Please pay USD 13.61 with the reference "order 1":\n'
+        "Hudson Bank\n100% %(total)s"
+    )
+    assert table.splitlines() == [
+        " USD 5.00  2 x Item B",
+        "-USD 0.50  Discount (TEN)",
+        " USD 8.00  Shipping (Ground)",
+        " USD 1.11  Tax (8.875 %)",
+        "USD 13.61  Total",
+    ]
+
+
+def test_included_tax_follows_the_total(customer):
+    customer.market.change_settings(prices_include_tax=True)
+    customer.check_out(payment_method="on_delivery")
+
+    (mail,) = customer.new_mails()
+
+    assert "USD 13.00  Total\n USD 1.06  Tax included (8.875 %)" in mail.text
+    assert "Please pay USD 13.00 when you receive it.\n\nCash only" in mail.text
+
+
+def test_order_that_is_paid_before_its_mail_goes_out_is_only_confirmed(customer):
+    customer.check_out(payment_method="bank_transfer")
+    customer.pay()
+    assert [mail.subject for mail in customer.new_mails()] == ["Hudson: Your order 1"]
+
+
+def test_extended_deadline_is_announced(customer):
+    customer.check_out(payment_method="outside")
+    assert customer.new_mails() == []
+
+    customer.staff("extend_payment", pay_by=customer.order["pay_by"] + DAY)
+
+    (mail,) = customer.new_mails()
+    assert "until 2023-11-15 17:43 (America/New_York)" in mail.text
+
+
+def test_pickup_is_announced_when_it_is_packed(customer):
+    customer.check_out(payment_method="on_delivery", shipping_method="store")
+    customer.staff("mark_order", delivery="packed")
+    customer.staff("mark_order", delivery="shipped")
+
+    confirmation, ready = customer.new_mails()
+
+    assert "Ring twice" in confirmation.text
+    assert ready.text.startswith(
+        "Your order is ready for you to collect.\n\nRing twice"
+    )
+
+
+def test_each_refund_is_promised_once(customer):
+    customer.check_out(payment_method="bank_transfer")
+    customer.pay()
+    customer.new_mails()
+
+    refunded = customer.staff(
+        "refund_order",
+        key="k",
+        lines=[{"item": "B", "quantity": 1}],
+        amount=100,
+        note="Sorry",
+        internal_note="Rude",
+    )
+    customer.staff("confirm_refund", refund=refunded["refunds"][0]["id"])
+    customer.staff("cancel_order")
+
+    partial, cancellation = customer.new_mails()
+    assert partial.text.startswith(
+        "We will refund USD 3.72 to you.\n\n"
+        "USD 2.72  1 x Item B\nUSD 1.00  Additional refund\n\nSorry\n\n"
+    )
+    assert "Rude" not in partial.text
+    assert customer.order["total"] == 1415
+    assert cancellation.text.startswith("We will refund USD 10.43 to you.")
+
+
+def test_cancellation_promises_nothing_after_a_full_refund(customer):
+    customer.check_out(payment_method="bank_transfer")
+    customer.pay()
+    customer.staff("refund_order", key="k", amount=customer.order["total"])
+    customer.new_mails()
+
+    customer.staff("cancel_order")
+
+    (mail,) = customer.new_mails()
+    assert "refund" not in mail.text
