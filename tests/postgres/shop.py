@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from itertools import count
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
 from twisted.internet import reactor
 from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 
 from cartnet.config.shop import Terms
 from cartnet.postgres import schema
+from cartnet.postgres.connection import DatabaseConnection
 from cartnet.postgres.pool import ConnectionPool
 from cartnet.postgres.store import DatabaseStore
 from cartnet.replication.cluster.topology import Topology, group_of_addresses
@@ -31,6 +35,28 @@ TOPOLOGY = Topology(
         group_of_addresses("it", "inventory", ("127.0.0.1:4",)),
     ),
 )
+
+
+@contextmanager
+def record_round_trips(fail_on: Any = ()) -> Iterator[list[Any]]:
+    """Collect the batches of statements that are sent to the database.
+
+    :param fail_on: the database errors that fail the test, even if they are retried.
+    """
+    batches: list[Any] = []
+    execute = DatabaseConnection.execute
+
+    def check(failure: Any) -> Any:
+        assert not isinstance(failure.value, fail_on), failure.value
+        return failure
+
+    def record(connection: DatabaseConnection, statements: Any) -> Any:
+        batches.append(statements)
+        return execute(connection, statements).addErrback(check)
+
+    with pytest.MonkeyPatch.context() as patched:
+        patched.setattr(DatabaseConnection, "execute", record)
+        yield batches
 
 
 class DatabaseShop:

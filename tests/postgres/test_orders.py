@@ -12,7 +12,6 @@ from twisted.internet.defer import Deferred, gatherResults
 from twisted.trial.unittest import TestCase
 
 from cartnet.config.shop import Terms
-from cartnet.postgres.connection import DatabaseConnection
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.replication.objects.tables import Tables
 from cartnet.shop.catalogue.commands import SetStock
@@ -27,7 +26,7 @@ from cartnet.shop.orders.commands import (
 )
 from cartnet.shop.orders.results import OffsetRange, Order
 from tests.postgres.server import Server
-from tests.postgres.shop import DatabaseShop
+from tests.postgres.shop import DatabaseShop, record_round_trips
 
 SHIPPING_AND_TAX = Terms(shipping=500, shipping_free_from=1_000, tax=770)
 
@@ -115,15 +114,7 @@ class OrderTests(TestCase):
 
     async def count_round_trips(self, function: Any, *arguments: Any) -> int:
         """Call a function, and return the number of its round trips to the database."""
-        batches = []
-        execute = DatabaseConnection.execute
-
-        def counted(connection: DatabaseConnection, statements: Any) -> Any:
-            batches.append(statements)
-            return execute(connection, statements)
-
-        with pytest.MonkeyPatch.context() as patched:
-            patched.setattr(DatabaseConnection, "execute", counted)
+        with record_round_trips() as batches:
             self.assertNotIsInstance(await function(*arguments), CommandRejected)
         return len(batches)
 
