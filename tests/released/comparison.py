@@ -1,7 +1,7 @@
 """Finds the differences between a release's responses and today's that break programs.
 
 Statuses, error codes, details, fields, columns and keywords must match. New fields,
-lines and trailing columns are allowed.
+lines and trailing columns are allowed, as are the names in :data:`NEW_NAMES`.
 
 Prose, such as an error message or a help text, may be reworded. It must keep its prefix
 (``error:`` or ``cartnet:``), and every option, name and number that it mentions.
@@ -39,6 +39,12 @@ VARY_OR_NULL: Final = frozenset(
     }
 )
 """Fields that differ from run to run, and that may also be null for a while."""
+
+NEW_NAMES: Final = {
+    "checkout_takes": ["address", "shipping_method", "discount_code", "payment_method"],
+    "rights": ["settings"],
+}
+"""Fields that list names, and the names that may follow those of the release."""
 
 PROSE_PATHS: Final = re.compile(
     r"(.+\.)?(message|errors\.\d+\.reason|notices\.\d+\.text)|err"
@@ -154,6 +160,8 @@ def differences(
                     yield from differences(request, part, today[name], path)
                 else:
                     yield _difference(request, path, part, "(missing)")
+        case list(), list() if has_only_new_names(key, released, today):
+            return
         case list(), list() if len(released) == len(today):
             for n, pair in enumerate(zip(released, today, strict=True)):
                 yield from differences(request, *pair, f"{at}.{n}")
@@ -164,6 +172,12 @@ def differences(
             return
         case _ if (type(released), released) != (type(today), today):
             yield _difference(request, at, released, today)
+
+
+def has_only_new_names(key: str, released: Any, today: Any) -> bool:
+    """Return whether a field lists the release's names, and then the new ones."""
+    is_list = key in NEW_NAMES and isinstance(released, list)
+    return is_list and today == released + NEW_NAMES[key]
 
 
 def _difference(request: str, at: str, released: Any, today: Any) -> Difference:

@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from tests.released import clock
+from tests.released.comparison import has_only_new_names
 from tests.system.clusters import ProcessCluster
 from tests.system.conditions import eventually
 from tests.system.customers import TRANSIENT
@@ -144,10 +145,14 @@ def without_volatile(value: Any) -> Any:
     )
 
 
-def without_new_fields(now: Any, then: Any) -> Any:
-    """Return ``now`` without the fields that the older response ``then`` lacks."""
+def without_new_fields(now: Any, then: Any, key: str = "") -> Any:
+    """Return ``now`` without the fields and names that the older ``then`` lacks."""
+    if has_only_new_names(key, then, now):
+        return then
     if isinstance(now, dict) and isinstance(then, dict):
-        return {k: without_new_fields(v, then[k]) for k, v in now.items() if k in then}
+        return {
+            k: without_new_fields(v, then[k], k) for k, v in now.items() if k in then
+        }
     if isinstance(now, list) and isinstance(then, list) and len(now) == len(then):
         return [without_new_fields(*both) for both in zip(now, then, strict=True)]
     return now

@@ -37,6 +37,14 @@ class ComparisonTests(SynchronousTestCase):
         free = [CART["items"][0] | {"price": 0}]
         self.assertEqual(self.found(CART, CART | {"items": free}), ["items.0.price"])
 
+    def test_lists_of_names(self) -> None:
+        """Only the known new names may be added, and only to their own list."""
+        old = {"rights": ["orders"]}
+        self.assertEqual(self.found(old, {"rights": ["orders", "settings"]}), [])
+        for other in (["orders", "cluster"], ["cluster", "settings"], []):
+            self.assertEqual(self.found(old, {"rights": other}), ["rights"])
+        self.assertEqual(self.found({"ask": []}, {"ask": ["settings"]}), ["ask"])
+
     def test_varying_fields(self) -> None:
         """Fields that vary between runs are compared only by type."""
         self.assertEqual(self.found(CART, CART | {"version": 4}), [])

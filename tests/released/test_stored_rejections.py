@@ -46,6 +46,15 @@ from tests.shop.log_fixture import LogFixture
 pytestmark = pytest.mark.standard
 
 VERSION = FORMATS[LATEST]
+NEWER_CALLS = {
+    "discounts/rules.py": 2,
+    "orders/fulfilment.py": 2,
+    "pricing/declines.py": 1,
+    "refunds/rules.py": 8,
+    "settings/rules.py": 1,
+}
+"""The number of calls of ``stored_rejection`` that no log of the release can reach."""
+
 LINES = (AllocatedLine("A", "Item A", 1, 100),)
 
 
@@ -162,12 +171,15 @@ def test_both_releases_store_the_same_rows():
 
 
 def test_logs_provoke_every_stored_rejection():
-    """A new call of ``stored_rejection`` needs a command in one of the logs."""
+    """A new call of ``stored_rejection`` needs a command in one of the logs.
+
+    If only a later format version reaches it, count it in ``NEWER_CALLS`` instead.
+    """
     call_count = sum(
         len(re.findall(r"(?<!def )\bstored_rejection\(", path.read_text("utf-8")))
         for path in Path(cartnet.shop.__path__[0]).rglob("*.py")
     )
-    assert len(stored_messages()) == call_count
+    assert len(stored_messages()) == call_count - sum(NEWER_CALLS.values())
 
 
 def test_every_rewording_applies_to_a_stored_message():
