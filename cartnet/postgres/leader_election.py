@@ -12,6 +12,7 @@ from twisted.internet.task import deferLater
 from cartnet.base.limits import DATABASE_SILENCE_SECONDS_MAX
 from cartnet.postgres.connection import DatabaseLost
 from cartnet.postgres.transaction import BEGIN_WRITE
+from cartnet.replication.cluster.topology import INVENTORY
 
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -35,18 +36,35 @@ _IDLE_SECONDS: Final = 2 * DATABASE_SILENCE_SECONDS_MAX
 The leader steps down sooner than that, so two processes never lead at once.
 """
 
+_NAME: Final = "application_name = 'cartnet jobs'"
+"""The name of a candidate's connection. Releases before 0.6.0 call it ``cartnet``."""
+
 _TRY_IN_SESSION: Final = (
+    (f"SET {_NAME}".encode(), ()),
     (f"SET idle_session_timeout = '{_IDLE_SECONDS}s'".encode(), ()),
     (b"SELECT pg_try_advisory_lock($1::bigint)::int", (_LOCK_ID,)),
 )
 _TRY_IN_TRANSACTION: Final = (
     (BEGIN_WRITE, ()),
+    (f"SET LOCAL {_NAME}".encode(), ()),
     (
         f"SET LOCAL idle_in_transaction_session_timeout = '{_IDLE_SECONDS}s'".encode(),
         (),
     ),
     (b"SELECT pg_try_advisory_xact_lock($1::bigint)::int", (_LOCK_ID,)),
 )
+
+_EVICT_OLDER_LEADER: Final = f"""
+SELECT pg_terminate_backend(pid)::int FROM pg_locks JOIN pg_stat_activity USING (pid)
+WHERE (SELECT minimum_version FROM "{INVENTORY}".machine) > 0
+  AND locktype = 'advisory' AND (classid::bigint << 32) + objid::bigint = {_LOCK_ID}
+  AND datname = current_database() AND application_name = 'cartnet'
+""".encode()
+"""Disconnects a leader whose writes are rejected because its release is too old.
+
+It could not record which mails and webhooks it has sent. It waits longer than the other
+processes before it tries again.
+"""
 
 _IDLE_SESSION_TIMEOUT_SINCE: Final = 14_00_00
 
@@ -109,6 +127,7 @@ class LeaderElection:
     async def _lead(self, connection: DatabaseConnection) -> None:
         try:
             while not await _try_lock(connection):
+                await connection.execute([(_EVICT_OLDER_LEADER, ())])
                 self._last_error = ""
                 await deferLater(self._clock, DATABASE_LEADER_SECONDS)
             self._last_error = ""

@@ -11,9 +11,11 @@ from twisted.internet.threads import deferToThread
 from twisted.logger import Logger
 from twisted.trial.unittest import TestCase
 
+from cartnet.postgres import schema
 from cartnet.postgres.leader_election import LeaderElection
 from cartnet.postgres.pool import ConnectionPool
 from tests.postgres.server import Server
+from tests.postgres.shop import TOPOLOGY
 
 TERMINATE_LEADER = """
 SELECT count(pg_terminate_backend(pid)) FROM pg_locks
@@ -38,7 +40,7 @@ class LeaderElectionTests(TestCase):
         """Start a candidate process."""
         pool = ConnectionPool(reactor, deferToThread, self.engine)
         self.addCleanup(pool.stop)
-        await pool.prepare(lambda _: None)
+        await pool.prepare(lambda connection: schema.create(TOPOLOGY, connection))
         election = LeaderElection(
             pool,
             reactor,

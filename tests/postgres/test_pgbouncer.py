@@ -5,7 +5,7 @@ from __future__ import annotations
 import shutil
 import subprocess
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import psycopg
@@ -46,6 +46,13 @@ SELECT (SELECT count(*) FROM pg_prepared_statements),
 @pytest.fixture
 def pooled(server: Server, engine: str) -> Iterator[str]:
     """Return the URL of an empty database behind PgBouncer."""
+    with pgbouncer(server, engine) as address:
+        yield address
+
+
+@contextmanager
+def pgbouncer(server: Server, engine: str) -> Iterator[str]:
+    """Run PgBouncer in front of a database, and provide its URL."""
     program = shutil.which("pgbouncer") or shutil.which("pgbouncer", path="/usr/sbin")
     if program is None:
         pytest.skip("there is no PgBouncer here")

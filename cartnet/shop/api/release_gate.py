@@ -20,6 +20,7 @@ from cartnet.base.timeouts import pause
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -39,13 +40,11 @@ POLL_SECONDS: Final = 0.25
 MEMBER_SECONDS_MAX: Final = 1.0
 """The longest wait for a replica's list of the older processes connected to it."""
 
-_ITEM_FIELDS: Final = ("tax_class", "weight_grams", "requires_shipping")
-
 _decode_versions = msgspec.json.Decoder(Versions).decode
 
 
 def _has_new_item_field(item: Any) -> bool:
-    return any(getattr(item, name, None) is not None for name in _ITEM_FIELDS)
+    return any(getattr(item, name) is not None for name in ITEM_SHIPPING_AND_TAX_FIELDS)
 
 
 GATED: Final[Mapping[str, Callable[[Any], bool]]] = {
