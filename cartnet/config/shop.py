@@ -209,11 +209,6 @@ class ShopConfig:
     address_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
     account_limit: Annotated[PerMinute, _RATE_LIMITS] = ()
 
-    @property
-    def required_fields(self) -> tuple[str, ...]:
-        """The fields that a checkout must supply. A note is always optional."""
-        return tuple(name for name in self.ask if name != "note")
-
 
 def parse_shop(section: Section) -> ShopConfig:
     """Parse the ``[shop]`` section, and check the settings that depend on others.
