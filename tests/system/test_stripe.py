@@ -141,6 +141,9 @@ def test_leaders_die_while_webhooks_are_lost_and_shuffled(tmp_path, stripe, engi
     groups = {"lb": 3} if engine else {"lb": 1, "s1": 3, "it": 3}
     with temporary_cluster(tmp_path / "shop", groups, engine=engine) as cluster:
         url = configure(cluster, stripe)
+        if engine:  # One process creates the tables before the others start.
+            cluster.start_all()
+            cluster.stop()
         cluster.start("console", "--role", "console", "--admin", "none")
         cluster.start_each()
         cluster.wait_for_output("console", "serving after")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
+from msgspec.structs import asdict, replace
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.api.field_types import GroupId, is_valid
@@ -116,12 +117,18 @@ class PaymentRecords:
 
     async def record_if_unmatched(self, payment: Payment) -> None:
         """Record a payment as due, if it cannot pay for the order that it names."""
-        reason = _mismatch(payment, await self.find_order(payment.order))
-        if reason is not None:
-            fields = msgspec.structs.asdict(payment)
-            await self.call(
-                self._inventory, "record_unmatched_payment", reason=reason, **fields
-            )
+        order = await self.find_order(payment.order)
+        reason = _mismatch(payment, order)
+        if reason is None:
+            return
+        if payment.currency is None and order is not None:
+            payment = replace(payment, currency=order.currency)
+        await self.call(
+            self._inventory,
+            "record_unmatched_payment",
+            reason=reason,
+            **asdict(payment),
+        )
 
     async def resolve(self, order: str, reference: str, by: str) -> None:
         """Record that an unmatched payment is no longer due."""

@@ -18,7 +18,7 @@ class UnmatchedPayment(msgspec.Struct, frozen=True):
     """Money that could not pay for its order, and so is due to be refunded.
 
     :ivar order: The id of the order that the payment named. It may not exist.
-    :ivar currency: The ISO 4217 code of ``amount``; null for the shop's currency.
+    :ivar currency: The ISO 4217 code of ``amount``; null if it is not known.
     :ivar provider: ``stripe``, or null if ``confirm_payment`` reported the payment.
     :ivar reason: ``wrong_amount``, ``already_paid`` or ``unknown_order``.
     """

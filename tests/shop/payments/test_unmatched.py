@@ -12,7 +12,7 @@ from tests.shop.market import Market
 
 @pytest.fixture
 def shop():
-    shop = Market(ShopConfig(terms=Terms(payment_seconds=600)))
+    shop = Market(ShopConfig(currency="CHF", terms=Terms(payment_seconds=600)))
     yield shop
     shop.stop()
 
@@ -49,6 +49,15 @@ def test_each_refused_payment_is_listed_once(shop, order):
         ("b", total, "already_paid"),
         ("c", 5, "unknown_order"),
     ]
+
+
+def test_a_payment_keeps_the_currency_of_its_order(shop, order):
+    confirm(shop, order["id"], 1, "a")
+
+    shop.ask("change_settings", shop.operator, expected_version=0, currency="USD")
+
+    (payment,) = shop.ask("list_unmatched_payments", shop.operator)["payments"]
+    assert payment["currency"] == "CHF"
 
 
 def test_the_reference_that_paid_is_never_due(shop, order):
