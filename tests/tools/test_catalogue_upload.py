@@ -103,6 +103,18 @@ class AtomicImportTests(UploadTests):
         assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
+    def test_weights_are_left_out_during_an_upgrade(self) -> None:
+        """The rest of the file is still imported atomically."""
+        shop = FakeShop(error("unavailable", upgrading=True))
+
+        outcome = self.upload(
+            shop, "id,name,price,category,weight_grams\nA,A,1,Fruit,9"
+        )
+
+        self.assertIsNotNone(outcome)
+        self.assertEqual(shop.items["A"]["category"], "Fruit")
+        self.assertNotIn("weight_grams", shop.items["A"])
+
     def test_lost_connection(self) -> None:
         """After a lost connection, only the unacknowledged request is retried."""
         shop = FakeShop({"ok": {"batch": "0f", "part": 0}}, None)

@@ -15,7 +15,7 @@ from cartnet.shop.catalogue.commands import (
     ResetInventory,
     SetStock,
 )
-from cartnet.shop.checkout.commands import AllocateStock, RequestedLine
+from cartnet.shop.checkout.commands import AllocateStock, RequestedLine, Restock
 from tests.shop.log_fixture import inventory
 
 
@@ -67,6 +67,27 @@ class StockLedgerTests(SynchronousTestCase):
             self.assertTrue(ledger.balance.conserved)
         self.assertEqual(ledger, self.check())
         self.assertTrue(ledger.sold)
+
+    def test_restocks_are_counted(self) -> None:
+        """Whole and partial restocks count once, in incremental and full checks."""
+        self.take(("A", 3), ("B", 1))
+        self.take(("A", 2))
+        ledger = self.check()
+        one = (RequestedLine("A", 1),)
+        for restock in (
+            Restock("s1", 1, 5, one),
+            Restock("s1", 2),
+            Restock("s1", 1, 6, one),
+            Restock("s1", 1, 5, one),
+        ):
+            self.group.do(restock)
+            ledger = self.check(ledger)
+            self.assertTrue(ledger.balance.conserved)
+        self.assertEqual(dict(ledger.sold), {"A": 1, "B": 1})
+        self.assertEqual(ledger, self.check())
+
+        self.corrupt("DELETE FROM partial_return_lines WHERE refund = 6")
+        self.assertEqual(self.check().wrong, {"A"})
 
     def test_mismatch_persists_until_corrected(self) -> None:
         """An inconsistent item stays flagged until it is corrected."""

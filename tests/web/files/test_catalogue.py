@@ -8,6 +8,7 @@ from unittest.mock import patch
 
 from twisted.trial.unittest import SynchronousTestCase
 
+from cartnet.base import versions
 from cartnet.base.limits import HTTP_BODY_BYTES_MAX, UPLOADED_PICTURE_BYTES_MAX
 from cartnet.config.shop import ShopConfig
 from cartnet.web.files import upload_limits
@@ -85,6 +86,20 @@ class CatalogueFileTests(SynchronousTestCase):
         self.assertEqual(self.items()["mug"]["stock"], 7)
         again = self.send(PRICES).json
         self.assertEqual((again["unchanged"], again["items"]), (2, []))
+
+    def test_weights_are_left_out_during_an_upgrade(self) -> None:
+        """A file that release 0.5.0 imported does not have to wait for the upgrade."""
+        shopify = "Handle,Title,Variant Price,Variant Grams\nmug,Mug,8.59,300\n"
+        inventory = self.console.shop.inventory
+        inventory.version = versions.V6_MEMBERSHIP
+
+        report = self.send(shopify, "stock=1").json
+
+        self.assertIn("still being upgraded", report["notices"][0]["text"])
+        self.assertNotIn("weight_grams", self.items()["mug"])
+        inventory.version = versions.V7
+        self.assertEqual(self.send(shopify).json["notices"], [])
+        self.assertEqual(self.items()["mug"]["weight_grams"], 300)
 
     def test_currency(self) -> None:
         """The shop's currency selects the price column, in a workbook too."""

@@ -1,0 +1,435 @@
+"""A restore makes refunds, restocks and codes agree, wherever each group was cut."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import closing
+from functools import partial
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+
+from cartnet.config.configuration import Configuration
+from cartnet.replication.objects import group as groups
+from cartnet.replication.objects.commands import Command
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.commands import SetStock
+from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
+from cartnet.shop.discounts import rules as discounts
+from cartnet.shop.discounts.commands import PutDiscount
+from cartnet.shop.orders.results import Order
+from cartnet.shop.orders.tables import OrderRow
+from cartnet.shop.payments.commands import RecordUnmatchedPayment
+from cartnet.shop.payments.tables import UnmatchedPaymentRow
+from cartnet.shop.pricing.sale import decode_breakdown
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds.commands import UpdateRefund
+from cartnet.shop.refunds.tables import RefundRow
+from cartnet.shop.settings import rules as settings
+from cartnet.tools.backup import backup
+from cartnet.tools.backup.pending_orders import settle_orders, shard_id_of
+from cartnet.tools.backup.reconcile import after_recovery, after_restore
+from cartnet.tools.backup.restore import restore
+from cartnet.tools.backup.working_copy import GroupCopy, ShopCopy
+from cartnet.verification import table_checks
+from cartnet.verification.offline import check
+from cartnet.verification.report import CheckReport
+from cartnet.verification.shop_checks import ReplayedGroup
+from tests.replication.storage.doubles import sqlite
+from tests.shop.log_fixture import START, LogFixture, MachineFixture
+from tests.verification.offline.cluster_files import topology
+from tests.verification.offline.trade import TERMS, Trade, write_trade_files
+
+USERS = {"ann": "s1", "cat": "s1", "bob": "s2"}
+STOCK = 1_000
+LIMITED_USES = 3
+
+
+class History(Trade):
+    """A shop in memory, whose groups can each be copied as of any earlier moment.
+
+    :ivar moments: after each command, the length of every group's log.
+    """
+
+    def __init__(self, stock: int = STOCK) -> None:
+        self.logs = {
+            group.name: LogFixture(group.kind, f"id-of-{group.name}")
+            for group in topology().groups
+        }
+        self.moments: list[dict[str, int]] = []
+        super().__init__({name: partial(self._do, name) for name in self.logs})
+        for user, shard in USERS.items():
+            self.logs[shard].log_in(user)
+        for item in "ABC":
+            self.logs["it"].do(SetStock(item, stock))
+        self.open_shop()
+        del self.moments[:-1]
+
+    def _do(self, name: str, command: Command) -> Any:
+        result = self.logs[name].do(command)
+        self.moments.append({name: log.index for name, log in self.logs.items()})
+        return result
+
+    @property
+    def now(self) -> int:
+        return len(self.moments) - 1
+
+    def copy(self, **moments: int) -> ShopCopy:
+        """Copy the named groups as of a moment, and the others as they are now."""
+        shop = ShopCopy(topology(), Path())
+        for group in topology().groups:
+            index = self.moments[moments.get(group.name, self.now)][group.name]
+            replica = MachineFixture(group.kind)
+            for entry in self.logs[group.name].log[:index]:
+                replica.apply(*entry)
+            # This keeps the fixture alive, whose connection would close with it.
+            shop.callback(lambda kept: kept.cursor.connection.close(), replica)
+            shop.groups[group.name] = GroupCopy(group, replica.cursor, index)
+        return shop
+
+    def play(self, random: Random, steps: int) -> None:
+        """Interleave the steps of checkouts, payments, refunds and cancellations."""
+        self.put_code("FEW", LIMITED_USES)
+        running: list[Iterator[None]] = []
+        for step in range(steps):
+            if step == steps // 3:
+                self.put_code("LATE")
+            if not running or random.random() < 0.15:
+                running.append(self._life_of_order(random))
+            chosen = random.choice(running)
+            if next(chosen, "done") == "done":
+                running.remove(chosen)
+
+    def _life_of_order(self, random: Random) -> Iterator[None]:
+        user, card = random.choice(sorted(USERS)), random.random() < 0.5
+        units = {item: random.randint(1, 3) for item in random.sample("ABC", 2)}
+        code = random.choice([None, "FEW", "FEW", "LATE"])
+        method = "stripe" if card else "bank_transfer"
+        begun = self.begin(USERS[user], user, units, code, method)
+        if not isinstance(begun, CheckoutBegun):
+            return
+        yield
+        decision = self.allocate(begun)
+        yield
+        order = self.finish(begun, decision)
+        if not isinstance(order, Order):
+            return
+        yield
+        is_refunded = False
+        if random.random() < 0.8:
+            self.pay(order, card=card)
+            for _ in range(random.randrange(4)):
+                yield
+                line = {random.choice(sorted(units)): random.randint(1, 2)}
+                result = self.refund(order.id, line, restock=random.random() < 0.8)
+                is_refunded |= isinstance(result, Order | RestockBegun)
+                yield from self._restock_in_steps(result)
+        if random.random() < 0.5:
+            yield
+            restock = not is_refunded or random.random() < 0.7
+            yield from self._restock_in_steps(self.cancel(order.id, restock=restock))
+
+    def _restock_in_steps(self, result: object) -> Iterator[None]:
+        if isinstance(result, RestockBegun):
+            yield
+            self.return_stock(result)
+            yield
+            self.finish_restock(result)
+
+
+def restored(shop: ShopCopy) -> str:
+    """Reconcile a copy as a restore does, check it, and return the notes."""
+    notes = after_restore(shop, TERMS, now=START, made_at=START, feed_name="new")
+    assert_clean(shop)
+    return "\n".join(notes)
+
+
+def copied(shop: ShopCopy) -> str:
+    """Reconcile a copy as ``cartnet copy`` does, check it, and return the notes."""
+    notes = settle_orders(shop, TERMS)
+    assert_clean(shop, but="S9")  # The test never fills the username directory.
+    return "\n".join(notes)
+
+
+def assert_clean(shop: ShopCopy, but: str = "") -> None:
+    report = CheckReport()
+    replayed = {
+        name: ReplayedGroup(name, copy.cursor, copy.index, complete=True)
+        for name, copy in shop.groups.items()
+    }
+    table_checks.check(shop.topology, replayed, report)
+    for name, section in report.sections.items():
+        assert name == but or section.problems == []
+
+
+def stock(shop: ShopCopy) -> dict[str, int]:
+    return {
+        item.id: item.stock for item in catalogue.items(shop.inventory.objects).items
+    }
+
+
+def uses(shop: ShopCopy) -> Counter[str]:
+    return +Counter(dict(rows(shop.inventory, "SELECT code, used FROM discounts")))
+
+
+def rows(copy: GroupCopy, query: str) -> list[Any]:
+    return list(copy.cursor.execute(query).fetchall())
+
+
+def orders(shop: ShopCopy) -> Iterator[tuple[GroupCopy, OrderRow]]:
+    for shard in shop.shards:
+        for order in shard.objects.select(OrderRow, "TRUE"):
+            yield shard, order
+
+
+def refunds(shop: ShopCopy) -> set[tuple[Any, ...]]:
+    query = "SELECT order_index, refund, amount, status FROM refunds"
+    return {
+        (shard_id_of(shard), *row)
+        for shard in shop.shards
+        for row in rows(shard, query)
+    }
+
+
+def undetectable_losses(shop: ShopCopy) -> set[str]:
+    """Return the cancelled orders whose restock only the inventory has lost.
+
+    They look like orders that staff cancelled without restocking.
+    """
+    allocated = rows(
+        shop.inventory,
+        "SELECT group_id || '-' || order_index FROM takings"
+        " EXCEPT SELECT group_id || '-' || order_index FROM returns",
+    )
+    query = (
+        "SELECT order_id FROM orders WHERE status = 'cancelled' AND refunds = 0"
+        " AND log_index NOT IN (SELECT log_index FROM holds)"
+    )
+    finished = [row for shard in shop.shards for row in rows(shard, query)]
+    return {order for (order,) in {*allocated} & {*finished}}
+
+
+def assert_follows_the_shards(shop: ShopCopy, not_restocked: set[str]) -> None:
+    """Assert that stock and code counts are those that the shards' orders imply."""
+    expected_stock, expected_uses = Counter(dict.fromkeys("ABC", STOCK)), Counter[str]()
+    for shard, order in orders(shop):
+        units = Counter({line.item: line.quantity for line in order.lines})
+        for refund in history.rows_of(shard.objects, order):
+            assert refund.restock != "pending"
+            for line in history.credit_of(refund).lines if refund.restock else ():
+                units[line.item] -= line.quantity
+        is_whole = order.status == "cancelled" and not order.refunds
+        if is_whole and order.order_id not in not_restocked:
+            units.clear()
+        expected_stock.subtract(units)
+        breakdown = decode_breakdown(order.breakdown)
+        assert breakdown is not None
+        assert breakdown.shipping_method is not None
+        assert breakdown.shipping_method.id == "express"
+        if breakdown.discount_code and units.total():
+            expected_uses[breakdown.discount_code] += 1
+    assert stock(shop) == expected_stock
+    assert uses(shop) == expected_uses
+
+
+def check_random_cuts(seed: int) -> None:
+    random = Random(seed)
+    is_scarce = seed % 4 == 0
+    shop_history = History(7 if is_scarce else STOCK)
+    shop_history.play(random, 120)
+    for is_in_copy_order in (True, False, False):
+        cuts = [random.randint(0, shop_history.now) for _ in range(3)]
+        if is_in_copy_order:
+            cuts.sort()
+        for reconcile in (restored, copied) if is_in_copy_order else (restored,):
+            with shop_history.copy(s1=cuts[0], s2=cuts[1], it=cuts[2]) as shop:
+                _check_reconciliation(shop, reconcile, is_scarce=is_scarce)
+
+
+def _check_reconciliation(
+    shop: ShopCopy, reconcile: Callable[[ShopCopy], str], *, is_scarce: bool
+) -> None:
+    before, not_restocked = refunds(shop), undetectable_losses(shop)
+    known = {order.order_id for _, order in orders(shop)}
+    restocks = rows(
+        shop.inventory, "SELECT group_id, order_index, refund FROM partial_returns"
+    )
+    lost = [
+        f"{group}-{index}"
+        for group, index, _ in {*restocks} - {refund[:3] for refund in before}
+    ]
+
+    notes = reconcile(shop)
+
+    assert refunds(shop) == before, "no money moves because of a restore"
+    reported = [line.split()[1] for line in notes.splitlines() if "has lost" in line]
+    assert Counter(reported) >= Counter(order for order in lost if order in known)
+    if not is_scarce:
+        assert_follows_the_shards(shop, not_restocked)
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_random_cuts(seed: int) -> None:
+    """Each group is copied at its own random moment of a random history."""
+    check_random_cuts(seed)
+
+
+@pytest.mark.full
+@pytest.mark.parametrize("seed", range(8, 60))
+def test_more_random_cuts(seed: int) -> None:
+    check_random_cuts(seed)
+
+
+def trading(*, card: bool = False, units: int = STOCK) -> tuple[History, str]:
+    """Return a shop, and its paid order of 3 x A with the code TEN."""
+    shop = History(units)
+    shop.put_code("TEN", uses=1)
+    return shop, shop.pay(shop.buy({"A": 3}, "TEN", card=card), card=card)
+
+
+def test_lost_order_returns_only_the_remainder() -> None:
+    trade, order = trading()
+    trade.restock(trade.refund(order, {"A": 1}))
+
+    with trade.copy(s1=0) as shop:
+        restored(shop)
+        assert (stock(shop)["A"], uses(shop)) == (STOCK, {})
+        assert shop.inventory.count("partial_return_lines") == 0
+
+
+def test_lost_refund_is_undone_even_if_its_units_were_sold() -> None:
+    trade, order = trading(units=3)
+    paid = trade.now
+    trade.restock(trade.refund(order, {"A": 3}))
+    begun = trade.begin("s2", "bob", {"A": 2}, "TEN")
+    trade.finish(begun, trade.allocate(begun))
+
+    with trade.copy(s1=paid) as shop:
+        assert restored(shop) == (
+            f"order {order} (number 1: 3 x A) has lost the refund of 3 x A: those items"
+            " are taken from stock again; check whether the customer was already"
+            " refunded; the stock was short by 2 x A"
+        )
+        assert (stock(shop)["A"], uses(shop)) == (0, {"TEN": 2})
+
+
+def test_lost_cancellation_never_sends_money() -> None:
+    """A shard lost a cancellation and then took a card payment for the order."""
+    trade = History()
+    order = trade.buy({"A": 3}, card=True)
+    trade.return_stock(RestockBegun(order.id, int(order.id.rpartition("-")[2])))
+    trade.pay(order, card=True)
+
+    with trade.copy() as shop:
+        assert "has lost its cancellation" in restored(shop)
+        assert (refunds(shop), stock(shop)["A"]) == (set(), STOCK - 3)
+
+
+def test_lost_allocation_keeps_its_code_and_refunds() -> None:
+    """A lost code is reported, and its uses count when it is created again."""
+    trade, order = trading()
+    trade.restock(trade.refund(order, {"A": 1}))
+
+    with trade.copy(it=0) as shop:
+        assert restored(shop).splitlines() == [
+            f"order {order} (number 1: 3 x A) is kept: its items are taken from stock"
+            " again",
+            f"order {order} has a refund of 1 x A: it is restocked again",
+            "the discount code TEN is lost: create it again if it is still needed",
+        ]
+        assert stock(shop)["A"] == STOCK - 2
+        assert discounts.find(shop.inventory.objects, "TEN") is None
+        again: Any = shop.inventory.apply(
+            PutDiscount(None, None, "TEN", "5", by="boss")
+        )
+        assert again.used == 1
+
+
+def test_refund_of_a_late_payment_is_no_restock() -> None:
+    """An order that was cancelled before any refund has all its stock back."""
+    trade = History()
+    order = trade.buy({"A": 3}, card=True)
+    trade.restock(trade.cancel(order.id))
+    trade.pay(order, card=True)
+    trade.groups["s1"](UpdateRefund(order.id, 100, "succeeded", reference="re_1"))
+
+    with trade.copy(it=0) as shop:
+        assert "is cancelled: its items stay in stock" in restored(shop)
+        assert shop.shards[0].objects.select(RefundRow, "TRUE")
+        assert stock(shop)["A"] == STOCK
+
+
+def test_pending_checkouts_respect_the_recounted_limit() -> None:
+    """A kept order has the code's last use, so a pending checkout does not get it."""
+    trade, order = trading()
+    trade.begin("s2", "bob", {"B": 1}, "TEN")
+
+    with trade.copy(it=1) as shop:
+        restored(shop)
+        assert [each.order_id for _, each in orders(shop)] == [order]
+        assert uses(shop) == {"TEN": 1}
+
+
+def test_unmatched_payment_that_paid_its_order_is_resolved() -> None:
+    trade, order = trading()
+    for reference in ("paid", "second"):
+        trade.inventory(RecordUnmatchedPayment(order, reference, 1, "wrong_amount"))
+
+    with trade.copy() as shop:
+        restored(shop)
+        due = shop.inventory.objects.select(UnmatchedPaymentRow, "status = 'due'")
+        assert [payment.reference for payment in due] == ["second"]
+
+
+def test_older_processes_stay_shut_out_of_every_group() -> None:
+    with History().copy() as shop:
+        groups.require_version(shop.inventory.objects, 7)
+        restored(shop)
+        minimums = {
+            groups.minimum_version(each.objects) for each in shop.groups.values()
+        }
+        assert minimums == {7}
+
+
+def test_recovered_settings_replace_lost_ones_in_caches() -> None:
+    with History().copy() as shop:
+        after_recovery(shop.inventory, START)
+        saved = settings.saved(shop.inventory.objects)
+        assert saved is not None
+        assert saved.version > 1_000
+        assert saved.currency == "EUR"
+
+
+def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
+    source = Configuration(topology(), data=tmp_path / "here")
+    target = Configuration(topology(), data=tmp_path / "there")
+    source.data.mkdir()
+    write_trade_files(source.data)
+    file = tmp_path / "shop.backup"
+
+    backup.run(source, file, print, print, credentials=True, files=True)
+    restore(target, file, print, os.urandom, 2_000)
+
+    report = check.run(target, print)
+    assert report.clean, "\n".join(report.lines())
+    unchanged: Mapping[str, str] = {
+        "SELECT * FROM settings": "it0",
+        "SELECT * FROM discounts": "it0",
+        "SELECT * FROM unmatched_payments": "it0",
+        "SELECT * FROM payment_sessions": "s1r0",
+        "SELECT refund, credit, status, history FROM refunds": "s1r0",
+    }
+    for query, replica in unchanged.items():
+        before, after = (
+            read(each.data / f"{replica}.db", query) for each in (source, target)
+        )
+        assert before == after != []
+
+
+def read(path: Path, query: str) -> list[Any]:
+    with closing(sqlite.connect(path)) as file:
+        return sorted(file.execute(query).fetchall())
