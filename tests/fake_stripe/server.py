@@ -164,6 +164,7 @@ class FakeStripe:
                 return account.create_session(given(checkout.SessionCreateParams))
             case ["GET", "v1", "checkout", "sessions"]:
                 query = given(checkout.SessionListParams)
+                account.refunds_of(query["payment_intent"])  # It must exist.
                 found = account.sessions_of(query["payment_intent"])
             case ["GET", "v1", "checkout", "sessions", session]:
                 given(checkout.SessionRetrieveParams)

@@ -125,6 +125,16 @@ def test_a_refund_of_a_payment_that_stripe_does_not_know_is_due(shop, paid):
     assert shop.refunds(order) == [(800, "due")]
 
 
+def test_an_event_from_another_account_or_mode_is_ignored(shop, paid):
+    order, payment = paid
+    shop.account.refund(payment, 100)
+    shop.account.sessions.clear()
+
+    shop.deliver()
+
+    assert shop.refunds(order) == []
+
+
 def test_a_dashboard_refund_may_overtake_its_payment(shop):
     order, page = shop.start()
     shop.account.refund(shop.account.pay(page), 250)

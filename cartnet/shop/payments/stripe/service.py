@@ -212,8 +212,15 @@ class StripeService:
         """Record the current state of the session or payment that an event names."""
         if isinstance(event, SessionEvent):
             await self._handle_session_event(event)
-        else:
+            return
+        try:
             await self._handle_refund_event(event.payment)
+        except StripeRefusedError as refusal:
+            self._logger.warn(
+                "Stripe does not know the payment {payment}: {why}",
+                payment=event.payment,
+                why=str(refusal),
+            )
 
     async def _handle_session_event(self, event: SessionEvent) -> None:
         if event.label.shop != self._url:
