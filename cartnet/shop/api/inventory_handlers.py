@@ -21,7 +21,7 @@ from cartnet.shop.discounts.handlers import DiscountHandlers
 from cartnet.shop.notifications.handlers import SubscriberHandlers
 from cartnet.shop.orders.feed_handlers import OffsetHandlers
 from cartnet.shop.payments.handlers import UnmatchedPaymentHandlers
-from cartnet.shop.pricing.handlers import QuoteHandlers
+from cartnet.shop.pricing.handlers import PricingHandlers
 from cartnet.shop.pricing.shop_currency import CurrencyRecorder, ShopCurrency
 from cartnet.shop.settings.handlers import SettingsHandlers
 from cartnet.shop.settings.model import settings_from_file
@@ -107,7 +107,7 @@ class InventoryHandlers:
         UnmatchedPaymentHandlers(dispatcher)
         from_file = settings_from_file(shop)
         currency = ShopCurrency(shop, self._first_version)
-        QuoteHandlers(dispatcher, from_file)
+        PricingHandlers(dispatcher)
         self._settings = SettingsHandlers(
             dispatcher, from_file, currency, has_stripe=has_stripe
         )

@@ -17,6 +17,7 @@ from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.overview.handlers import OverviewHandlers
 from cartnet.shop.payments.handlers import PaymentSessionHandlers
+from cartnet.shop.pricing.handlers import QuoteHandlers
 from cartnet.shop.pricing.shop_currency import (
     CurrencyRecorder,
     ShopCurrency,
@@ -105,6 +106,7 @@ class ShardHandlers:
             settings,
             currency,
         )
+        QuoteHandlers(dispatcher, inventory, shop.terms)
         OrderHandlers(dispatcher, self._coordinator)
         PaymentSessionHandlers(dispatcher, self._coordinator)
         OverviewHandlers(dispatcher)

@@ -11,7 +11,7 @@ Read in this order::
     declines.py       the reasons why a cart cannot be sold
     sale.py           runs the calculation in the inventory's state machine
     choices.py        normalises the customer's choices
-    handlers.py       handles quotes in the inventory
+    handlers.py       handles quotes in a shard and in the inventory
     routes.py         routes quotes at a balancer
     cart_prices.py    adds names, prices and the total to a cart
     tables.py         the recorded currency

@@ -10,7 +10,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index
 from cartnet.shop.addresses.calls import AddressField
 from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine
+from cartnet.shop.api.field_types import ItemId, Quantity, SingleLine, Total
 from cartnet.shop.pricing.results import Choice, Quote
 
 MethodId = Annotated[
@@ -26,11 +26,17 @@ class QuoteArgs(Arguments, frozen=True):
 
 
 class PriceLinesArgs(Arguments, frozen=True):
-    """Asks the inventory group to price a cart of the given ``version``."""
+    """Asks the inventory group to price a cart of the given ``version``.
+
+    The last three arguments are the terms in the shard's configuration file.
+    """
 
     version: Index
     lines: tuple[tuple[ItemId, Quantity], ...]
     choice: Choice
+    shipping: Total | None = None
+    shipping_free_from: Total | None = None
+    tax: Total | None = None
 
 
 CALLS: Final = by_name(

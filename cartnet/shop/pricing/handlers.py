@@ -1,41 +1,92 @@
-"""The inventory group's handler for quotes."""
+"""Handlers for quotes, which take the same path as a checkout.
+
+The shard sends the cart's lines and the terms of its configuration file, and the
+inventory group prices them. A quote and a checkout therefore agree even if the hosts'
+files differ.
+"""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 from cartnet.base import versions
+from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.api.errors import still_upgrading
+from cartnet.shop.carts import rules as carts
+from cartnet.shop.pricing.calls import PriceLinesArgs
+from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.declines import Declined
-from cartnet.shop.pricing.sale import quote_cart
+from cartnet.shop.pricing.sale import flat_settings, quote_cart
 from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
+    from cartnet.config.shop import Terms
+    from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
     from cartnet.shop.pricing.results import Quote
-    from cartnet.shop.settings.model import Settings
+
+
+def explain_old_release(error: ApiError) -> ApiError:
+    """Return the error for callers, given one from the next group on a quote's path."""
+    # A valid request only gets this error from a release that does not know the call.
+    if error.code == "bad_request" and "field" not in error.details:
+        return _no_quotes_yet()
+    return error
+
+
+def _no_quotes_yet() -> ApiError:
+    return still_upgrading("the shop", "use the cart's total until then")
 
 
 class QuoteHandlers:
-    """Prices carts from the same rows that a checkout uses."""
+    """Handles ``quote`` in a shard."""
 
-    def __init__(self, dispatcher: Dispatcher, from_file: Settings) -> None:
-        """:param from_file: The settings that apply until they are first saved."""
+    def __init__(self, dispatcher: Dispatcher, inventory: Client, terms: Terms) -> None:
         self._dispatcher = dispatcher
-        self._from_file = from_file
+        self._inventory = inventory
+        self._terms = terms
+        dispatcher.add_public({"quote": self._quote})
+
+    async def _quote(self, context: RequestContext) -> object:
+        user, terms = self._dispatcher.user_query(context), self._terms
+        cart = await self._dispatcher.read_linearizable(
+            context, lambda tables: carts.find(tables, user(tables))
+        )
+        args = PriceLinesArgs(
+            cart.version,
+            tuple([(line.item, line.quantity) for line in cart.lines]),
+            choice_from(context.args),
+            terms.shipping,
+            terms.shipping_free_from,
+            terms.tax,
+        )
+        try:
+            return await self._inventory.call(
+                "price_lines", args, resend=True, deadline=context.deadline
+            )
+        except ApiError as error:
+            raise explain_old_release(error) from None
+
+
+class PricingHandlers:
+    """Prices a shard's carts in the inventory group."""
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
         dispatcher.add_internal({"price_lines": self._price_lines})
 
     async def _price_lines(self, context: RequestContext) -> object:
         store, args = self._dispatcher.store, context.args
         if store.version < versions.V7:
-            raise still_upgrading("the inventory", "use the cart's total until then")
+            raise _no_quotes_yet()
         now = store.now()
+        from_file = flat_settings(args.shipping, args.shipping_free_from, args.tax)
 
         def query(tables: Tables) -> Quote | Declined:
-            current = settings.saved(tables) or self._from_file
+            current = settings.saved(tables) or from_file
             time = time_at(tables, now)
             return quote_cart(
                 tables, time, args.version, args.lines, current, args.choice

@@ -4,13 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-import msgspec
-
 from cartnet.base.errors import ApiError
 from cartnet.shop.addresses import countries
-from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.carts.results import Cart
-from cartnet.shop.pricing.choices import choice_from
+from cartnet.shop.pricing.handlers import explain_old_release
 
 if TYPE_CHECKING:
     from collections.abc import Mapping
@@ -20,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class QuoteRoutes:
-    """Reads a cart from its shard, and has the inventory group price it.
+    """Forwards quotes to the caller's shard, and serves address forms.
 
     :ivar handlers: The handlers, by call name.
     """
@@ -34,26 +30,11 @@ class QuoteRoutes:
         }
 
     async def _quote(self, context: RequestContext) -> object:
-        request, deadline = context.request, context.deadline
-        shard = self._forwarder.shard_of(request)
-        choice = choice_from(context.args)
-        response = await shard.call(
-            "get_cart", {}, session=request.session, resend=True, deadline=deadline
-        )
-        cart = msgspec.json.decode(response, type=Cart)
-        lines = [(line.item, line.quantity) for line in cart.items]
-        args = {"version": cart.version, "lines": lines, "choice": choice}
+        shard = self._forwarder.shard_of(context.request)
         try:
-            return await self._forwarder.inventory.call(
-                "price_lines", args, resend=True, deadline=deadline
-            )
+            return await self._forwarder.forward(context, shard)
         except ApiError as error:
-            if error.code == "bad_request" and "reason" not in error.details:
-                # An older release does not know the call.
-                raise still_upgrading(
-                    "the inventory", "use the cart's total until then"
-                ) from None
-            raise
+            raise explain_old_release(error) from None
 
 
 async def _list_countries(_: RequestContext) -> object:
