@@ -30,6 +30,7 @@ from tests.postgres.copied_shop import CopiedShop
 from tests.replication.storage.doubles import sqlite
 from tests.system.clusters import free_ports
 from tests.verification.offline.cluster_files import topology
+from tests.verification.offline.trade import add_trade
 
 
 def interrupt() -> None:
@@ -393,3 +394,23 @@ def test_bad_url_is_reported_without_its_password(
     assert says in output.err
     assert "secret" not in output.err + output.out
     assert not list(tmp_path.iterdir())
+
+
+def test_round_trip_with_refunds_and_codes(shop: CopiedShop) -> None:
+    """The newest tables survive both copies, and the pending restock is finished."""
+    add_trade(shop.files)
+    shop.files.close()
+
+    shop.copy()
+    assert shop.sql("SELECT DISTINCT restock FROM s1.refunds") == [("done",)]
+    assert shop.sql("SELECT code, used FROM it.discounts") == [("TEN", 2)]
+    shop.copy_back()
+
+    for replica, tables in (
+        ("it0", ("settings", "discounts", "unmatched_payments")),
+        ("s1r0", ("payment_sessions", "payments")),
+    ):
+        before, after = (
+            digests(each.data, replica) for each in (shop.source, shop.target)
+        )
+        assert all(before[table] == after[table] != 0 for table in tables)
