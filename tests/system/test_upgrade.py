@@ -11,7 +11,6 @@ from twisted.trial.unittest import SynchronousTestCase
 import cartnet
 from cartnet import __version__
 from cartnet.base import versions
-from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE
 from tests.released import FIRST, LATEST, source
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.conditions import eventually
@@ -66,7 +65,7 @@ class RollingTests(SynchronousTestCase):
                         cluster.wait_until_caught_up(group)
                 cluster.wait_until_upgraded()
                 cart = ada.call("add_to_cart", {"item": "A", "quantity": 1})
-                self.assertEqual(cart["checkout_takes"], [*CHECKOUT_ARGUMENTS_SINCE])
+                self.assertEqual(cart["checkout_takes"], ["version", "contact"])
                 order = ada.call("checkout", {"version": cart["version"]})
                 self.assertEqual(order["total"], 200)
             cluster.stop()

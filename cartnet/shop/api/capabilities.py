@@ -10,13 +10,7 @@ from __future__ import annotations
 from functools import cache
 from typing import Final
 
-CHECKOUT_ARGUMENTS_SINCE: Final = {
-    "version": 3,
-    "contact": 4,
-    **dict.fromkeys(
-        ("address", "shipping_method", "discount_code", "payment_method"), 7
-    ),
-}
+CHECKOUT_ARGUMENTS_SINCE: Final = {"version": 3, "contact": 4}
 """The arguments added to ``checkout`` after release 0.1.0, with their format versions.
 """
 

@@ -168,6 +168,8 @@ class CheckoutHandlers:
                     f"checkout does not accept {name} until this shard's "
                     "upgrade has finished: omit it for now",
                 )
+        if command.choice is not None and version < versions.V7:
+            return still_upgrading("this shard", _OMIT_CHOICES)
         if version < versions.V4_FULFILMENT:
             flat_terms = settings.shipping, settings.shipping_free_from, settings.tax
             if settings.has_unpaid_orders or flat_terms != (None, None, None):

@@ -14,7 +14,6 @@ from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import time_at
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.carts import rules as carts
-from cartnet.shop.pricing.calls import PriceLinesArgs
 from cartnet.shop.pricing.choices import choice_from
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.sale import flat_settings, quote_cart
@@ -51,18 +50,20 @@ class QuoteHandlers:
         dispatcher.add_public({"quote": self._quote})
 
     async def _quote(self, context: RequestContext) -> object:
+        if self._dispatcher.store.version < versions.V7:
+            raise _no_quotes_yet()
         user, terms = self._dispatcher.user_query(context), self._terms
         cart = await self._dispatcher.read_linearizable(
             context, lambda tables: carts.find(tables, user(tables))
         )
-        args = PriceLinesArgs(
-            cart.version,
-            tuple([(line.item, line.quantity) for line in cart.lines]),
-            choice_from(context.args),
-            terms.shipping,
-            terms.shipping_free_from,
-            terms.tax,
-        )
+        args = {
+            "version": cart.version,
+            "lines": [(line.item, line.quantity) for line in cart.lines],
+            "choice": choice_from(context.args),
+            "shipping": terms.shipping,
+            "shipping_free_from": terms.shipping_free_from,
+            "tax": terms.tax,
+        }
         try:
             return await self._inventory.call(
                 "price_lines", args, resend=True, deadline=context.deadline

@@ -8,7 +8,6 @@ from twisted.trial.unittest import SynchronousTestCase
 from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.replication.objects.group import group_id
-from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE
 from cartnet.shop.api.throttle import LOGIN_FAILURES_BEFORE_DELAY
 from cartnet.shop.checkout.commands import FinishCheckout, OutOfStock
 from cartnet.shop.checkout.coordinator import (
@@ -216,7 +215,7 @@ class CartTests(ShardTestCase):
                 "version": 2,
                 "items": [{"item": "A", "quantity": 4}],
                 "pending": None,
-                "checkout_takes": [*CHECKOUT_ARGUMENTS_SINCE],
+                "checkout_takes": ["version", "contact"],
             },
         )
 
@@ -411,7 +410,7 @@ class CheckoutTests(ShardTestCase):
         self.assertEqual(error.code, "cart_changed")
         now = error.details["cart"]
         self.assertEqual([line["item"] for line in now["items"]], ["A", "B"])
-        self.assertEqual([*now["checkout_takes"]], [*CHECKOUT_ARGUMENTS_SINCE])
+        self.assertEqual([*now["checkout_takes"]], ["version", "contact"])
         ordered = self.check_out(key="next", version=now["version"])
         self.assertEqual(self.successResultOf(ordered)["cart_version"], now["version"])
 

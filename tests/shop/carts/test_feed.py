@@ -16,7 +16,6 @@ from cartnet.base.limits import (
     WATCH_KEEPALIVE_SECONDS,
 )
 from cartnet.replication.replica.interfaces import Subscription, WatchResult
-from cartnet.shop.api.capabilities import CHECKOUT_ARGUMENTS_SINCE
 from cartnet.shop.carts.rules import read
 from tests import examples
 from tests.shop.api.groups_fixture import STRANGER, ShopFixture
@@ -103,7 +102,7 @@ class CartFeedTests(ShardTestCase):
 
         empty = {"version": 0, "items": [], "pending": None}
         self.assertEqual(
-            watcher.events, [{**empty, "checkout_takes": [*CHECKOUT_ARGUMENTS_SINCE]}]
+            watcher.events, [{**empty, "checkout_takes": ["version", "contact"]}]
         )
 
     def test_checkout_freezes_and_then_empties_the_cart(self) -> None:
@@ -178,7 +177,7 @@ class CartFeedTests(ShardTestCase):
 
         self.assertEqual(
             [each.get("checkout_takes") for each in watcher.events if "items" in each],
-            [None, [*CHECKOUT_ARGUMENTS_SINCE]],
+            [None, ["version", "contact"]],
         )
 
     def test_slow_subscriber_gets_only_the_latest_cart(self) -> None:

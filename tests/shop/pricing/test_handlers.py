@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 
 from cartnet.base.errors import ApiError
@@ -54,7 +55,7 @@ def test_quote_uses_the_same_file_as_the_checkout():
     session = send("login", credentials)["session"]
     send("add_to_cart", {"item": "A", "quantity": 1}, session=session)
 
-    assert send("quote", {}, session=session)["total"] == 600
+    assert msgspec.json.decode(send("quote", {}, session=session))["total"] == 600
     assert send("checkout", {}, session=session)["total"] == 600
     shop.stop()
 
@@ -99,8 +100,20 @@ def test_only_country_and_region_reach_the_inventory_and_deletion_erases_the_res
 
     def mentions(group):
         (member,) = market.groups[group].members.values()
-        return "Weg 1" in repr(member.replica.tables())
+        return "Weg 1" in "".join(member.cursor.connection.iterdump())
 
     assert (mentions("s1"), mentions("it")) == (True, False)
-    market.ask("delete_account", market.operator, user="ada")
+    market.ask("delete_account", market.session, password="correct horse")
     assert not mentions("s1")
+
+
+@pytest.mark.parametrize("group", ["s1", "it"])
+def test_choices_wait_for_the_upgrade_without_freezing_the_cart(market, group):
+    market.groups[group].version = 6
+
+    for call in ("quote", "checkout"):
+        with pytest.raises(ApiError) as raised:
+            market.ask(call, market.session, address=ADDRESS)
+        assert raised.value.details == {"upgrading": True}
+
+    assert market.ask("get_cart", market.session)["pending"] is None
