@@ -15,8 +15,8 @@ SEEDS_MAX = 20
 
 def assert_clean(seed: int, minutes: float = MINUTES, **options: Any) -> RunResult:
     """Run a seed with some options overridden, and assert that no check fails."""
-    if options:  # A targeted run has no membership changes unless it asks for them.
-        options.setdefault("changes", False)
+    if options:  # A targeted run has only the features that it asks for.
+        options = {"changes": False, "settings": False, **options}
     outcome = Simulation(seed, replace(draw(seed), **options)).run(minutes)
     assert outcome.status == 0, f"seed {seed} with {options}: {outcome.error}"
     return outcome

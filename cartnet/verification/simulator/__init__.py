@@ -13,6 +13,7 @@ Read in this order::
     disk.py             in-memory SQLite with latency and power cuts
     release.py          loads an older release for upgrade tests
     release_adapter.py  maps that release's names to the current ones
+    stripe.py           a Stripe account with outages and unreliable webhooks
     cluster.py          real replicas, one per simulated host
     options.py          the options of a run, drawn from its seed
     faults/             fault injection

@@ -30,10 +30,14 @@ from cartnet.replication.storage.schema import OWN_TABLES
 from cartnet.server.clients import group_clients
 from cartnet.server.replicas import ReplicaFactory
 from cartnet.shop.accounts.passwords import SALT_BYTES
+from cartnet.shop.orders.shard_ids import ShardIds
+from cartnet.shop.payments.records import PaymentRecords
+from cartnet.shop.payments.stripe.service import make_stripe_service
 from cartnet.verification.simulator.network import NetworkLink
 from cartnet.verification.simulator.options import OPERATOR_PASSWORD
+from cartnet.verification.simulator.stripe import SHOP_URL, SimulatedStripe
 from cartnet.verification.simulator.world import World
-from cartnet.verification.workload.findings import GuaranteeViolation
+from cartnet.verification.workload.findings import GuaranteeViolation, Tally
 
 if TYPE_CHECKING:
     from random import Random
@@ -158,7 +162,9 @@ class SimulatedCluster:
         disk.
     :ivar on_step: called with a replica after each of its steps.
     :ivar old_release: the release that the cluster is upgraded from, if any.
+    :ivar has_old_clients: whether some customers use the old release's client.
     :ivar old_hosts: the hosts that run the old release when they next start.
+    :ivar stripe: the Stripe account of the replicas that start from now on, if any.
     :ivar checked_first_bytes: a replica with a larger file starts without verifying it.
     """
 
@@ -174,7 +180,7 @@ class SimulatedCluster:
         self.world = World(seed, new_link)
         self.configuration = parse(configuration, "simulated")
         if terms is not None:
-            shop = replace(self.configuration.shop, terms=terms)
+            shop = replace(self.configuration.shop, terms=terms, url=SHOP_URL)
             self.configuration = replace(self.configuration, shop=shop)
         self.topology = self._initial_topology = self.configuration.topology
         self.logs = SimulatedLogs(self.world)
@@ -189,6 +195,8 @@ class SimulatedCluster:
         self.membership_views: dict[str, MembershipView] = {}
         self.checked_first_bytes = STARTUP_SCRUB_BYTES_MAX
         self.old_release = old_release
+        self.has_old_clients = True
+        self.stripe: SimulatedStripe | None = None
         self._configuration_text = configuration
         self._plan = ProcessPlan(self.configuration, self.topology.names)
         self._plans = dict.fromkeys(self.topology.names, self._plan)
@@ -215,6 +223,8 @@ class SimulatedCluster:
         """Build a replica of the release that is installed on its host."""
         environment, logs = self.world.hosts[name].environment, cast("Logs", self.logs)
         if name not in self.old_hosts:
+            if self.stripe is not None:
+                environment = self.stripe.connect(environment)
             return ReplicaFactory(
                 self._plans[name],
                 environment,
@@ -401,7 +411,7 @@ class SimulatedCluster:
     def clients(self, host: str = "client") -> dict[str, GroupClient]:
         """Create a client for each group, on the given host."""
         environment = self.environment(host)
-        if self.old_release is not None:
+        if self.old_release is not None and self.has_old_clients:
             chance = self.random(f"{host} release").random()
             if chance < OLD_CLIENT_FRACTION:
                 return self.old_release.adapter.clients(
@@ -409,6 +419,24 @@ class SimulatedCluster:
                 )
         view = self._membership_view(host, self._plan)
         return group_clients(self.configuration, environment, host, membership=view)
+
+    def add_stripe(self, tally: Tally) -> SimulatedStripe:
+        """Give the shop a Stripe account, whose webhooks arrive on the host ``web``."""
+        self.stripe = SimulatedStripe(self.world, tally)
+        environment, clients = self.environment("web"), self.clients("web")
+        records = PaymentRecords(
+            clients[self.topology.inventory.name],
+            ShardIds({each.name: clients[each.name] for each in self.topology.shards}),
+            environment.clock,
+            self.configuration.timing.request_timeout,
+        )
+        logger = self.logs.replica_logger("web", lambda: 0)
+        service = make_stripe_service(
+            self.stripe.connect(environment), records, SHOP_URL, logger
+        )
+        assert service is not None
+        self.stripe.on_webhook = service.handle_event
+        return self.stripe
 
     def environment(self, host: str) -> Environment:
         """Return the environment of a customer's host."""

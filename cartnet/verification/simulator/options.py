@@ -83,6 +83,11 @@ upgrade.
 UPGRADE_PROBABILITY: Final = 1 / 3
 """The probability that a simulation starts on an older release, if one is available."""
 
+SETTINGS_PROBABILITY: Final = 0.7
+"""The probability that an owner saves settings, if the simulation pays and cancels
+orders and has no flash sale.
+"""
+
 LABELS: Final = {
     "lexical": "preferred_leader",
     "objects_kept": "cache_size",
@@ -92,6 +97,7 @@ LABELS: Final = {
     "sale": "flash_sale_stock",
     "roaming": "roaming_watcher",
     "following": "watch_carts",
+    "settings": "saved_settings",
 }
 """Display names for the options whose field name is not used as their label."""
 
@@ -118,8 +124,8 @@ class SimulationOptions:
     :ivar large_files: whether replicas start without verifying their files first, as
         they do with large files. Ignored if the "flipped byte" fault is enabled.
     :ivar changes: whether members are added and removed. Ignored during an upgrade.
-    :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following`` and
-        ``terms``.
+    :ivar sale: see :class:`LoadProfile`, also for ``roaming``, ``following``,
+        ``terms`` and ``settings``.
     """
 
     sizes: dict[str, int]
@@ -150,6 +156,7 @@ class SimulationOptions:
     roaming: bool = False
     following: bool = False
     terms: Terms | None = None
+    settings: bool = False
 
     @property
     def configuration(self) -> str:
@@ -183,6 +190,7 @@ class SimulationOptions:
             roaming=self.roaming,
             following=self.following,
             terms=self.terms,
+            settings=self.settings,
         )
 
     def link(self) -> NetworkLink:
@@ -252,7 +260,10 @@ def draw(seed: int, former: Path | None = None) -> SimulationOptions:
         roaming=random.random() < 0.5,
         following=random.random() < 0.4,
     )
-    return replace(drawn, terms=_terms(seed, is_sale=drawn.sale > 0))
+    terms = _terms(seed, is_sale=drawn.sale > 0)
+    may_save = terms is not None and not drawn.sale
+    is_saved = may_save and Random(f"{seed} settings").random() < SETTINGS_PROBABILITY
+    return replace(drawn, terms=terms, settings=is_saved)
 
 
 def _terms(seed: int, *, is_sale: bool) -> Terms | None:

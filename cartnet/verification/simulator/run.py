@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
@@ -16,6 +16,7 @@ from cartnet.base.limits import LOGIN_DELAY_SECONDS_MAX, UNACKNOWLEDGED_SECONDS_
 from cartnet.replication.objects import tables
 from cartnet.replication.replica import flush_schedule
 from cartnet.replication.storage import digest
+from cartnet.shop.payments.stripe.job import STRIPE_RETRY_SECONDS_MAX
 from cartnet.verification.simulator.checks import convergence
 from cartnet.verification.simulator.checks.cluster_checks import ClusterChecks
 from cartnet.verification.simulator.checks.resources import find_leak
@@ -62,6 +63,9 @@ EXPIRY_SECONDS_MAX: Final = 3.0
 """How long after its payment deadline an order may still be unpaid: 2 s, plus up to 1 s
 because the replicated clock counts whole seconds.
 """
+
+STRIPE_SECONDS_MAX: Final = STRIPE_RETRY_SECONDS_MAX + SERVING_SECONDS_MAX
+"""Time allowed, after the last payment deadline, to finish all work with Stripe."""
 
 LAST_WRITE_SECONDS_MAX: Final = 1.0
 """Time allowed for the customers' last writes to reach every replica."""
@@ -112,6 +116,9 @@ class Simulation:
         if options.large_files and "flipped byte" not in options.faults:
             self.cluster.checked_first_bytes = 0
         self.cluster.has_member_changes = options.changes and old_release is None
+        # The customers' clients know the cluster's secret, so they count as processes.
+        # Settings cannot be saved while an older process is connected.
+        self.cluster.has_old_clients = not options.settings
         world = self.cluster.world
         self._seed = seed
         self._options = options
@@ -123,7 +130,11 @@ class Simulation:
         self._apply_clock_drift()
         self.cluster.logs.trace = trace
         self.checks = ClusterChecks(self.cluster, self.tally)
-        self.workload = Workload(self.cluster, options.load_profile, self.tally)
+        profile = options.load_profile
+        if options.settings:
+            stripe = self.cluster.add_stripe(self.tally)
+            profile = replace(profile, visit_stripe=stripe.visit)
+        self.workload = Workload(self.cluster, profile, self.tally)
         self.checks.track_history(self.workload.history)
         self.nemesis = Nemesis(
             self.cluster, options, self.workload.hosts, self.tally, self._record
@@ -221,6 +232,8 @@ class Simulation:
         if self.rollout is not None:
             self.rollout.end()
         self.nemesis.heal()
+        if self.cluster.stripe is not None:
+            self.cluster.stripe.heal()
         healed = self.cluster.world.clock.seconds()
         self.workload.stop()
         self.workload.probe([group.name for group in self.cluster.topology.shards])
@@ -266,11 +279,18 @@ class Simulation:
         self._wait_until(
             equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
         )
+        if self.cluster.stripe is not None:
+            self._wait_until(
+                "P5 Stripe's sessions are closed and its refunds are settled",
+                STRIPE_SECONDS_MAX,
+                partial(convergence.stripe_tasks, self.cluster),
+                self._last_deadline(),
+            )
         self._wait_until(
             "I3 I7 unpaid orders release their stock 2 s after the deadline",
             EXPIRY_SECONDS_MAX,
             partial(convergence.stock_holds, self.cluster),
-            self.cluster.world.clock.seconds() + convergence.hold_seconds(self.cluster),
+            self._last_deadline(),
         )
         self._wait_until(
             equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
@@ -332,6 +352,11 @@ class Simulation:
                 raise LivenessTimeout(f"{goal}, within {seconds_max:g} s: {missed}")
             self.cluster.run_for(0.05)
         self._record(f"{goal}: {clock.seconds() - began:.2f} s")
+
+    def _last_deadline(self) -> float:
+        """Return the simulated time at which the last unpaid order is due to lapse."""
+        now = self.cluster.world.clock.seconds()
+        return now + convergence.hold_seconds(self.cluster)
 
     def _resource_leak(self) -> str | None:
         return find_leak(self.cluster)

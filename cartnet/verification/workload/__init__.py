@@ -12,6 +12,8 @@ Read in this order::
     device.py        a shopper's device, which runs random operations
     operator.py      the operator, who changes stock and prices
     merchant.py      staff who handle payments, shipping and cancellations
+    owner.py         the owner, who changes settings and discount codes
+    choices.py       a shopper's address, code and methods, and their quote
     order_reader.py  a reader of the order feed
     watcher.py       a subscriber to the inventory feed
     cart_page.py     a subscriber to one cart

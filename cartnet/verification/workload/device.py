@@ -11,6 +11,7 @@ from cartnet.verification.workload.caller import (
     WorkloadClient,
 )
 from cartnet.verification.workload.cart_page import CartPage
+from cartnet.verification.workload.choices import CheckoutForm
 from cartnet.verification.workload.findings import LivenessTimeout
 from cartnet.verification.workload.orders import immutable_fields
 
@@ -31,6 +32,14 @@ ORDERS_FRACTION: Final = 0.1
 shipping and cancelling.
 """
 
+PURCHASE_FRACTION: Final = 0.25
+"""The fraction of operations that buy an item at once, if an owner saves settings."""
+
+FORM_FRACTION: Final = 0.9
+"""The fraction of checkouts that follow a quote, if an owner saves settings. The others
+are sent as programs for earlier releases send them.
+"""
+
 SALE_TRIES_MAX: Final = 1_000
 """The most purchases that a shopper attempts in order to sell out a flash sale. No sale
 has this much stock.
@@ -45,6 +54,7 @@ class Device(WorkloadClient):
 
     :ivar stopping: set this to stop after the current operation.
     :ivar page: the subscription to the cart, if any.
+    :ivar recipient: the contact details and address that every checkout includes.
     """
 
     def __init__(
@@ -70,6 +80,8 @@ class Device(WorkloadClient):
         self._sale_item = sale_item
         self._watches_cart = profile.following
         self._terms = profile.terms
+        self._form = CheckoutForm(self, user, profile) if profile.settings else None
+        self.recipient: dict[str, Any] = {}
         self.page: CartPage | None = None
         self._page_session: str | None = None
         self.retry_probability = self.random.choice((0.3, 0.9))
@@ -161,6 +173,10 @@ class Device(WorkloadClient):
             await self._review_orders()
             return
         item = self.random.choice(self.scope.items)
+        if self._form is not None and self.random.random() < PURCHASE_FRACTION:
+            await self._write("add_to_cart", {"item": item, "quantity": 2})
+            await self._check_out()
+            return
         match self.random.randrange(20):
             case 0 | 1 | 2 | 3 | 4:
                 quantity = self.random.randrange(1, 6)
@@ -208,8 +224,10 @@ class Device(WorkloadClient):
             self._check_response(operation)
 
     async def _check_out(self) -> None:
-        args: dict[str, Any] = {}
-        if self.random.random() < 0.3:
+        args = {**self.recipient}
+        if self._form is not None and self.random.random() < FORM_FRACTION:
+            args |= await self._form.fill_in()
+        if "expected_total" not in args and self.random.random() < 0.3:
             cart = await self.call(self.user, "get_cart")
             if cart.outcome == "ok":
                 total = cart.response["total"]
@@ -234,6 +252,8 @@ class Device(WorkloadClient):
                 " but then ",
                 repeated,
             )
+        if self._form is not None and operation.outcome == "ok":
+            await self._form.pay(operation.response)
 
     def _shipping(self, total: int) -> int:
         """Return the expected shipping cost for a cart total."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from cartnet.config.shop import Terms
@@ -24,6 +25,10 @@ class LoadProfile:
     :ivar following: whether shoppers subscribe to their carts.
     :ivar terms: the shop's payment, shipping and tax settings. If None, the workload
         does not pay, ship or cancel orders.
+    :ivar settings: whether an owner saves settings and creates codes, shoppers make
+        choices at the checkout, and staff refund parts of orders. It needs ``terms``.
+    :ivar visit_stripe: opens the URL of a payment page. Without it, the owner offers no
+        card payments.
     """
 
     users: int
@@ -36,3 +41,5 @@ class LoadProfile:
     roaming: bool = False
     following: bool = False
     terms: Terms | None = None
+    settings: bool = False
+    visit_stripe: Callable[[str], None] | None = None

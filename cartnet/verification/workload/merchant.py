@@ -1,4 +1,4 @@
-"""A workload client that confirms payments, and ships and cancels orders."""
+"""A workload client that confirms payments, and ships, refunds and cancels orders."""
 
 from __future__ import annotations
 
@@ -8,14 +8,19 @@ from typing_extensions import override
 
 from cartnet.verification.workload.caller import REPEAT_PROBABILITY, WorkloadClient
 from cartnet.verification.workload.operator import NAME
-from cartnet.verification.workload.orders import immutable_fields
+from cartnet.verification.workload.orders import immutable_fields, is_by_card
 
 if TYPE_CHECKING:
     from cartnet.verification.workload.caller import ClientContext
     from cartnet.verification.workload.history import Operation
     from cartnet.verification.workload.load_profile import LoadProfile
 
-PAYMENT_CALLS: Final = ("confirm_payment", "confirm_refund")
+PAYMENT_CALLS: Final = (
+    "confirm_payment",
+    "confirm_refund",
+    "refund_order",
+    "extend_payment",
+)
 """The only calls that the payment provider's API token permits."""
 
 FORBIDDEN_FRACTION: Final = 0.1
@@ -23,7 +28,7 @@ FORBIDDEN_FRACTION: Final = 0.1
 token, to check that they are refused.
 """
 
-KEYED_CALLS: Final = ("mark_order", "confirm_refund")
+KEYED_CALLS: Final = ("mark_order", "confirm_refund", "refund_order")
 """Calls that rely on an idempotency key. The others are naturally idempotent."""
 
 SEARCHES: Final[tuple[dict[str, Any], ...]] = (
@@ -32,6 +37,7 @@ SEARCHES: Final[tuple[dict[str, Any], ...]] = (
     {"status": "unpaid"},
     {"status": "cancelled"},
     {"status": "placed", "delivery": "open"},
+    {"status": "placed", "limit": 3},
     {"refund": True},
     {"text": "user"},
     {"limit": 1},
@@ -52,6 +58,7 @@ class Merchant(WorkloadClient):
         self.stopping = False
         self._think_seconds = profile.think_seconds
         self._password = profile.operator_password
+        self._makes_refunds = profile.settings
         self._provider: tuple[str, str] | None = None
         self._paid: dict[tuple[str, str], Any] = {}
 
@@ -95,7 +102,15 @@ class Merchant(WorkloadClient):
 
     async def _random_operation(self, order: dict[str, Any]) -> None:
         random = self.random
+        # An order names its seller once the settings have been saved.
+        probability = 0.6 if order["status"] == "placed" else 0.1
+        if self._makes_refunds and "seller" in order and random.random() < probability:
+            await self._refund_or_extend(order)
+            return
+        awaits_card = order["status"] == "unpaid" and is_by_card(order)
         match random.randrange(10):
+            case _ if awaits_card and random.random() < 0.7:
+                pass  # Leave most card payments to the shopper.
             case 0 | 1 | 2 | 3 if order["total"] is not None:
                 await self._pay(order)
             case 4 | 5 | 6:
@@ -109,6 +124,28 @@ class Merchant(WorkloadClient):
                 await self._handle("cancel_order", order, args)
             case _:
                 await self._handle("confirm_refund", order, {})
+
+    async def _refund_or_extend(self, order: dict[str, Any]) -> None:
+        """Extend the time to pay, confirm a refund, or refund a random part.
+
+        The part is chosen without regard to earlier refunds, so it may be too large.
+        """
+        random = self.random
+        if "pay_by" in order:
+            await self._handle("extend_payment", order, {"pay_by": order["pay_by"] + 2})
+        elif order.get("refunds") and random.random() < 0.4:
+            refund = random.choice(order["refunds"])["id"]
+            await self._handle("confirm_refund", order, {"refund": refund})
+        else:
+            line = random.choice(order["lines"])
+            units = random.randint(1, line["quantity"])
+            args = {
+                "lines": [{"item": line["item"], "quantity": units}],
+                "shipping": random.choice((False, True, 100)),
+                "amount": random.choice((0, 0, 50, order["total"] // 2)),
+                "restock": random.random() < 0.8,
+            }
+            await self._handle("refund_order", order, args)
 
     async def _pay(self, order: dict[str, Any]) -> None:
         amount = order["total"] + (self.random.random() < 0.1)
@@ -147,8 +184,7 @@ class Merchant(WorkloadClient):
         if done.outcome == "ok":
             self.tally.require(
                 "O2 an order's lines and total survive every status change",
-                order["total"] is None
-                or immutable_fields(done.response) == immutable_fields(order),
+                order["total"] is None or _amounts(done.response) == _amounts(order),
                 done,
                 ", but earlier it was ",
                 order,
@@ -174,15 +210,19 @@ class Merchant(WorkloadClient):
         return {**operation.args, "note": "another"}
 
 
-def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
-    """Return the parts of a payment's response that are the same for every caller.
+def _amounts(order: dict[str, Any]) -> dict[str, Any]:
+    """Return the fields of an order that never change, and that every caller gets.
 
     A token that may only confirm payments does not get the customer's details.
     """
+    return {**immutable_fields(order), "contact": None}
+
+
+def _payment_outcome(order: dict[str, Any]) -> dict[str, Any]:
+    """Return the parts of a payment's response that are the same for every caller."""
     return {
-        **immutable_fields(order),
+        **_amounts(order),
         **{name: order[name] for name in ("status", "delivery", "payment")},
-        "contact": None,
         "changes": [(change["at"], change["what"]) for change in order["changes"]],
     }
 

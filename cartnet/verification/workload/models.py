@@ -226,7 +226,7 @@ def _inventory_steps(operation: Operation) -> Iterator[TimedStep]:
         if outcome == "ok":
             yield timed(sale_step(operation.response))
         elif outcome == "refused" and operation.error is not None:
-            yield from map(timed, _rejected_checkout_steps(operation.error))
+            yield from map(timed, _rejected_checkout_steps(operation.error, args))
     elif call in STOCK_WRITES:
         if outcome != "refused":
             yield timed(partial(_apply_stock_write, call, args))
@@ -304,7 +304,7 @@ def restock_step(lines: Iterable[tuple[str, int]]) -> Step:
     return step
 
 
-def _rejected_checkout_steps(error: Any) -> Iterator[Step]:
+def _rejected_checkout_steps(error: Any, args: dict[str, Any]) -> Iterator[Step]:
     if error.code == "out_of_stock":
         shortages = error.details["shortages"]
 
@@ -325,8 +325,9 @@ def _rejected_checkout_steps(error: Any) -> Iterator[Step]:
             lines = details["lines"]
             fits = all(prices.get(line["item"]) == line["price"] for line in lines)
             total = sum(line["quantity"] * line["price"] for line in lines)
-            # The total may also include shipping.
-            return stock if fits and total <= details["total"] else None
+            # Shipping and tax can raise the total, and only a code can lower it.
+            is_plausible = total <= details["total"] or "discount_code" in args
+            return stock if fits and is_plausible else None
 
         yield has_prices
 

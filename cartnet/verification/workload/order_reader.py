@@ -23,6 +23,9 @@ once the order is paid or cancelled. The other fields appear with the upgrade to
 version 7.
 """
 
+VARYING_REFUND_FIELDS: Final = frozenset({"reference", "failure"})
+"""Refund fields that an event shows only until the refund's status changes again."""
+
 
 class OrderFeedReader(WorkloadClient):
     """Subscribes to the order feed, disconnects, pages through it and resubscribes.
@@ -94,11 +97,10 @@ class OrderFeedReader(WorkloadClient):
         )
         self.offset = offset
         self._cursors[offset] = event["cursor"]
-        order = {
-            name: each
-            for name, each in event["order"].items()
-            if name not in VARYING_FIELDS
-        }
+        order = _without(event["order"], VARYING_FIELDS)
+        order["refunds"] = [
+            _without(each, VARYING_REFUND_FIELDS) for each in order.get("refunds", ())
+        ]
         known = self.events.setdefault(offset, order)
         self.tally.require(
             "F1 an order event is the same whenever it is read",
@@ -107,3 +109,7 @@ class OrderFeedReader(WorkloadClient):
             ", but earlier it was ",
             known,
         )
+
+
+def _without(fields: dict[str, Any], names: frozenset[str]) -> dict[str, Any]:
+    return {name: value for name, value in fields.items() if name not in names}

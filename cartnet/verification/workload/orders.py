@@ -31,6 +31,10 @@ def immutable_fields(order: dict[str, Any]) -> dict[str, Any]:
     return {name: order[name] for name in IMMUTABLE_FIELDS if name in order}
 
 
+def is_by_card(order: dict[str, Any]) -> bool:
+    return bool(order.get("payment_method", {}).get("id") == "stripe")
+
+
 def check(history: OperationHistory, tally: Tally) -> None:
     """Check each order list against earlier checkouts and earlier lists.
 

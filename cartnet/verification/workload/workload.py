@@ -13,6 +13,7 @@ from cartnet.verification.workload.history import OperationHistory
 from cartnet.verification.workload.merchant import Merchant
 from cartnet.verification.workload.operator import InventoryOperator
 from cartnet.verification.workload.order_reader import OrderFeedReader
+from cartnet.verification.workload.owner import Owner
 from cartnet.verification.workload.prober import Prober
 from cartnet.verification.workload.watcher import InventoryWatcher
 
@@ -45,7 +46,7 @@ class Workload:
 
     They are the shoppers' devices, an administrator who changes stock, inventory
     subscribers and a client that sends test writes. If the profile has ``terms``, a
-    merchant and an order feed reader are added.
+    merchant and an order feed reader are added. If it has ``settings``, so is an owner.
 
     :ivar hosts: the names of the clients' hosts.
     :ivar scope: the accounts and items that the clients may use.
@@ -89,6 +90,9 @@ class Workload:
             )
             context = self._context(self._register_host("bookkeeper"))
             self.order_reader = OrderFeedReader(context, profile)
+        self.owner: Owner | None = None
+        if profile.settings:
+            self.owner = Owner(self._context(self._register_host("owner")), profile)
         self._roaming = profile.roaming
         self._roaming_random = hosts.random("a watcher's steps")
 
@@ -124,8 +128,10 @@ class Workload:
         )
 
     @property
-    def _callers(self) -> list[Device | InventoryOperator | Merchant | OrderFeedReader]:
-        staff = (self.operator, self.merchant, self.order_reader)
+    def _callers(
+        self,
+    ) -> list[Device | InventoryOperator | Merchant | OrderFeedReader | Owner]:
+        staff = (self.operator, self.merchant, self.order_reader, self.owner)
         return [*self.devices, *(each for each in staff if each is not None)]
 
     def _register_host(self, name: str) -> str:

@@ -9,6 +9,7 @@ product has no switch for it. Read in this order::
     storage.py      mutants of syncing, checksums and recovery
     shop.py         mutants of the state machines: keys, carts, stock, usernames
     orders.py       mutants of payments, restocking and the order feed
+    money.py        mutants of prices, discount codes, refunds and card payments
     service.py      mutants of handlers, coordinators, clients and feeds
     upgrades.py     mutants of rolling upgrades
     scripts.py      situations that random faults seldom produce

@@ -50,6 +50,9 @@ PROFILES: dict[str, Profile] = {
     "merchant": random_faults(
         seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000
     ),
+    "owner": random_faults(
+        seconds=8, sizes=SINGLE, terms=HOLD, users=3, stock=1_000, settings=True
+    ),
     # Random faults.
     "crashes": random_faults("crash", log_kept=5),
     "leader crashes": random_faults("crash leader", disk=SLOW_DISK),
@@ -231,4 +234,16 @@ PLANS = {
     "M127": Plan("leader removed", "R9"),
     "M128": Plan("early changes", "R9"),
     "M129": Plan("removed campaigns", "R9"),
+    "M130": Plan("owner", "P1"),
+    "M131": Plan("owner", "P2"),
+    "M132": Plan("owner", "P2"),
+    "M133": Plan("owner", "S7 S8 P4"),
+    "M134": Plan("owner", "S7 F3"),
+    "M135": Plan("owner", "P5"),
+    "M136": Plan("owner", "O3"),
+    "M137": Plan("owner", "P6"),
+    "M138": Plan("owner", "S8"),
+    "M139": Plan("owner", "P3"),
+    "M140": Plan("owner", "P5"),
+    "M141": Plan("owner", "P4"),
 }

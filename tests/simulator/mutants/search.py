@@ -12,6 +12,7 @@ from cartnet.verification.simulator.run import RunResult
 from tests.simulator.mutants import (
     consensus,
     members,
+    money,
     orders,
     service,
     shop,
@@ -23,7 +24,7 @@ from tests.simulator.mutants.plans import PLANS, PROFILES
 
 __all__ = ["MUTANTS", "Result", "measure", "run", "search"]
 
-DEFINED_IN = (consensus, members, storage, shop, orders, service, upgrades)
+DEFINED_IN = (consensus, members, storage, shop, orders, money, service, upgrades)
 
 
 @dataclass

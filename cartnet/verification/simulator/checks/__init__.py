@@ -21,6 +21,7 @@ Read in this order::
     tables.py           tables against the models (S1, S6, S7, S9, D, I, K, O)
     resources.py        leaked timers and connections
     order_history.py    orders across shards, inventory and order feed
+    money.py            totals, payments and Stripe's books (P1, P3, P4, P5)
     effect_times.py     when inventory entries took effect, relative to calls
     operations.py       customers' responses against the logs
     convergence.py      work that is still outstanding after healing

@@ -5,12 +5,23 @@ Most functions return a description of the outstanding work, or None if there is
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.shop.payments.sessions import SESSION_GRACE_SECONDS
 
 if TYPE_CHECKING:
     from collections.abc import Iterator
 
     from cartnet.verification.simulator.cluster import SimulatedCluster
+
+_DEADLINES: Final = (
+    "SELECT ends_at - ? * COALESCE(is_open, 0) FROM holds JOIN orders USING (log_index)"
+    " LEFT JOIN payment_sessions USING (log_index)"
+    " WHERE COALESCE(breakdown, '') NOT LIKE '%bank_transfer%'"
+)
+"""Selects the payment deadlines that a simulation waits for. A bank transfer may take
+days. The parameter is the grace period of an open Stripe session.
+"""
 
 
 def pending_orders(cluster: SimulatedCluster) -> str | None:
@@ -23,18 +34,32 @@ def pending_orders(cluster: SimulatedCluster) -> str | None:
 
 
 def pending_restocks(cluster: SimulatedCluster) -> str | None:
-    """Describe a shard with a cancelled order that is not yet restocked, if any."""
+    """Describe a shard that has yet to restock a cancellation or refund, if any."""
     return _describe_first_nonzero(
         cluster,
         "orders waiting to be restocked",
-        "SELECT COUNT(*) FROM holds WHERE ends_at = 0",
+        "SELECT (SELECT COUNT(*) FROM holds WHERE ends_at = 0)"
+        " + (SELECT COUNT(*) FROM refunds WHERE restock = 'pending')",
     )
 
 
 def stock_holds(cluster: SimulatedCluster) -> str | None:
     """Describe a shard that holds stock for an unpaid order, if any."""
+    for group, cursor in _shards(cluster):
+        if deadlines := _deadlines(cursor):
+            return f"{group.name} has {len(deadlines)} orders that hold stock"
+    return None
+
+
+def stripe_tasks(cluster: SimulatedCluster) -> str | None:
+    """Describe an open session, a pending refund or an undelivered webhook, if any."""
+    if cluster.stripe is not None and cluster.stripe.busy:
+        return f"Stripe has {cluster.stripe.busy} webhooks and refunds under way"
     return _describe_first_nonzero(
-        cluster, "orders that hold stock", "SELECT COUNT(*) FROM holds"
+        cluster,
+        "open Stripe sessions and pending refunds",
+        "SELECT (SELECT COUNT(*) FROM payment_sessions WHERE is_open = 1)"
+        " + (SELECT COUNT(*) FROM refunds WHERE status = 'pending')",
     )
 
 
@@ -42,13 +67,11 @@ def hold_seconds(cluster: SimulatedCluster) -> float:
     """Return the seconds until the last stock hold expires, by the replicated clock."""
     longest = 0.0
     for group, cursor in _shards(cluster):
-        last, ahead = cursor.execute(
-            "SELECT (SELECT MAX(ends_at) FROM holds), ahead FROM machine"
-        ).fetchone()
-        if last is not None:
+        if deadlines := _deadlines(cursor):
+            (ahead,) = cursor.execute("SELECT ahead FROM machine").fetchone()
             hosts = [cluster.world.hosts[name] for name in group.names]
             now = min(host.environment.wall() for host in hosts)
-            longest = max(longest, last - ahead - now)
+            longest = max(longest, max(deadlines) - ahead - now)
     return longest
 
 
@@ -73,6 +96,10 @@ def feed_length(cluster: SimulatedCluster) -> int:
     inventory = cluster.plain_cursor(cluster.topology.inventory.names[0])
     row = inventory.execute("SELECT places FROM order_counts").fetchone()
     return 0 if row is None else int(row[0])
+
+
+def _deadlines(cursor: Any) -> list[int]:
+    return [at for (at,) in cursor.execute(_DEADLINES, (SESSION_GRACE_SECONDS,))]
 
 
 def _describe_first_nonzero(

@@ -1,12 +1,18 @@
-"""A reference model of the inventory group, written without SQL or production code."""
+"""A reference model of the inventory group, written without SQL or production code.
+
+It calculates flat shipping and tax itself. Under saved settings it accepts the
+product's amounts, which ``money.py`` checks.
+"""
 
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import defaultdict
+from collections import Counter, defaultdict
 from fractions import Fraction
 from math import floor
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+import msgspec
 
 from cartnet.base.limits import STOCK_MAX
 from cartnet.verification.simulator.checks.log_model import LogModel
@@ -23,6 +29,9 @@ INITIAL_TABLE: Final = {
 
 DAY_SECONDS: Final = 24 * 3600
 
+OrderKey = tuple[str, int]
+"""The id of an order's shard, and the log index of its checkout."""
+
 
 class TokenModel(NamedTuple):
     """An API token's name, permissions and expiry time."""
@@ -32,13 +41,27 @@ class TokenModel(NamedTuple):
     ends_at: int
 
 
+class RestockModel(NamedTuple):
+    """The log index at which a cancellation or a refund put lines back into stock."""
+
+    log_index: int
+    lines: list[tuple[str, int]]
+
+
 class InventoryModel(LogModel):
     """The inventory's expected state, with its item table at every index.
 
     :ivar table: the price and stock of each item.
     :ivar sold: the units of each item allocated to orders and not restocked.
     :ivar allocations: the stock allocated to each order.
-    :ivar returned: for each restocked order, the log index of the restock.
+    :ivar restocks: the restocks, by order and refund. The refund is None for the
+        restock of a whole order.
+    :ivar restocked_units: the units of each order that are back in stock.
+    :ivar settings: the saved settings; empty while the configuration file applies.
+    :ivar code_limits: the most uses of each discount code, or None for no limit.
+    :ivar code_uses: the discount code of which each order holds a use.
+    :ivar sale: the production decision that the last entry made, if it was a new sale
+        under saved settings.
     :ivar feed: the shard id and event number of each order feed event, from offset 1.
     :ivar subscriber_offsets: the last feed offset delivered to each subscriber.
     :ivar tokens: the API tokens, by hash.
@@ -50,15 +73,21 @@ class InventoryModel(LogModel):
         super().__init__()
         self.table: Table = {}
         self.sold: dict[str, int] = defaultdict(int)
-        self.allocations: dict[tuple[str, int], Purchase] = {}
-        self.returned: dict[tuple[str, int], int] = {}
+        self.allocations: dict[OrderKey, Purchase] = {}
+        self.restocks: dict[tuple[OrderKey, int | None], RestockModel] = {}
+        self.restocked_units: dict[OrderKey, Counter[str]] = defaultdict(Counter)
+        self.settings: dict[str, Any] = {}
+        self.code_limits: dict[str, int | None] = {}
+        self.code_uses: dict[OrderKey, str] = {}
+        self.sale: dict[str, Any] | None = None
+        self._settings_version = 0
         self.feed: list[tuple[str, int]] = []
         self.subscriber_offsets: dict[str, int] = {}
         self.tokens: dict[str, TokenModel] = {}
         self.accounts: dict[str, tuple[str, str | None]] = {}
         self.keys: dict[str, str] = {}
         self._initialised = False
-        self._refused: set[tuple[str, int]] = set()
+        self._refused: set[OrderKey] = set()
         self._finished: dict[str, int] = defaultdict(int)
         self._staged: dict[str, dict[int, Any]] = defaultdict(dict)
         self._published: dict[str, int] = defaultdict(int)
@@ -72,7 +101,7 @@ class InventoryModel(LogModel):
 
     def apply(self, index: int, payload: bytes) -> None:
         command = self.read(payload)
-        kind = command.pop("do")
+        kind, self.sale = command.pop("do"), None
         if kind == "found":
             if not self._initialised:
                 self._initialised = True
@@ -97,7 +126,11 @@ class InventoryModel(LogModel):
             case "take":
                 self._allocate(**command)
             case "take_back":
-                self._restock(index, command["group_id"], command["index"])
+                self._restock(index, **command)
+            case "save_settings" | "put_discount":
+                self._change_terms(kind, command)
+            case "record_unmatched_payment" | "resolve_unmatched_payment":
+                pass
             case "place_events":
                 group_id = command["group_id"]
                 for number in range(self._published[group_id], command["events"]):
@@ -120,6 +153,16 @@ class InventoryModel(LogModel):
                 self._change(kind, command)
             case _:
                 self._change_once(kind, command)
+
+    def _change_terms(self, kind: str, command: dict[str, Any]) -> None:
+        if command["key"] in self.keys:
+            return
+        self.keys[command["key"]] = kind
+        if kind == "put_discount":
+            self.code_limits[command["code"]] = command.get("uses")
+        elif command["expected_version"] == self._settings_version:
+            self._settings_version += 1
+            self.settings = msgspec.json.decode(command["settings"])
 
     def _manage_token(self, kind: str, command: dict[str, Any]) -> None:
         if command["key"] is not None:
@@ -211,6 +254,7 @@ class InventoryModel(LogModel):
         shipping_free_from: int | None = None,
         tax: int | None = None,
         itemised: bool = False,
+        choice: dict[str, str] | None = None,
     ) -> None:
         self._finished[group_id] = max(self._finished[group_id], finished)
         order = group_id, index
@@ -223,33 +267,71 @@ class InventoryModel(LogModel):
             self._refused.add(order)
             return
         priced = [(item, count, self.table[item][0]) for item, count in requested]
-        total = sum(count * price for _, count, price in priced)
-        if shipping and shipping_free_from is not None and total >= shipping_free_from:
-            shipping = 0
-        total += shipping or 0
-        if expected_total not in (None, total):
+        if self.settings:
+            purchase = self._accept_amounts(priced)
+        else:
+            purchase = _flat_purchase(priced, shipping, shipping_free_from, tax)
+            if expected_total not in (None, purchase.total):
+                purchase = None
+        if purchase is None:
             self._refused.add(order)
             return
-        number = None
         if numbered:
-            number = self._last_order_number = self._last_order_number + 1
-        if tax is not None:
-            tax = round_half_up(Fraction(total * tax, 10_000 + tax))
-        self.allocations[order] = Purchase(total, priced, number, shipping, tax)
+            self._last_order_number += 1
+            purchase = purchase._replace(number=self._last_order_number)
+        if choice is not None and "discount_code" in choice:
+            self.code_uses[order] = choice["discount_code"]
+        self.allocations[order] = purchase
         for item, count, price in priced:
             self.table[item] = price, self.table[item][1] - count
             self.sold[item] += count
 
-    def _restock(self, at: int, group_id: str, index: int) -> None:
+    def _accept_amounts(self, lines: list[tuple[str, int, int]]) -> Purchase | None:
+        """Return the purchase at the product's amounts, or None if it was refused."""
+        decision = msgspec.to_builtins(self.outcome.result)
+        if decision["type"] != "taken":
+            return None
+        self.sale = decision
+        return Purchase.from_decision(decision)._replace(lines=lines)
+
+    def _restock(
+        self,
+        at: int,
+        group_id: str,
+        index: int,
+        refund: int | None = None,
+        lines: list[dict[str, Any]] | None = None,
+    ) -> None:
         order = group_id, index
-        if order not in self.allocations or order in self.returned:
+        if order not in self.allocations or (order, refund) in self.restocks:
             return
-        self.returned[order] = at
-        for item, count, _ in self.allocations[order].lines:
+        ordered = {item: count for item, count, _ in self.allocations[order].lines}
+        units = {ln["item"]: ln["quantity"] for ln in lines} if lines else ordered
+        self.restocks[order, refund] = RestockModel(at, [*units.items()])
+        self.restocked_units[order].update(units)
+        if self.restocked_units[order] == ordered:
+            self.code_uses.pop(order, None)
+        for item, count in units.items():
             self.sold[item] -= count
             if item in self.table:
                 price, stock = self.table[item]
                 self.table[item] = price, min(stock + count, STOCK_MAX)
+
+
+def _flat_purchase(
+    lines: list[tuple[str, int, int]],
+    shipping: int | None,
+    free_from: int | None,
+    tax: int | None,
+) -> Purchase:
+    """Price lines with flat shipping, and one tax rate that prices include."""
+    total = sum(count * price for _, count, price in lines)
+    if shipping and free_from is not None and total >= free_from:
+        shipping = 0
+    total += shipping or 0
+    if tax is not None:
+        tax = round_half_up(Fraction(total * tax, 10_000 + tax))
+    return Purchase(total, lines, None, shipping, tax)
 
 
 def round_half_up(value: Fraction) -> int:

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
 from cartnet.base import versions
+
+
+class Outcome(NamedTuple):
+    """The production state machine's tables and result after a log entry."""
+
+    cursor: Any
+    result: object
 
 
 class LogModel:
@@ -15,11 +22,15 @@ class LogModel:
     :ivar time: the replicated clock: the latest timestamp in the log, plus the recorded
         clock skew.
     :ivar version: the group's format version, which the caller keeps up to date.
+    :ivar outcome: the product's outcome for the entry that is applied next, which the
+        caller supplies. A model takes from it only what it does not predict: prices
+        under saved settings, refunds, and changes to a payment deadline.
     """
 
     def __init__(self) -> None:
         self.time = 0
         self.version = versions.FIRST
+        self.outcome = Outcome(None, None)
         self._clock_skew = 0
 
     @property

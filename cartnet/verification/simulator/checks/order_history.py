@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 STATUS_TRANSITIONS: Final = {
     None: ("unpaid", "placed"),
-    "unpaid": ("placed", "cancelled"),
+    "unpaid": ("unpaid", "placed", "cancelled"),
     "placed": ("placed", "cancelled"),
     "cancelled": ("cancelled",),
 }
@@ -42,13 +42,17 @@ def check_transitions(model: ShardModel, tally: Tally) -> None:
 
 
 def check_restocks(model: ShardModel, inventory: InventoryModel, tally: Tally) -> None:
-    """Check that exactly the cancelled orders were restocked, and none holds stock."""
+    """Check that exactly the cancelled orders were restocked.
+
+    The lines of an order with refunds are restocked by those refunds instead.
+    """
     for name, order in model.orders.known.items():
         group_id, _, index = name.rpartition("-")
-        returned = (group_id, int(index)) in inventory.returned
+        returned = ((group_id, int(index)), None) in inventory.restocks
         tally.require(
             "I3 I4 I5 exactly the cancelled orders are restocked",
-            returned == order.should_restock and order.held_until is None,
+            returned == order.should_restock
+            and (order.held_until is None or order.status == "unpaid"),
             name,
             ": ",
             order,
@@ -61,8 +65,7 @@ def restock_steps(
     inventory: InventoryModel, effect_times: EffectTimes
 ) -> Iterator[TimedStep]:
     """Yield a step for the inventory's linearizability check for each restock."""
-    for order, at in inventory.returned.items():
-        lines = [(item, count) for item, count, _ in inventory.allocations[order].lines]
+    for (order, _), (at, lines) in inventory.restocks.items():
         began, ended = effect_times.interval(at)
         yield TimedStep(
             models.restock_step(lines), began, ended, f"{order} was restocked"
@@ -80,11 +83,12 @@ def check_cancellations(
         if operation.call != "cancel_order" or operation.outcome != "ok":
             continue
         group_id, _, index = operation.args["order"].rpartition("-")
-        at = inventory.returned.get((group_id, int(index)))
-        ended = None if at is None else effect_times.interval(at)[1]
+        restock = inventory.restocks.get(((group_id, int(index)), None))
+        ended = None if restock is None else effect_times.interval(restock.log_index)[1]
         tally.require(
             "S7 an order is restocked before its cancellation is acknowledged",
-            at is None or (ended is not None and ended < (operation.returned or 0)),
+            restock is None
+            or (ended is not None and ended < (operation.returned or 0)),
             operation,
             ", but it was restocked at ",
             ended,

@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from cartnet.base.limits import ORDER_CHANGES_MAX
 
 if TYPE_CHECKING:
     from collections.abc import Callable
+
+
+DEADLINE_COMMANDS: Final = (
+    "extend_payment",
+    "open_payment_session",
+    "close_payment_session",
+)
+REFUND_COMMANDS: Final = ("refund_order", "confirm_refund", "update_refund")
 
 
 class Purchase(NamedTuple):
@@ -37,12 +45,14 @@ class PaymentModel:
 
     :ivar event: the number of the event that recorded the payment.
     :ivar due: whether a refund is due.
+    :ivar provider: ``stripe``, or None if the payment was confirmed by a call.
     """
 
     reference: str
     amount: int
     event: int
     due: bool
+    provider: str | None = None
 
 
 @dataclass
@@ -53,7 +63,10 @@ class OrderModel:
     :ivar status: ``pending``, ``unpaid``, ``placed`` or ``cancelled``.
     :ivar held_until: the time, by the replicated clock, until which stock is held for
         payment; 0 if a restock is due; None if no stock is held.
-    :ivar should_restock: whether the order was cancelled with restocking.
+    :ivar should_restock: whether the order was cancelled with restocking, and no refund
+        does that.
+    :ivar has_saved_settings: whether the order was sold under saved settings.
+    :ivar has_refunds: whether the shard stores refunds for the order.
     """
 
     user: str
@@ -67,6 +80,8 @@ class OrderModel:
     should_restock: bool = False
     payment: PaymentModel | None = None
     changes: int = 0
+    has_saved_settings: bool = False
+    has_refunds: bool = False
 
 
 class OrderEventModel(NamedTuple):
@@ -150,8 +165,32 @@ class ShardOrdersModel:
             "confirm_payment": self._pay,
             "confirm_refund": self._refund,
         }
-        handlers[kind](order, by, command, date, is_staff)
+        if kind in handlers:
+            handlers[kind](order, by, command, date, is_staff)
         return True
+
+    def accept_changes(self, name: str, kind: str, cursor: Any) -> None:
+        """Take from the product's tables the effects that this model does not predict.
+
+        These are an order's refunds with their events, and changes to its deadline. The
+        order's status, delivery and payment remain as the model predicts them.
+        """
+        order = self.known.get(name)
+        if order is None or not order.has_saved_settings:
+            return
+        index = (int(name.rpartition("-")[2]),)
+        count = "SELECT COUNT(*) FROM refunds WHERE order_index = ?"
+        order.has_refunds = cursor.execute(count, index).fetchone()[0] > 0
+        if order.has_refunds and order.payment is not None:
+            due = "SELECT due FROM payments WHERE log_index = ?"
+            order.payment.due = cursor.execute(due, index).fetchone() == (1,)
+        if kind in DEADLINE_COMMANDS and order.status == "unpaid":
+            hold = "SELECT ends_at FROM holds WHERE log_index = ?"
+            (order.held_until,) = cursor.execute(hold, index).fetchone()
+        if kind in (*DEADLINE_COMMANDS, *REFUND_COMMANDS):
+            events = "SELECT at, what, by, note FROM order_events WHERE number > ?"
+            for event in cursor.execute(events, (len(self.events),)).fetchall():
+                self._record(name, *event)
 
     def expire(self, name: str, time: int, date: int) -> None:
         """Cancel an unpaid order if ``time`` has reached its payment deadline."""
@@ -194,6 +233,8 @@ class ShardOrdersModel:
     ) -> None:
         if order.status == "unpaid" or (is_staff and order.status == "placed"):
             restock = command.get("restock", True) or not is_staff
+            if order.has_refunds or (order.payment and order.payment.provider):
+                restock = False  # A refund of the remainder does that.
             reason = command.get("reason")
             self._cancel(command["order"], order, date, by, reason, restock=restock)
 
@@ -229,12 +270,15 @@ class ShardOrdersModel:
             order.status, order.held_until = "placed", None
         self._record(command["order"], date, kind, by, reference)
         is_late = order.status == "cancelled"
-        order.payment = PaymentModel(reference, amount, len(self.events), is_late)
+        order.payment = PaymentModel(
+            reference, amount, len(self.events), is_late, command.get("provider")
+        )
 
     def _refund(
         self, order: OrderModel, by: str, command: dict[str, Any], date: int, _: bool
     ) -> None:
-        if order.payment is not None and order.payment.due:
+        is_whole = command.get("refund") in (None, "cancellation")
+        if is_whole and order.payment is not None and order.payment.due:
             order.payment.due = False
             self._record(command["order"], date, "refunded", by, command.get("note"))
 

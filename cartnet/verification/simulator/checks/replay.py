@@ -22,15 +22,15 @@ if TYPE_CHECKING:
 def replay(
     committed_log: CommittedLog,
     tally: Tally,
-    on_applied: Callable[[Any, int, bytes], None] = lambda *_: None,
+    on_applied: Callable[[Any, int, bytes, object], None] = lambda *_: None,
 ) -> Any:
     """Replay the log, checking the replicas' state digests along the way.
 
     Replicas that went through snapshots, restarts or batching must have the same
     digests as this replay, which applies each entry individually (invariant R10).
 
-    :param on_applied: called with the cursor, index and command after each entry that
-        reaches the state machine.
+    :param on_applied: called with the cursor, index, command and result after each
+        entry that reaches the state machine.
     :return: a cursor on the resulting state tables.
     :raises GuaranteeViolation: a digest differs, or a committed entry was never
         observed.
@@ -56,7 +56,7 @@ def replay(
         result = apply(tables, index, command, machine)
         tables.flush()
         if result is not None:
-            on_applied(cursor, index, command)
+            on_applied(cursor, index, command, result)
         if index in committed_log.digests:
             _compare(committed_log, tally, index, digest.current_digest(cursor, tables))
     tables.flush()

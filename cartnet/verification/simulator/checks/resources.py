@@ -40,7 +40,9 @@ def _connections_max(cluster: SimulatedCluster, name: str, other: str) -> int:
     """
     group = cluster.topology.group_of(name)
     if other not in group.names:
-        return 1
-    # Balancers are also clients of their own group, for the directory. Each of two
-    # balancers may last have seen the other as the leader.
-    return 4 if group.name == "lb" else 2
+        # Shards are clients of the inventory, whose leader asks them for Stripe's work.
+        is_mutual = cluster.stripe is not None and other in cluster.topology.names
+        return 2 if is_mutual else 1
+    # Balancers and inventory replicas are also clients of their own group, for the
+    # directory and the settings. Each of two may last have seen the other as leader.
+    return 4 if group.name in ("lb", "it") else 2

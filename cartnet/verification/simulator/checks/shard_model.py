@@ -69,8 +69,11 @@ class ShardModel(LogModel):
             case "expire_order":
                 self.orders.expire(command["order"], self.time, self.date)
             case "finish_return":
-                self.orders.finish_restock(command["order"])
-            case "mark_order" | "cancel_order" | "confirm_payment" | "confirm_refund":
+                if "refund" not in command:
+                    self.orders.finish_restock(command["order"])
+            case "open_payment_session" | "close_payment_session" | "update_refund":
+                self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
+            case _ if "order" in command:
                 self._apply_order_command(kind, command)
             case _:
                 self._apply_once(index, kind, command)
@@ -134,6 +137,10 @@ class ShardModel(LogModel):
             purchase = Purchase.from_decision(decision)
             cart.lines.clear()
             cart.version += 1
+            breakdown = decision.get("breakdown", {})
+            if "seller" in breakdown:
+                model.has_saved_settings = True
+                payment_seconds = breakdown.get("payment_seconds", 0)
         self.orders.finish(
             order,
             purchase,
@@ -146,11 +153,12 @@ class ShardModel(LogModel):
         """Apply an order command, checking its idempotency key if it needs one."""
         session, key, staff = command["session"], command["key"], command.get("by")
         by = staff or self._sessions.get(session)
-        keyed = kind in ("mark_order", "confirm_refund")
+        keyed = kind not in ("cancel_order", "confirm_payment")
         if by is None or (keyed and (by, key) in self.keys):
             return
         decided = self.orders.apply(
             kind, by, command, self.date, is_staff=staff is not None
         )
+        self.orders.accept_changes(command["order"], kind, self.outcome.cursor)
         if decided and key is not None:
             self.keys[by, key] = kind

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from typing import TYPE_CHECKING, Any, assert_never
 
 from cartnet.verification.simulator.checks.directory_model import DirectoryModel
@@ -38,6 +38,8 @@ def check_entry(model: GroupModel, cursor: Any, index: int, tally: Tally) -> Non
         case InventoryModel():
             _check_accounts(model, cursor, index, tally)
             _check_items(model, cursor, index, tally)
+            _check_sale(model, index, tally)
+            _check_codes(model, cursor, index, tally)
         case ShardModel():
             _check_accounts(model, cursor, index, tally)
             _check_carts(model, cursor, index, tally)
@@ -129,22 +131,64 @@ def _check_items(model: InventoryModel, cursor: Any, index: int, tally: Tally) -
     )
 
 
+def _check_sale(model: InventoryModel, index: int, tally: Tally) -> None:
+    """Check a new sale's settings, the parts of its total, and its discount code."""
+    if model.sale is None:
+        return
+    breakdown, details = model.sale["breakdown"], ("at ", index, ": ", model.sale)
+    charges = [*breakdown["lines"], *breakdown.get("shipping", ())]
+    tally.require(
+        "P1 the charges of an order add up to its total",
+        sum(amount for amount, *_ in charges) == model.sale["total"],
+        *details,
+    )
+    tally.require(
+        "P6 an order is sold under the settings that were saved last",
+        breakdown["seller"]["name"] == model.settings["name"],
+        *details,
+    )
+    if (code := breakdown.get("discount_code")) is not None:
+        limit = model.code_limits.get(code, 0)
+        tally.require(
+            "P2 a code is never used more often than allowed",
+            limit is None or [*model.code_uses.values()].count(code) <= limit,
+            *details,
+        )
+
+
+def _check_codes(model: InventoryModel, cursor: Any, index: int, tally: Tally) -> None:
+    """Check that each code counts the orders that hold one of its uses."""
+    if model.code_limits:
+        used = dict(cursor.execute("SELECT code, used FROM discounts WHERE used <> 0"))
+        tally.require(
+            "P2 the uses of codes match the model, at every index",
+            used == Counter(model.code_uses.values()),
+            "after ",
+            index,
+            ": ",
+            used,
+            " != ",
+            model.code_uses,
+        )
+
+
 def _sold(model: InventoryModel) -> dict[str, int]:
     return {item: count for item, count in model.sold.items() if count}
 
 
 def check_allocations(model: InventoryModel, cursor: Any, tally: Tally) -> None:
     """Check that allocations that were not restocked add up to the units sold."""
-    taken = dict(
-        cursor.execute(
-            "SELECT item, SUM(quantity) FROM taking_lines l WHERE NOT EXISTS"
-            " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
-            " AND r.order_index = l.order_index) GROUP BY item"
-        )
-    )
+    taken: Counter[str] = Counter()
+    for item, quantity in cursor.execute(
+        "SELECT item, quantity FROM taking_lines l WHERE NOT EXISTS"
+        " (SELECT 1 FROM returns r WHERE r.group_id = l.group_id"
+        " AND r.order_index = l.order_index)"
+        " UNION ALL SELECT item, -quantity FROM partial_return_lines"
+    ):
+        taken[item] += quantity
     tally.require(
         "S7 I2 allocations add up to the units sold",
-        taken == _sold(model),
+        taken == Counter(model.sold),
         taken,
         " allocated, but the model sold ",
         dict(model.sold),
@@ -216,7 +260,7 @@ def _check_holds(model: ShardModel, cursor: Any, index: int, tally: Tally) -> No
         if (each := order.payment) is not None
     }
     tally.require(
-        "O2 payments match the model, at every index",
+        "O2 P3 payments match the model, at every index",
         payments == paid,
         "after ",
         index,
@@ -249,6 +293,8 @@ def check_orders(model: ShardModel, cursor: Any, tally: Tally) -> None:
         dict(lines),
     )
     for name, _, _, ordered, (total, _, shipping, _), *_ in found:
+        if model.orders.known[name].has_saved_settings:
+            continue  # It may have a discount, or tax on top. See invariant P1.
         tally.require(
             "O2 a total is the sum of its lines and its shipping",
             total is None

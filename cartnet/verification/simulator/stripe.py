@@ -1,0 +1,258 @@
+"""A simulated Stripe account, with outages and unreliable webhooks."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Any, Final, TypeVar
+
+from msgspec.structs import replace
+from twisted.internet.defer import Deferred, execute
+from twisted.python.failure import Failure
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.payments.stripe.api import (
+    Event,
+    NewSession,
+    RefundEvent,
+    Session,
+    SessionEvent,
+    StripeRefund,
+    StripeRefusedError,
+)
+from cartnet.verification.simulator.world import EPOCH
+
+if TYPE_CHECKING:
+    from twisted.internet.interfaces import IReactorTime
+
+    from cartnet.base.environment import Environment
+    from cartnet.verification.simulator.world import World
+    from cartnet.verification.workload.findings import Tally
+
+T = TypeVar("T")
+
+SHOP_URL: Final = "https://shop.invalid"
+
+LATENCY_SECONDS: Final = 0.05
+"""The mean time that a request or a response takes."""
+
+WEBHOOK_SECONDS: Final = 0.5
+"""The mean delay of a webhook. Random delays put webhooks out of order."""
+
+PAYMENT_SECONDS: Final = (0.0, 0.0, 0.3, 2.0, 60.0)
+"""The possible mean times that a shopper spends on Stripe's page. The last races with
+the order's deadline.
+"""
+
+FAULT_PROBABILITY: Final = 0.2
+"""The probability of each fault of a webhook or a refund."""
+
+OUTAGE_PROBABILITY: Final = 0.05
+"""The probability that an outage begins just after Stripe has carried out a request."""
+
+
+class SimulatedStripe:
+    """Stripe's own books, against which the shop's payments are checked.
+
+    :ivar sessions: all Checkout Sessions, by id.
+    :ivar refunds: the refunds of each payment, by their id.
+    :ivar events: each event with its Unix time, whether or not it was delivered.
+    :ivar on_webhook: delivers an event to the shop. An ``ApiError`` causes a retry.
+    :ivar busy: the number of webhooks and refunds that are still under way.
+    """
+
+    def __init__(self, world: World, tally: Tally) -> None:
+        self.sessions: dict[str, Session] = {}
+        self.refunds: dict[str, dict[str, StripeRefund]] = {}
+        self.events: list[tuple[int, Event]] = []
+        self.on_webhook: Callable[[Event], Awaitable[object]] | None = None
+        self.busy = 0
+        self._clock = world.clock
+        self._random = world.random("stripe")
+        self._tally = tally
+        self._has_faults = True
+        self._outage_end = 0.0
+        self._responses: dict[str, tuple[object, Any]] = {}
+
+    def connect(self, environment: Environment) -> Environment:
+        """Return a process's environment with access to this account."""
+        connection = StripeConnection(self, environment.clock)
+        return dataclasses.replace(environment, stripe=connection)
+
+    def heal(self) -> None:
+        """End any outage, and inject no more faults."""
+        self._has_faults, self._outage_end = False, 0.0
+
+    def visit(self, url: str) -> None:
+        """Open a session's page as a shopper, who pays after a while if that works."""
+        seconds = self._random.choice(PAYMENT_SECONDS) * self._random.uniform(0.9, 1.1)
+        self._clock.callLater(seconds, self._pay, url.rpartition("/")[2])
+
+    def _pay(self, session_id: str) -> None:
+        session = self.sessions[session_id]
+        if session.status == "open":
+            payment = f"pi_{len(self.refunds)}"
+            self.refunds[payment] = {}
+            self._end(replace(session, status="complete", url=None, payment=payment))
+            self._tally.reached["a shopper paid at Stripe"] += 1
+
+    def _end(self, session: Session) -> Session:
+        assert session.label is not None
+        self.sessions[session.id] = session
+        self._announce(SessionEvent(session.id, session.label))
+        return session
+
+    def _strikes(self, fault: str, probability: float = FAULT_PROBABILITY) -> bool:
+        strikes = self._has_faults and self._random.random() < probability
+        if strikes:
+            self._tally.faults[fault] += 1
+        return strikes
+
+    # --- Requests --------------------------------------------------------------------
+
+    def request(self, clock: IReactorTime, action: Callable[[], T]) -> Deferred[T]:
+        """Carry out a request, even if its sender dies meanwhile.
+
+        :param clock: the clock of the sending process, which delivers the response.
+        """
+        response: Deferred[T] = Deferred()
+
+        def respond(result: Any) -> None:
+            if not response.called:  # It may have been cancelled.
+                response.callback(result)
+
+        def arrive() -> None:
+            results: list[Any] = []
+            if self._clock.seconds() >= self._outage_end:
+                execute(action).addBoth(results.append)
+                if self._strikes("Stripe outage", OUTAGE_PROBABILITY):
+                    seconds = self._random.choice((0.01, 0.5, 3.0))
+                    self._outage_end = self._clock.seconds() + seconds
+            if self._clock.seconds() < self._outage_end:
+                results = [Failure(ApiError("unavailable", "Stripe is unreachable"))]
+            clock.callLater(self._latency(), respond, results[0])
+
+        self._clock.callLater(self._latency(), arrive)
+        return response
+
+    def _latency(self) -> float:
+        return self._random.expovariate(1 / LATENCY_SECONDS)
+
+    def once(self, key: str, action: Callable[..., T], *args: object) -> T:
+        """Carry out a request, or repeat the response to its idempotency key."""
+        if key not in self._responses:
+            self._responses[key] = args, action(*args)
+        first_args, response = self._responses[key]
+        if args != first_args:
+            raise StripeRefusedError("The key was used with other parameters.")
+        result: T = response
+        return result
+
+    def create_session(self, new: NewSession) -> Session:
+        name = f"cs_{len(self.sessions)}"
+        url = f"https://stripe.invalid/{name}"
+        session = Session(name, new.label, "open", new.amount, new.currency, url)
+        self.sessions[name] = session
+        return session
+
+    def expire_session(self, session_id: str) -> Session:
+        session = self.sessions[session_id]
+        if session.status != "open":
+            raise StripeRefusedError("Only an open session can be expired.")
+        return self._end(replace(session, status="expired", url=None))
+
+    def find_session(self, payment: str) -> Session | None:
+        return next((s for s in self.sessions.values() if s.payment == payment), None)
+
+    def create_refund(self, payment: str, amount: int, label: str) -> StripeRefund:
+        session, refunds = self.find_session(payment), self.refunds[payment]
+        assert session is not None
+        refunded = sum(r.amount for r in refunds.values() if r.outcome != "failed")
+        if refunded + amount > session.amount:
+            raise StripeRefusedError("The refund is more than is left of the payment.")
+        refund = StripeRefund(f"re_{payment}_{len(refunds)}", amount, "pending", label)
+        final = replace(refund, outcome="succeeded")
+        if self._random.random() < 0.7:
+            refund = final
+        if self._strikes("Stripe refund fails later"):
+            final = replace(refund, outcome="failed", failure="lost_or_stolen_card")
+        self._set_refund(payment, refund)
+        if final != refund:
+            self._later(partial(self._set_refund, payment, final))
+        self._tally.reached["Stripe made a refund"] += 1
+        return refund
+
+    def _set_refund(self, payment: str, refund: StripeRefund) -> None:
+        self.refunds[payment][refund.id] = refund
+        self._announce(RefundEvent(payment))
+
+    # --- Webhooks --------------------------------------------------------------------
+
+    def _announce(self, event: Event) -> None:
+        self.events.append((EPOCH + int(self._clock.seconds()), event))
+        # Without its webhook, a refund's failure takes the shop minutes to notice.
+        if isinstance(event, SessionEvent) and self._strikes("Stripe webhook lost"):
+            return
+        for _ in range(1 + self._strikes("Stripe webhook repeated")):
+            self._later(partial(self._deliver, event))
+
+    def _deliver(self, event: Event) -> None:
+        async def deliver() -> None:
+            assert self.on_webhook is not None
+            self.busy += 1
+            try:
+                await self.on_webhook(event)
+            except ApiError:
+                self._later(partial(self._deliver, event))
+            self.busy -= 1
+
+        Deferred.fromCoroutine(deliver())
+
+    def _later(self, action: Callable[[], None]) -> None:
+        def run() -> None:
+            self.busy -= 1
+            action()
+
+        self.busy += 1
+        self._clock.callLater(self._random.expovariate(1 / WEBHOOK_SECONDS), run)
+
+
+class StripeConnection:
+    """One process's access to the simulated account. It implements ``StripeApi``."""
+
+    def __init__(self, stripe: SimulatedStripe, clock: IReactorTime) -> None:
+        self._stripe = stripe
+        self._clock = clock
+
+    def _request(self, action: Callable[..., T], *args: object) -> Deferred[T]:
+        return self._stripe.request(self._clock, partial(action, *args))
+
+    def create_session(self, session: NewSession, key: str) -> Deferred[Session]:
+        stripe = self._stripe
+        return self._request(lambda: stripe.once(key, stripe.create_session, session))
+
+    def get_session(self, session: str) -> Deferred[Session]:
+        return self._request(lambda: self._stripe.sessions[session])
+
+    def expire_session(self, session: str) -> Deferred[Session]:
+        return self._request(self._stripe.expire_session, session)
+
+    def find_session(self, payment: str) -> Deferred[Session | None]:
+        return self._request(self._stripe.find_session, payment)
+
+    def create_refund(
+        self, payment: str, amount: int, refund: str, key: str
+    ) -> Deferred[StripeRefund]:
+        stripe, args = self._stripe, (payment, amount, refund)
+        return self._request(lambda: stripe.once(key, stripe.create_refund, *args))
+
+    def list_refunds(self, payment: str) -> Deferred[Sequence[StripeRefund]]:
+        return self._request(lambda: [*self._stripe.refunds[payment].values()])
+
+    def list_events(self, since: int) -> Deferred[Sequence[Event]]:
+        events = self._stripe.events
+        return self._request(lambda: [event for at, event in events if at >= since])
+
+    def parse_event(self, body: bytes, signature: str | None) -> Event | None:
+        raise NotImplementedError("simulated webhooks do not use HTTP")

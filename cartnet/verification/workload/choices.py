@@ -1,0 +1,73 @@
+"""A shopper's address, discount code, and shipping and payment methods."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+from cartnet.verification.workload.orders import is_by_card
+from cartnet.verification.workload.owner import CODES
+
+if TYPE_CHECKING:
+    from cartnet.verification.workload.caller import WorkloadClient
+    from cartnet.verification.workload.load_profile import LoadProfile
+
+ADDRESSES: Final = (
+    {"country": "DE", "city": "Berlin", "postcode": "10115"},
+    {"country": "US", "city": "New York", "postcode": "10001", "region": "NY"},
+    {"country": "NZ", "city": "Auckland", "postcode": "1010"},
+)
+
+CODE_PROBABILITY: Final = 0.5
+"""The probability that a shopper tries a discount code."""
+
+
+class CheckoutForm:
+    """Makes a shopper's choices at random, gets a quote for them, and pays by card."""
+
+    def __init__(self, client: WorkloadClient, user: str, profile: LoadProfile) -> None:
+        self._visit_stripe = profile.visit_stripe
+        self._client = client
+        self._user = user
+        self._has_seen_settings = False
+
+    async def fill_in(self) -> dict[str, Any]:
+        """Return the arguments of a checkout at a quoted total.
+
+        Return none if there is no quote, or the owner has not saved the settings yet.
+        """
+        client, random = self._client, self._client.random
+        address = {"name": self._user, "line1": "1 Main St", **random.choice(ADDRESSES)}
+        args: dict[str, Any] = {"address": address}
+        if random.random() < 0.3:
+            args["shipping_method"] = random.choice(("freight", "pickup"))
+        if self._has_seen_settings and random.random() < CODE_PROBABILITY:
+            args["discount_code"] = random.choice([*CODES]).lower()
+        quoted = await client.call(self._user, "quote", {**args})
+        if quoted.outcome == "refused" and args.pop("discount_code", None):
+            quoted = await client.call(self._user, "quote", args)
+        if quoted.outcome != "ok":
+            return {}
+        quote = quoted.response
+        self._has_seen_settings |= bool(quote["shipping_options"])
+        if not self._has_seen_settings:
+            return {}
+        chosen = {**args, "expected_total": quote["total"]}
+        if methods := quote["payment_methods"]:
+            # Cards come last, and are the most popular.
+            chosen["payment_method"] = random.choice([*methods, *methods[-1:] * 2])[
+                "id"
+            ]
+        return chosen
+
+    async def pay(self, order: dict[str, Any]) -> None:
+        """Open Stripe's page for an order any number of times, as in several tabs."""
+        client, args = self._client, {"order": order["id"]}
+        tabs = client.random.choice((0, 1, 1, 1, 2, 2)) if is_by_card(order) else 0
+        for _ in range(tabs):
+            assert self._visit_stripe is not None, "the owner offers cards"
+            page = await client.call(self._user, "start_payment", args)
+            if page.outcome != "ok":
+                return
+            self._visit_stripe(page.response["url"])
+            if client.random.random() < 0.3:
+                await client.call(self._user, "check_payment", args)
