@@ -56,6 +56,32 @@ class LiveCheckTests(SynchronousTestCase):
                 return []
             return list(connection.execute(f"SELECT * FROM {table}"))
 
+    def test_shop_that_requires_an_address(self) -> None:
+        """Orders are placed and checked where they need an address and a payment."""
+        with temporary_cluster(self.folder(), {"lb": 1, "s1": 1, "it": 1}) as cluster:
+            self.start(cluster)
+            post = {"id": "post", "name": "Post", "price": 500, "countries": ["US"]}
+            tax = {"country": "US", "region": "NY", "class": "standard", "rate": "8"}
+            with cluster.operator() as operator:
+                settings = {
+                    "expected_version": 0,
+                    "ask": ["name", "email", "phone"],
+                    "prices_include_tax": False,
+                    "tax_rates": [tax],
+                    "shipping_methods": [post],
+                    "payment_methods": [{"id": "outside"}],
+                }
+                operator.call("change_settings", settings)
+                done = cluster.tool("check", "--live", "--seconds", "4", "--users", "8")
+                orders = operator.call("find_orders")["orders"]
+
+            self.assertEqual((done.returncode, done.stderr), (0, ""), done.stdout)
+            self.assertEqual(
+                {(order["status"], order["address"]["name"]) for order in orders},
+                {("unpaid", "Test order, do not ship")},
+            )
+            cluster.stop()
+
     def test_healthy_cluster_passes(self) -> None:
         """A healthy cluster passes, and the check leaves other data untouched."""
         with temporary_cluster(

@@ -11,6 +11,7 @@ Read in this order::
     findings.py      collects violations without stopping the run
     output.py        writes output files atomically
     run.py           one run, from the first login to the final reads
+    recipient.py     makes up the address that the shop's settings require
     hosts.py         creates the customers' connections to the cluster
     observer.py      polls replicas for their role and digest
     chaos.py         injects faults through the admin line

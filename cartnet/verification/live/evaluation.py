@@ -152,6 +152,7 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
         refused = [
             e for e in observations.operations if _is_refused_checkout(observations, e)
         ]
+        _explain_missing_orders(observations, refused, report)
         none = "" if report["S10"].problems else "none of them from "
         summarise("S10", placed, f"{none}{count(len(refused), 'refused checkout')}")
     if users:
@@ -167,6 +168,18 @@ def _summarise(observations: Observations, report: CheckReport) -> None:
         report["S5"].notes.append(
             f"{count(undecided, 'history', 'histories')} too complex to "
             "search: linearizability is undecided"
+        )
+
+
+def _explain_missing_orders(
+    observations: Observations, refused: list[Operation], report: CheckReport
+) -> None:
+    """Add a note if the shop's settings allowed none of the checkouts."""
+    errors = [each.error for each in refused if each.error is not None]
+    invalid = [error for error in errors if error.code == "bad_request"]
+    if invalid and not any(observations.orders.values()):
+        report["S8"].notes.append(
+            f"the shop refused every test order: {invalid[0].message}"
         )
 
 

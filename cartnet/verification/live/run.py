@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from datetime import UTC, datetime
+from functools import partial
 from signal import SIG_IGN, signal
 from typing import TYPE_CHECKING, Any, Final
 
@@ -19,6 +20,7 @@ from cartnet.verification.live.final_checks import FinalPhase
 from cartnet.verification.live.hosts import LocalHosts
 from cartnet.verification.live.observations import Observations
 from cartnet.verification.live.observer import ReplicaObserver
+from cartnet.verification.live.recipient import checkout_arguments
 from cartnet.verification.offline.files import CannotCheck
 from cartnet.verification.report import count
 from cartnet.verification.workload.history import OperationHistory
@@ -48,7 +50,7 @@ CONNECTION_REFUSED_SECONDS_MAX: Final = 1.0
 cluster is still starting.
 """
 
-PUT_ITEM_SECONDS_MAX: Final = 30.0
+SET_UP_CALL_SECONDS_MAX: Final = 30.0
 PROGRESS_SECONDS: Final = 0.25
 
 
@@ -170,6 +172,7 @@ class LiveRun:
         except ApiError as error:
             raise self._login_error(error) from None
         operator.session = msgspec.json.decode(raw)["session"]
+        await self._read_settings()
         if self._chaos is not None:
             await self._chaos.check_admin_line()
         for item in self.observations.scope.items:
@@ -177,14 +180,32 @@ class LiveRun:
                 operator.put(item, STOCK, keep_retrying=True)
             )
             try:
-                put = await deferred.addTimeout(PUT_ITEM_SECONDS_MAX, self._clock)
+                put = await deferred.addTimeout(SET_UP_CALL_SECONDS_MAX, self._clock)
             except DeferredTimeoutError:
                 raise CannotCheck(
                     "cannot create a test item: the inventory group did not "
-                    f"respond within {PUT_ITEM_SECONDS_MAX:g} s"
+                    f"respond within {SET_UP_CALL_SECONDS_MAX:g} s"
                 ) from None
             if put.outcome != "ok":
                 raise CannotCheck(f"cannot create a test item: {put.error}")
+
+    async def _read_settings(self) -> None:
+        """Give the shoppers the contact details and address that the shop requires."""
+        call = partial(
+            self._hosts.clients("operator")["lb"].call,
+            session=self._workload.operator.session,
+            resend=True,
+            deadline=self._clock.seconds() + SET_UP_CALL_SECONDS_MAX,
+        )
+        sends_mail = self._configuration.mail is not None
+        try:
+            arguments = await checkout_arguments(call, sends_mail=sends_mail)
+        except ApiError as error:
+            raise CannotCheck(
+                f"cannot read the shop's settings: {error.message}"
+            ) from None
+        for device in self._workload.devices:
+            device.recipient = arguments
 
     async def _check_reachable(self) -> None:
         """Fail quickly if no cluster is running, instead of waiting for a timeout."""

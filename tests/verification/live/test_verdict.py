@@ -41,6 +41,19 @@ class VerdictTests(SynchronousTestCase):
         with contextlib.redirect_stdout(io.StringIO()):
             return command.conclude(self.observations, None, lambda step: None)
 
+    def test_every_order_refused(self) -> None:
+        """The report says why, if the shop's settings allowed no test order."""
+        self.run_.put(A, 50)
+        self.run_.add(A, 2, 1)
+        error = ApiError("bad_request", "contact.email is missing")
+        self.run_.record(USER, "checkout", error)
+        self.run_.record_end_state()
+
+        self.assertEqual(
+            evaluate(self.observations)["S8"].notes,
+            ["the shop refused every test order: contact.email is missing"],
+        )
+
     def test_clean(self) -> None:
         """A correct run passes, and the report summarises what was checked."""
         self.run_.shop()

@@ -1,0 +1,69 @@
+"""Makes up the contact details and address that a shop's settings require."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Final
+
+import msgspec
+
+from cartnet.base.errors import ApiError
+from cartnet.shop.addresses.model import AddressForm
+from cartnet.shop.settings.model import OTHER_COUNTRIES, Settings
+
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Callable
+
+    Call = Callable[[str, dict[str, Any]], Awaitable[msgspec.Raw]]
+
+PLACEHOLDER: Final = "Test order, do not ship"
+EMAIL: Final = "check@example.invalid"
+
+ANY_COUNTRY: Final = "DE"
+"""The country of the test orders, if the settings name none."""
+
+
+async def checkout_arguments(call: Call, *, sends_mail: bool) -> dict[str, Any]:
+    """Return the arguments without which the shop would refuse a checkout.
+
+    :param call: makes a call as the operator.
+    :param sends_mail: whether the shop mails its customers. No email address is given
+        then, because every test order would leave an undelivered mail.
+    :raises ApiError: the shop did not respond.
+    """
+    try:
+        settings = msgspec.json.decode(await call("get_settings", {}), type=Settings)
+    except ApiError as error:
+        if error.code != "bad_request":
+            raise
+        return {}  # The cluster runs a release that has no such call.
+    arguments: dict[str, Any] = {}
+    contact = {
+        name: EMAIL if name == "email" else PLACEHOLDER
+        for name in settings.required_fields
+        if not (name == "email" and sends_mail)
+    }
+    if contact:
+        arguments["contact"] = contact
+    methods = settings.shipping_methods
+    if methods and all(method.pickup for method in methods):
+        arguments["shipping_method"] = methods[0].id
+    elif methods or settings.tax_rates:
+        form = await call("get_address_form", {"country": _served_country(settings)})
+        arguments["address"] = _address(msgspec.json.decode(form, type=AddressForm))
+    return arguments
+
+
+def _served_country(settings: Settings) -> str:
+    served = [name for method in settings.shipping_methods for name in method.countries]
+    taxed = [rate.country for rate in settings.tax_rates]
+    named = [name for name in (*served, *taxed) if name != OTHER_COUNTRIES]
+    return named[0] if named else ANY_COUNTRY
+
+
+def _address(form: AddressForm) -> dict[str, str]:
+    address = dict.fromkeys(form.required, PLACEHOLDER) | {"country": form.country}
+    if form.regions:
+        address["region"] = form.regions[0].code
+    if form.postcode_example is not None:
+        address["postcode"] = form.postcode_example
+    return address
