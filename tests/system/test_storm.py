@@ -43,14 +43,18 @@ class StormTests(SynchronousTestCase):
         """
         self._run_storm(SECONDS_OF_EACH, each=True)
 
+    def test_card_payments(self) -> None:
+        """No order is charged twice, and no payment goes unnoticed (P2 to P5)."""
+        self._run_storm(SECONDS_OF_EACH, each=False, cards=True)
+
     def test_help(self) -> None:
         """The help text describes every option and gives its default."""
         options = parser().format_help().split("options:")[1]
         for option in ("seconds", "shoppers", "shards", "seed", "each", "namespaces"):
             self.assertRegex(options, rf"--{option}\b[^\[]* \w+ [^\[]*\[default: ")
 
-    def _run_storm(self, seconds: float, *, each: bool) -> None:
-        options = Options(seconds, seed=1, shoppers=4, each=each, shards=1)
+    def _run_storm(self, seconds: float, *, each: bool, cards: bool = False) -> None:
+        options = Options(seconds, seed=1, shoppers=4, each=each, shards=1, cards=cards)
         lines, findings = run_storm(Path(self.mktemp()), options)
         broken = findings.broken
         if findings.machine is not None and not findings.machine.was_fast_enough:

@@ -6,6 +6,7 @@ network namespace per replica::
     python -m tests.system.storm --seconds 600
     python -m tests.system.storm --seconds 600 --each --seed 7
     python -m tests.system.storm --seconds 600 --namespaces
+    python -m tests.system.storm --seconds 600 --each --cards
 
 Read in this order::
 
@@ -23,6 +24,7 @@ Read in this order::
     outages.py         records the faults and derives when outages are expected
     clients.py         clients that shop, register and restock
     returns.py         clients that cancel, pay and pack orders concurrently
+    cards.py           a client that pays by card, and the faults of Stripe
     live_check.py      runs `cartnet check --live` during the storm
     cpu_meter.py       measures the CPU time available
     attempts.py        records every call as its client saw it

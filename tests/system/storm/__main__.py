@@ -49,7 +49,15 @@ def parser() -> argparse.ArgumentParser:
         action="store_true",
         help="run each replica in its own process [default: all in one process]",
     )
-    found.add_argument(
+    # The fake Stripe listens on loopback, which a network namespace cannot reach.
+    exclusive = found.add_mutually_exclusive_group()
+    exclusive.add_argument(
+        "--cards",
+        action="store_true",
+        help="also take card payments and make refunds through a fake Stripe, whose "
+        "webhooks are lost, repeated and reordered [default: no payments by card]",
+    )
+    exclusive.add_argument(
         "--namespaces",
         action="store_true",
         help="give each replica its own process and network namespace, if this "

@@ -175,15 +175,14 @@ class StormWorkload(ShopperGroup):
     def clients(self) -> Sequence[ClientThread]:
         return [self._manager, *self.shoppers, self._guests]
 
-    @property
-    def guests(self) -> int:
-        """The number of accounts registered."""
-        return len(self._guests.guests)
-
-    @property
-    def operations(self) -> int:
-        """The number of acknowledged changes by the operator."""
-        return sum(self._manager.progress())
+    def summary(self) -> str:
+        """Describe how much the clients have done."""
+        return (
+            f"{sum(shopper.units for shopper in self.shoppers)} units,"
+            f" {sum(len(shopper.orders) for shopper in self.shoppers)} orders,"
+            f" {len(self._guests.guests)} guests,"
+            f" {sum(self._manager.progress())} changes by the operator"
+        )
 
     @override
     def customer(self, user: str, password: str = PASSWORD) -> RetryingClient:

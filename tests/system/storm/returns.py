@@ -66,7 +66,7 @@ class ReturnsClient(ClientThread):
         chosen = [self._random.choice([*acts]) for _ in self._staff]
         with ThreadPoolExecutor(len(self._staff)) as both:
             for done in [
-                both.submit(_ignore_conflict, each.call, call, acts[call])
+                both.submit(ignore_conflict, each.call, call, acts[call])
                 for each, call in zip(self._staff, chosen, strict=True)
             ]:
                 done.result()
@@ -100,13 +100,14 @@ def _was_restocked(order: dict[str, Any]) -> bool:
     return notes == ["back"]
 
 
-def _ignore_conflict(call: Callable[..., Any], *args: Any) -> None:
-    """Make a call, ignoring a conflict with the other staff client's action."""
+def ignore_conflict(call: Callable[..., Any], *args: Any) -> Any:
+    """Make a call. Return None if it conflicts with another change to the order."""
     try:
-        call(*args)
+        return call(*args)
     except ErrorResponse as error:
         if error.code != "conflict":
             raise
+        return None
 
 
 class WorkloadWithReturns(StormWorkload):

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 from typing import Any, Final
 
+from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import ProcessCluster, temporary_cluster
 from tests.system.storm.attempts import AttemptLog
+from tests.system.storm.cards import WorkloadWithCards
 from tests.system.storm.clients import StormWorkload
 from tests.system.storm.cpu_meter import CpuClock, CpuMeter
 from tests.system.storm.faults import FaultScheduler
@@ -52,6 +54,7 @@ class Options:
     :ivar each: whether each replica has its own process.
     :ivar shards: the number of shards. Every group has three replicas.
     :ivar namespaces: whether to use network namespaces instead of the proxy.
+    :ivar cards: whether the shop saves settings and takes cards through a fake Stripe.
     """
 
     seconds: float
@@ -60,6 +63,7 @@ class Options:
     each: bool
     shards: int
     namespaces: bool = False
+    cards: bool = False
 
     @property
     def groups(self) -> dict[str, int]:
@@ -71,11 +75,17 @@ class Storm:
     """One storm on one cluster.
 
     :param findings: receives the result of each check.
+    :param stripe: the Stripe server that the cluster is configured to use, if any.
     """
 
     def __init__(
-        self, cluster: ProcessCluster, options: Options, findings: Findings
+        self,
+        cluster: ProcessCluster,
+        options: Options,
+        findings: Findings,
+        stripe: FakeStripe | None,
     ) -> None:
+        self._stripe = stripe
         self._findings = findings
         self._cluster = cluster
         self._options = options
@@ -111,15 +121,12 @@ class Storm:
         checking = self._findings.checking
         with checking("every group gets a leader at the start"):
             self._injector.start()
+            if self._stripe is not None and self._options.each:
+                self._cluster.start("console", "--role", "console", "--admin", "none")
         if self._findings.broken:
             return
         began = time.monotonic()
-        workload = WorkloadWithReturns(
-            self._cluster,
-            self._injector.entrances,
-            self._record,
-            Random(self._options.seed),
-        )
+        workload = self._make_workload()
         with self._cpu_meter:
             equal_at = self._shop(workload)
             ended = time.monotonic()
@@ -145,6 +152,13 @@ class Storm:
         with checking("cartnet check passes on the files"):
             checked = self._cluster.tool("check")
             assert checked.returncode == 0, checked.stdout + checked.stderr
+
+    def _make_workload(self) -> StormWorkload:
+        cluster, random = self._cluster, Random(self._options.seed)
+        args = cluster, self._injector.entrances, self._record, random
+        if self._stripe is None:
+            return WorkloadWithReturns(*args)
+        return WorkloadWithCards(self._stripe, _shop_url(cluster), *args)
 
     def _shop(self, workload: StormWorkload) -> float:
         """Run the clients during and after the faults, then verify their results.
@@ -216,11 +230,11 @@ class Storm:
         yield f"slowest recovery of a replica with an intact file: {returns:.2f} s"
         yield from self._live_check.verdict().splitlines()
         yield ""
-        yield (
-            f"{sum(shopper.units for shopper in workload.shoppers)} units,"
-            f" {sum(len(shopper.orders) for shopper in workload.shoppers)} orders,"
-            f" {workload.guests} guests, {workload.operations} changes by the operator"
-        )
+        yield workload.summary()
+
+
+def _shop_url(cluster: ProcessCluster) -> str:
+    return f"http://127.0.0.1:{cluster.console_port}"
 
 
 def _network(cluster: ProcessCluster, options: Options) -> FaultyNetwork:
@@ -240,7 +254,12 @@ def run_storm(folder: Path, options: Options) -> tuple[list[str], Findings]:
         kind = {"extra": EXTRA + password, "hosts": HOSTS, "secret": SECRET}
     with (
         findings.checking("logs and files hold no traceback and no secret"),
+        FakeStripe() if options.cards else nullcontext() as stripe,
         temporary_cluster(folder, options.groups, **kind) as cluster,
     ):
-        lines += Storm(cluster, options, findings).run()
+        if stripe is not None:
+            listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
+            web = f"[console]\nlisten = {listen}\n[shop]\nurl = {_shop_url(cluster)}\n"
+            cluster.configure(extra=EXTRA + web + stripe.ini)
+        lines += Storm(cluster, options, findings, stripe).run()
     return [*lines, "", *findings.lines()], findings
