@@ -186,7 +186,7 @@ class FinalPhase:
             f"order {order['id']} of {short(user)}"
             for user, orders in self._observations.orders.items()
             for order in orders
-            if order["status"] != "placed"
+            if order["status"] == "pending"
         ]
 
     async def _read_carts(self) -> None:

@@ -11,6 +11,7 @@ from cartnet.verification.report import CheckReport
 from cartnet.verification.shop_checks import ReplayedGroup
 from cartnet.verification.simulator.checks import (
     convergence,
+    money,
     operations,
     order_history,
     tables,
@@ -21,6 +22,7 @@ from cartnet.verification.simulator.checks.directory_model import DirectoryModel
 from cartnet.verification.simulator.checks.effect_times import EffectTimes
 from cartnet.verification.simulator.checks.files import FileChecker
 from cartnet.verification.simulator.checks.inventory_model import InventoryModel
+from cartnet.verification.simulator.checks.log_model import Outcome
 from cartnet.verification.simulator.checks.replay import replay
 from cartnet.verification.simulator.checks.requests import RequestChecker
 from cartnet.verification.simulator.checks.shard_model import ShardModel
@@ -28,8 +30,6 @@ from cartnet.verification.simulator.checks.votes import VoteChecker
 from cartnet.verification.workload import models, orders, stale_reads
 
 if TYPE_CHECKING:
-    from collections.abc import Collection
-
     from cartnet.replication.cluster.topology import Group
     from cartnet.replication.raft.raft import Raft
     from cartnet.replication.replica.replica import Replica
@@ -186,9 +186,12 @@ class ClusterChecks:
         :raises GuaranteeViolation: a check failed.
         """
         replayed, inventory, shards = self.check_logs(workload)
-        order_history.check_feed_complete(shards, inventory, self._tally)
-        for model in shards:
+        order_history.check_feed_complete(shards.values(), inventory, self._tally)
+        for model in shards.values():
             order_history.check_restocks(model, inventory, self._tally)
+        if self._cluster.stripe is not None:
+            money.check_stripe(self._cluster.stripe, shards, replayed, self._tally)
+        money.check_confirmations(workload.history, shards, replayed["it"], self._tally)
         for group in self._cluster.topology.groups:
             self._check_tables(group, replayed[group.name])
         if workload.sale_item is not None:
@@ -204,7 +207,7 @@ class ClusterChecks:
 
     def check_logs(
         self, workload: Workload
-    ) -> tuple[dict[str, Any], InventoryModel, Collection[ShardModel]]:
+    ) -> tuple[dict[str, Any], InventoryModel, dict[str, ShardModel]]:
         """Check the logs and the customers' responses. The cluster need not be idle.
 
         :return: a cursor on each group's replayed tables, the inventory's model and the
@@ -230,6 +233,7 @@ class ClusterChecks:
             tables.check_events(model, replayed[name], self._tally)
             order_history.check_transitions(model, self._tally)
             self._check_allocations(model, inventory)
+        money.check_totals(workload.history, self._tally)
         self._check_end_state(replayed)
         unacknowledged = operations.check(
             workload.history, self._tally, shards, inventory
@@ -248,13 +252,14 @@ class ClusterChecks:
             )
         orders.check(workload.history, self._tally)
         stale_reads.check(workload.history, self._tally)
-        return replayed, inventory, shards.values()
+        return replayed, inventory, shards
 
     def _replay(self, committed_log: CommittedLog, model: tables.GroupModel) -> Any:
         """Replay a log through the state machine and the model, comparing each step."""
 
-        def applied(cursor: Any, index: int, command: bytes) -> None:
+        def applied(cursor: Any, index: int, command: bytes, result: object) -> None:
             model.version = committed_log.version(index)
+            model.outcome = Outcome(cursor, result)
             model.apply(index, command)
             tables.check_entry(model, cursor, index, self._tally)
 
