@@ -23,6 +23,9 @@ if TYPE_CHECKING:
 
 _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 
+_LOCK: Final = b"SELECT pg_advisory_xact_lock(%d)" % int.from_bytes(b"cartnetS")
+"""Makes processes that start together take turns, as ``IF NOT EXISTS`` can race."""
+
 
 class ShardMismatch(Exception):
     """The shards in the database differ from those in the configuration."""
@@ -50,9 +53,14 @@ def create(topology: groups.Topology, connection: Connection[Any]) -> None:
         # Migrate in one transaction per statement, so that others wait for only one
         # table at a time. Each sets its own timeouts, since a pooler keeps none for the
         # session.
-        steps = [[configure(local=True), each] for each in statements]
-        for step in steps if version else [statements]:
+        steps = [[each] for each in statements] if version else [statements]
+        for step in steps:
             with connection.transaction():
+                if version:
+                    cursor.execute(configure(local=True))
+                cursor.execute(_LOCK)
+                if _version(connection, group) >= versions.NEWEST:
+                    break  # Another process has done the rest meanwhile.
                 for statement in step:
                     cursor.execute(statement)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -75,6 +76,20 @@ def test_migration_is_backwards_compatible(
         ]
         versions_now = older.execute("SELECT version FROM s1.machine").fetchall()
         assert versions_now == [(versions.NEWEST,)]
+
+
+@pytest.mark.parametrize("is_migration", [False, True])
+def test_processes_start_together(is_migration: bool, engine: str) -> None:
+    def start(_: int) -> list[Any]:
+        with psycopg.connect(engine, autocommit=True) as connection:
+            schema.create(TOPOLOGY, connection)
+            return connection.execute("SELECT version FROM it.machine").fetchall()
+
+    if is_migration:
+        with psycopg.connect(engine, autocommit=True) as older:
+            older.execute(VERSION_3_SCHEMA.read_bytes())
+    with ThreadPoolExecutor(4) as threads:
+        assert list(threads.map(start, range(4))) == [[(versions.NEWEST,)]] * 4
 
 
 def test_interrupted_creation_is_resumed(connection: Any) -> None:
