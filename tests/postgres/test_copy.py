@@ -302,7 +302,7 @@ def test_written_rows_are_verified(shop: CopiedShop) -> None:
         ),
         (
             lambda shop: shop.configure("other", "lb", "s1", "s2", "it"),
-            "(?s)s1: 0 of 3 .*belongs to replica s1r0 .* in cluster demo, not to",
+            "(?s)s1: only 0 of 3 .*belongs to replica s1r0 .* in cluster demo, not to",
         ),
         (
             lambda shop: shop.configure("demo", "lb", "s1", "it"),
