@@ -1,0 +1,114 @@
+"""The gate shuts out older processes once, and only for staff who use a new feature."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+from twisted.internet.defer import Deferred, fail, succeed
+
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.store import ClientProcess, Versions
+from tests.shop.market import Market
+
+CODE = {"code": "TEN", "percent": "10"}
+ITEM = {"item": "A", "name": "Apple", "price": 1, "stock": 1}
+ORDER = {"order": "0123456789abcdef-1"}
+
+
+class GatedMarket(Market):
+    """A shop whose groups record what the gate asks of them.
+
+    :ivar reports: each group's answer about its versions.
+    :ivar required: the groups that have logged a minimum version, in order.
+    :ivar stalled: a group that does not confirm its minimum version.
+    """
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.reports = dict.fromkeys(self.groups, Versions(7))
+        self.questions = 0
+        self.required: list[str] = []
+        self.stalled: str | None = None
+        for name, group in self.groups.items():
+            member: Any = group.members[group.group.names[0]]
+            member.versions = lambda name=name: self._report(name)
+            member.require_version = lambda _, name=name: self._require(name)
+
+    def _report(self, name: str) -> Versions:
+        self.questions += 1
+        return self.reports[name]
+
+    def _require(self, name: str) -> Deferred[None]:
+        if name == self.stalled:
+            return fail(ApiError("timeout", "no majority"))
+        self.required.append(name)
+        return succeed(None)
+
+    def attempt(self, call: str, args: Any, session: str | None = None) -> Any:
+        """Return a call's response or its error."""
+        try:
+            return self.ask(call, session or self.operator, key=call, **args)
+        except ApiError as error:
+            return error
+
+
+@pytest.mark.parametrize(
+    ("call", "args", "is_gated"),
+    [
+        ("change_settings", {"expected_version": 0, "name": "Shop"}, True),
+        ("put_discount", CODE, True),
+        ("refund_order", ORDER | {"amount": 1}, True),
+        ("extend_payment", ORDER | {"pay_by": 1}, True),
+        ("confirm_refund", ORDER | {"refund": "5"}, True),
+        ("confirm_refund", ORDER, False),
+        ("put_item", ITEM | {"requires_shipping": False}, True),
+        ("put_item", ITEM, False),
+        ("change_item", {"item": "A", "weight_grams": 0}, True),
+        ("change_item", {"item": "A", "tax": "7"}, False),
+    ],
+)
+def test_calls(call: str, args: Any, is_gated: bool) -> None:
+    market = GatedMarket()
+    assert market.attempt(call, args, market.log_in("s1", "ann")).code == "forbidden"
+    assert market.questions == 0
+
+    market.attempt(call, args)
+
+    assert market.required == (["lb", "s1", "s2", "it"] if is_gated else [])
+
+
+def test_costs_nothing_once_passed() -> None:
+    """After a restart, one question to the inventory is enough."""
+    market = GatedMarket()
+    market.reports["it"] = Versions(7, minimum=7)
+
+    for call in ("put_discount", "put_discount"):
+        assert market.attempt(call, CODE)["code"] == "TEN"
+
+    assert (market.questions, market.required) == (1, [])
+
+
+def test_waits_briefly() -> None:
+    market = GatedMarket()
+    market.reports["s2"] = Versions(7, 0, (ClientProcess("console", "10.0.0.4", 6),))
+    assert "10.0.0.4 (console)" in market.attempt("put_discount", CODE).message
+    market.reports["s2"] = Versions(6)
+    assert "group s2" in market.attempt("put_discount", CODE).message
+    assert market.required == []
+
+    market.clock.callLater(1, market.reports.update, {"s2": Versions(7)})
+    assert market.attempt("put_discount", CODE)["code"] == "TEN"
+
+
+def test_interrupted_switch_is_repeated() -> None:
+    """The caller learns that its own write has not happened."""
+    market = GatedMarket()
+    market.stalled = "s2"
+    assert market.attempt("put_discount", CODE).code == "unavailable"
+    assert market.required == ["lb", "s1"]
+    assert market.attempt("list_discounts", {}) == {"discounts": []}
+
+    market.stalled = None
+    market.attempt("put_discount", CODE)
+    assert market.required[2:] == ["lb", "s1", "s2", "it"]
