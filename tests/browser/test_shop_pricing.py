@@ -100,7 +100,7 @@ def test_german_order(browsers: Browsers, germany: ShopHelper) -> None:
     order = shown_order(page, germany)
     assert (order["total"], order["address"]) == (8555, BERLIN)
     expect(page.locator("#payment-text")).to_have_text(BANK_ACCOUNT)
-    expect(page.locator("#time-left")).to_have_text(re.compile("1[34] days left"))
+    expect(page.locator("#time-left")).to_have_text("14 days left")
     expect(page.locator(".order-table tfoot td.num")).to_have_text([*totals.values()])
     facts = page.locator(".receipt-facts dd")
     expect(facts).to_contain_text(["10435 Berlin", EMAIL, "Parcel", "Bank transfer"])
@@ -168,11 +168,17 @@ def test_new_currency_reloads_the_checkout(
     expect(page.get_by_label("Street address")).to_have_value(BERLIN["line1"])
 
 
-@pytest.mark.parametrize("first", ["country", "address-level1"])
+@pytest.mark.parametrize(
+    ("first", "events_follow"),
+    [("country", False), ("address-level1", False), ("name", True)],
+)
 def test_autofill_of_another_country(
-    browsers: Browsers, germany: ShopHelper, first: str
+    browsers: Browsers, germany: ShopHelper, first: str, events_follow: bool
 ) -> None:
-    """A region that is filled before the country's form has loaded is not lost."""
+    """A region that is filled before the country's form has loaded is not lost.
+
+    :param events_follow: Whether all values are set before the first event is sent.
+    """
     page = open_guest_checkout(browsers.page(), {"LAMP": 1})
     values = {
         "country": "IT",
@@ -184,16 +190,18 @@ def test_autofill_of_another_country(
     }
 
     page.evaluate(
-        """(entries) => {
-          for (const [token, value] of entries) {
+        """([entries, eventsFollow]) => {
+          const notify = (control) => ["input", "change"].forEach((type) =>
+            control.dispatchEvent(new Event(type, { bubbles: true })));
+          const controls = entries.map(([token, value]) => {
             const control = document.querySelector(`[autocomplete="${token}"]`);
-            if (!control.checkVisibility()) continue;
-            control.value = value;
-            for (const type of ["input", "change"])
-              control.dispatchEvent(new Event(type, { bubbles: true }));
-          }
+            if (control.checkVisibility()) control.value = value;
+            if (!eventsFollow) notify(control);
+            return control;
+          });
+          if (eventsFollow) controls.forEach(notify);
         }""",
-        [[token, values[token]] for token in sorted(values, key=first.__ne__)],
+        [sorted(values.items(), key=lambda entry: entry[0] != first), events_follow],
     )
 
     expect(page.get_by_role("combobox", name="Province")).to_have_value("MI")

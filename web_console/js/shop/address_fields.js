@@ -39,8 +39,10 @@ export function addressFields(draft, countries) {
     (each) => ({ element: each.element, update() {} }),
   );
   let layout = null;
-  let offered = ""; // The codes of the countries in the list.
+  let offered = []; // The codes of the countries in the list.
   let isReady = false;
+  const selectCountry = selector(country.input);
+  const selectRegion = selector(regionList.input);
   let drawnRegion = null; // The region's text, if it names a region of the displayed country.
 
   setText(country.label, gettext("Country"));
@@ -50,6 +52,10 @@ export function addressFields(draft, countries) {
     regionList.input.addEventListener(type, () => draft.set("region", regionList.input.value));
   }
   texts.get("region").input.addEventListener("input", () => regionList.setError(""));
+  // A preselected country becomes the customer's choice once they enter an address in it.
+  texts.get("line1").input.addEventListener("input", () => {
+    if (country.input.value !== "") onCountry();
+  });
   draft.subscribe(clearErrors);
 
   function onCountry() {
@@ -113,11 +119,13 @@ export function addressFields(draft, countries) {
      */
     draw(codes, likely) {
       const available = codes ?? countries.codes() ?? [];
-      if (offered !== available.join()) setOptions(country.input, namedCountries(available));
-      offered = available.join();
+      if (offered.join() !== available.join()) {
+        offered = available;
+        setOptions(country.input, namedCountries(available));
+      }
       // Never replace the customer's country with another: the address would be wrong.
       const wanted = draft.get("country") ? [draft.get("country")] : likely;
-      country.input.value = wanted.find((code) => available.includes(code)) ?? "";
+      selectCountry(wanted.find((code) => available.includes(code)) ?? "", offered);
       const loaded = countries.layout(country.input.value);
       isReady = loaded !== undefined && available.length > 0;
       const next = loaded ?? layout ?? GENERIC_LAYOUT;
@@ -125,7 +133,7 @@ export function addressFields(draft, countries) {
         layout = next;
         applyLayout();
       }
-      regionList.input.value = findRegion(layout.regions, draft.get("region").trim());
+      selectRegion(findRegion(layout.regions, draft.get("region").trim()), layout);
       drawnRegion = isReady && regionList.input.value !== "" ? draft.get("region") : null;
     },
     /** Whether the fields are those of the chosen country. */
@@ -166,6 +174,18 @@ function createField(name, attributes) {
     ...attributes,
   });
   return created;
+}
+
+/**
+ * Return a function `(value, options)` that selects a value, but only if either argument has changed.
+ * A browser may have autofilled the list without having sent its event yet.
+ */
+function selector(select) {
+  let last = {};
+  return (value, options) => {
+    if (value !== last.value || options !== last.options) select.value = value;
+    last = { value, options };
+  };
 }
 
 function setOptions(select, places) {

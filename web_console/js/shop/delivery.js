@@ -39,6 +39,7 @@ export function deliverySection(settings, draft, countries) {
   let isPickup = false;
   let hasAddress = false;
   let hasMethods = false;
+  let isMethodMissing = false; // Whether the list shows the error for an order without a method.
   let quote = null;
 
   function forgetMethod() {
@@ -49,8 +50,9 @@ export function deliverySection(settings, draft, countries) {
   /** Return the id of the method to price, or undefined for the cheapest delivery. */
   function wantedMethod() {
     if (!hasMethods) return undefined;
-    const firstPickup = isPickup ? settings.shipping_methods.find((each) => each.pickup) : null;
-    return draft.get("shipping_method") || firstPickup?.id;
+    const wanted = settings.shipping_methods.find(({ id }) => id === draft.get("shipping_method"));
+    if (wanted !== undefined && Boolean(wanted.pickup) === isPickup) return wanted.id;
+    return isPickup ? settings.shipping_methods.find((each) => each.pickup).id : undefined;
   }
 
   function drawAddress() {
@@ -109,6 +111,8 @@ export function deliverySection(settings, draft, countries) {
       else if (declined !== null) emptyText = declineText(declined) ?? emptyText;
       const chosen = (!isCurrent && wantedMethod()) || quote.shipping_method;
       methods.show(options, chosen, emptyText);
+      if (isMethodMissing && chosen !== null) methods.setError("");
+      isMethodMissing &&= chosen === null;
     },
     get hasAddress() {
       return hasAddress;
@@ -134,7 +138,8 @@ export function deliverySection(settings, draft, countries) {
     /** Show the errors, and return the invalid controls. */
     check() {
       const invalid = hasAddress ? address.check() : [];
-      if (!hasMethods || quote.shipping_method !== null) return invalid;
+      isMethodMissing = hasMethods && quote.shipping_method === null;
+      if (!isMethodMissing) return invalid;
       return [...invalid, methods.setError(gettext("This order needs a delivery method."))];
     },
     /** Show the server's error. Returns the control at fault, or null if it is not shown. */

@@ -76,5 +76,6 @@ export function timeUntil(seconds) {
   if (minutes < 1) return "less than a minute";
   if (minutes < 120) return plural(Math.floor(minutes), "minute");
   if (minutes < 48 * 60) return plural(Math.floor(minutes / 60), "hour");
-  return plural(Math.floor(minutes / 60 / 24), "day");
+  // Just after the order, a period of 14 days must not be shown as 13.
+  return plural(Math.floor((minutes + 60) / 60 / 24), "day");
 }

@@ -65,9 +65,8 @@ function table(order) {
     h(
       "tr",
       { class: `order-${kind}` },
-      h("th", { scope: "row" }, label),
-      h("td"),
-      h("td"),
+      h("th", { scope: "row", colspan: 2 }, label),
+      h("td"), // Hidden on narrow screens, like the column of prices.
       h("td", { class: "num", id: kind === "total" && "order-total" }, text),
     );
   return h(
