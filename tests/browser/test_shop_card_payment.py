@@ -1,4 +1,4 @@
-"""Card payments in the browser, against the fake Stripe, whose webhooks are all lost."""
+"""Card payments in a browser, against the fake Stripe, whose webhooks are all lost."""
 
 from __future__ import annotations
 

@@ -294,6 +294,19 @@ def test_checkout_is_resent_without_version(
     assert retry == (key, {"expected_total": 250})
 
 
+def test_checkout_that_failed_to_load_can_be_reloaded(
+    browsers: Browsers, shop: ShopHelper
+) -> None:
+    page = open_review(browsers, shop, shop.create_account(), {"A": 1})
+    browsers.allow_error("net::ERR_FAILED")
+    page.route("**/view_checkout.js", lambda route: route.abort(), times=1)
+    page.reload()
+
+    page.get_by_role("button", name="Reload").click()
+
+    expect(page.locator("#confirm")).to_be_enabled()
+
+
 def test_discontinued_items_cannot_be_ordered(
     browsers: Browsers, shop: ShopHelper
 ) -> None:

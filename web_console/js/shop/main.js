@@ -14,13 +14,13 @@ import { Checkout } from "./checkout.js";
 import { emptyState, errorText, linkButton } from "./components.js";
 import { footer } from "./footer.js";
 import { Inventory } from "./inventory.js";
+import { lazyView } from "./lazy_view.js";
 import { currentRoute, navigate, startRouter, urlFor } from "./router.js";
 import { Session } from "./session.js";
 import { ShopSettings } from "./settings.js";
 import { installShortcuts } from "./shortcuts.js";
 import { accountView } from "./view_account.js";
 import { cartPanel, cartView } from "./view_cart.js";
-import { checkoutView } from "./view_checkout.js";
 import { invoiceView } from "./view_invoice.js";
 import { loginView, openLoginDialog } from "./view_login.js";
 import { orderView } from "./view_order.js";
@@ -132,11 +132,24 @@ socket.addEventListener("state", () => {
 
 // --- Views ---------------------------------------------------------------------------------------
 
+const importCheckout = () => import("./view_checkout.js");
+
+// Load the checkout before it is needed. If that fails, its view reports the error.
+const stopPreloading = cart.subscribe(() => {
+  if (cart.lines.length === 0) return;
+  stopPreloading();
+  importCheckout().catch(() => {});
+});
+
 const viewFactories = {
   "": () => productListView(shop),
   item: () => productView(shop),
   cart: () => cartView(shop),
-  checkout: () => checkoutView(shop),
+  checkout: () =>
+    lazyView(
+      "Checkout",
+      importCheckout().then(({ checkoutView }) => checkoutView(shop)),
+    ),
   orders: () => ordersView(shop),
   order: () => orderView(shop),
   invoice: () => invoiceView(shop),

@@ -24,6 +24,7 @@ export function orderReview(shop, discountElement, { onorder, onaccept }) {
     type: "button",
     class: "button primary large block",
     id: "confirm",
+    "aria-disabled": "true",
     onclick: () => {
       if (button.ariaDisabled !== "true") onorder();
     },

@@ -36,7 +36,8 @@ export class Quotes extends Store {
   }
 
   get isUnsupported() {
-    return this.#isRefused || !this.cart.checkoutArguments.includes("address");
+    // A release that takes no contact details gives no quotes either.
+    return this.#isRefused || !this.cart.checkoutArguments.includes("contact");
   }
 
   /** Request a quote, unless the last request was for the same cart, settings and choices. */
@@ -88,8 +89,8 @@ export class Quotes extends Store {
           delete choices[refused];
           if (refused !== "discount_code") declined = error;
           this.ondecline(error);
-        } else if (error.details.upgrading || [404, 405].includes(error.status)) {
-          this.fallBack(); // An older console does not know the route.
+        } else if (error.details.upgrading || [400, 404, 405].includes(error.status)) {
+          this.fallBack(); // An older process does not know the call.
         } else {
           if (error.code === "unauthenticated") this.cart.session.onUnauthenticated();
           this.error = error;

@@ -198,7 +198,6 @@ export function checkoutView(shop) {
 
   return {
     element,
-    title: "Checkout",
     enter() {
       restart();
       draw();
