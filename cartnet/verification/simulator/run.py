@@ -292,9 +292,7 @@ class Simulation:
             partial(convergence.stock_holds, self.cluster),
             self._last_deadline(),
         )
-        self._wait_until(
-            equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged, healed
-        )
+        self._wait_until(equal, CONVERGENCE_SECONDS_MAX, self.checks.unconverged)
         if self.workload.sale_item is not None:
             self.workload.sell_out()
             self._wait_until(

@@ -126,7 +126,7 @@ class Merchant(WorkloadClient):
                 await self._handle("confirm_refund", order, {})
 
     async def _refund_or_extend(self, order: dict[str, Any]) -> None:
-        """Extend the time to pay, confirm a refund, or refund a random part.
+        """Extend the time to pay, confirm a refund, or refund the rest or a part.
 
         The part is chosen without regard to earlier refunds, so it may be too large.
         """
@@ -136,6 +136,8 @@ class Merchant(WorkloadClient):
         elif order.get("refunds") and random.random() < 0.4:
             refund = random.choice(order["refunds"])["id"]
             await self._handle("confirm_refund", order, {"refund": refund})
+        elif order.get("refunds") and random.random() < 0.3:
+            await self._handle("cancel_order", order, {})
         else:
             line = random.choice(order["lines"])
             units = random.randint(1, line["quantity"])

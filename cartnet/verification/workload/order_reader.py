@@ -99,7 +99,9 @@ class OrderFeedReader(WorkloadClient):
         self._cursors[offset] = event["cursor"]
         order = _without(event["order"], VARYING_FIELDS)
         order["refunds"] = [
-            _without(each, VARYING_REFUND_FIELDS) for each in order.get("refunds", ())
+            _without(each, VARYING_REFUND_FIELDS)
+            for each in order.get("refunds", ())
+            if each["id"] != "cancellation"  # Older releases do not show that refund.
         ]
         known = self.events.setdefault(offset, order)
         self.tally.require(

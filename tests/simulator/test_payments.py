@@ -1,0 +1,49 @@
+"""Settings, codes, refunds and card payments under faults (O3, P1 to P6)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from cartnet.config.shop import Terms
+from tests.released import RELEASES, source
+from tests.simulator.assertions import assert_reached
+
+BUSY_SHOP: dict[str, Any] = {
+    "settings": True,
+    "terms": Terms(payment_seconds=2),
+    "sale": 0,
+    "stock": 1_000,
+    "users": 3,
+    "think_seconds": 0.05,
+    "target": None,
+}
+
+
+def test_leaders_crash() -> None:
+    """Every guarantee holds through each of Stripe's faults while leaders crash."""
+    assert_reached(
+        "crash leader",
+        "Stripe outage",
+        "Stripe webhook lost",
+        "Stripe webhook repeated",
+        "Stripe refund fails later",
+        sizes={"lb": 1, "s1": 3, "it": 3},
+        faults=("crash leader",),
+        pause_seconds=1.0,
+        **BUSY_SHOP,
+    )
+
+
+@pytest.mark.parametrize("release", RELEASES)
+def test_upgrade(release: Any) -> None:
+    """An owner who keeps trying during an upgrade can take cards once it is over."""
+    assert_reached(
+        "a shopper paid at Stripe",
+        former=source(release),
+        sizes={"lb": 1, "s1": 1, "it": 3},
+        faults=(),
+        pause_seconds=0.3,
+        **BUSY_SHOP,
+    )
