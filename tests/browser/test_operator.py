@@ -39,7 +39,7 @@ def test_log_in_and_out(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.get_by_role("alert")).to_have_text("Incorrect operator password.")
     password.fill(shop.cluster.operator_password())
     page.get_by_role("button", name="Log in").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
     expect(page.locator("#connection")).to_have_text("Live")
     page.get_by_role("button", name="Log out").click()
     expect(page.get_by_label("Password")).to_be_visible()

@@ -37,9 +37,9 @@ def test_staff_permission_is_granted_and_revoked(
 
     page = browsers.page()
     log_in(page, packer)
-    page.goto("/operator")
+    page.goto("/operator#orders")
     tabs = page.get_by_role("navigation", name="Operator").get_by_role("link")
-    expect(tabs).to_have_text(["Orders"])
+    expect(tabs).to_have_text(["Overview", "Orders"])
     expect(page.locator(f"tr[data-order='{order['id']}']")).to_be_visible()
     tab_to(page, f"tr[data-order='{order['id']}'] a")
     page.keyboard.press("Enter")
@@ -50,7 +50,7 @@ def test_staff_permission_is_granted_and_revoked(
     expect(page.get_by_role("button", name="Mark as shipped …")).to_be_focused()
     assert page.context.request.get("/api/v1/staff").status == 403
     page.goto("/operator#cluster")
-    expect(page.get_by_role("heading", level=1)).to_have_text("Orders")
+    expect(page.get_by_role("heading", level=1)).to_have_text("Overview")
 
     owner.get_by_role("button", name=f"Remove {packer} from the staff").click()
     owner.get_by_role("dialog").get_by_role("button", name="Remove").click()

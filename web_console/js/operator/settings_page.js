@@ -62,7 +62,8 @@ export class SettingsPage {
   async opened(query) {
     const before = this.#saved;
     const isBuilt = before !== null;
-    if (isBuilt) this.#goTo(query.get("show"));
+    // Wait until the router has scrolled to the top.
+    if (isBuilt) queueMicrotask(() => this.#goTo(query.get("show")));
     try {
       const [settings, countries] = await Promise.all([
         api("GET", "/settings"),

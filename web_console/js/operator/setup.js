@@ -22,7 +22,7 @@ const SETTINGS_STEPS = {
   ],
   shipping: [
     "Set up shipping",
-    "Choose the countries that you ship to, and the prices.",
+    "Choose the countries and the prices.",
     ({ shipping, shipping_methods: methods }) => shipping !== null || methods.length > 0,
   ],
   tax: [
@@ -42,7 +42,7 @@ const SETTINGS_STEPS = {
   ],
   legal: [
     "Link your legal pages",
-    "Most countries require a legal notice, terms and a privacy policy.",
+    "Legal notice, terms and privacy policy.",
     ({ pages }) => pages.length > 0,
   ],
 };
