@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -24,6 +25,7 @@ from tests.browser.test_operator_orders import (
     order_row,
     printed_page_count,
 )
+from tests.fake_stripe.server import FakeStripe
 from tests.system.clusters import temporary_cluster
 
 SETTINGS = {
@@ -37,7 +39,8 @@ SETTINGS = {
         {"country": "DE", "class": "reduced", "rate": "7"},
     ],
     "shipping_methods": [
-        {"id": "de", "name": "Parcel", "countries": ["DE"], "price": 590}
+        {"id": "de", "name": "Parcel", "countries": ["DE"], "price": 590},
+        {"id": "shop", "name": "At the shop", "pickup": True, "price": 0},
     ],
     "payment_methods": [
         {"id": "bank_transfer", "days": 14, "instructions": "IBAN DE02 1203 0000"},
@@ -249,26 +252,70 @@ def test_payment_on_delivery(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.locator(".slip")).not_to_contain_text("To pay on delivery")
 
 
-def test_refunds_through_stripe(browsers: Browsers, shop: ShopHelper) -> None:
-    """Only a failed refund needs staff, and the page gives the reason."""
-    order = place_order(shop)
-    refund = {"amount": 100, "lines": [], "shipping": 0, "at": order["placed_at"]}
-    order["payment"]["provider"] = "stripe"
-    order["refunds"] = [
-        {**refund, "id": "1", "status": "pending", "reference": "re_1"},
-        {**refund, "id": "2", "status": "due", "failure": "expired_or_canceled_card"},
-    ]
-    page = open_page(browsers, shop, "orders")
-    page.route(f"**/orders/{order['id']}", lambda route: route.fulfill(json=order))
-    order_row(page, order).get_by_role("link").click()
+def test_pickup(browsers: Browsers, shop: ShopHelper) -> None:
+    """An order that the customer collects is never described as shipped."""
+    with shop.customer(shop.create_account()) as customer:
+        customer.call(
+            "add_to_cart", {"item": shop.put_item("CUP", "Cup"), "quantity": 1}
+        )
+        choices = {"shipping_method": "shop", "payment_method": "on_delivery"}
+        order = customer.call("checkout", choices)
+    page = open_order(browsers, shop, order)
+    expect(page.locator(".slip")).to_contain_text("The customer collects this order")
+    click_action(page, "Mark as ready to collect")
+    expect(card(page, "History")).to_contain_text("Ready to collect")
+    click_action(page, "Mark as collected …")
+    confirm(page.get_by_role("dialog"), "Mark as collected")
 
-    pending, failed = [card(page, "Refunds").locator("li").nth(n) for n in range(2)]
-    expect(pending).to_contain_text("Pending at Stripe")
-    expect(pending.get_by_role("button")).to_have_text(["Print credit note"])
-    expect(failed).to_contain_text("expired_or_canceled_card")
-    expect(failed.get_by_role("button", name="Mark as refunded …")).to_be_visible()
-    click_action(page, "Cancel order …")
-    expect(page.get_by_role("dialog")).to_contain_text("€66.87 back. Stripe sends it")
+    expect(card(page, "History")).to_contain_text("Collected")
+    assert fetch_order(shop, order)["delivery"] == "shipped"
+
+
+def test_refund_through_stripe(chromium: Browser, tmp_path: Path) -> None:
+    """A card refund needs staff only if it fails, and the page gives the reason."""
+    with (
+        FakeStripe() as stripe,
+        temporary_cluster(
+            tmp_path / "cluster",
+            UNREPLICATED,
+            console=True,
+            extra=f"[shop]\nurl = http://localhost\n{stripe.ini}",
+        ) as cluster,
+    ):
+        stripe.shop_url = f"http://127.0.0.1:{cluster.console_port}"
+        stripe.account.refund_status = "pending"
+        cluster.start_all()
+        with cluster.operator() as operator, open_browsers(chromium, cluster) as tabs:
+            tabs.allow_error("50[34]")
+            shop = ShopHelper(cluster, operator)
+            settings = {**SETTINGS, "payment_methods": [{"id": "stripe"}]}
+            operator.call("change_settings", {"expected_version": 0, **settings})
+            operator.call("put_discount", {"code": "TEN", "percent": "10"})
+            order = place_order(shop, "stripe", paid=False)
+            link = {"order": order["id"], "access_key": order["access_key"]}
+            with shop.customer(order["user"]) as customer:
+                payment = stripe.account.pay(
+                    customer.call("start_payment", link)["url"]
+                )
+                customer.call("check_payment", link)
+
+            page = open_order(tabs, shop, order)
+            modal = open_refund_dialog(page, order)
+            modal.get_by_label("Tea").fill("1")
+            expect(modal).to_contain_text("€8.99Stripe sends it back")
+            confirm(modal, "Refund")
+            refunds = card(page, "Refunds")
+            expect(refunds).to_contain_text("Stripe re_")
+            expect(refunds).to_contain_text("Pending at Stripe")
+            expect(refunds.get_by_role("button")).to_have_text(["Print credit note"])
+
+            (sent,) = stripe.account.refunds_of(payment)
+            assert sent["amount"] == 899
+            stripe.account.fail_refund(sent["id"])
+            expect(refunds).to_contain_text("Stripe could not send this refund")
+            expect(refunds.get_by_role("button", name="as refunded")).to_be_visible()
+            click_action(page, "Cancel order …")
+            expect(page.get_by_role("dialog")).to_contain_text("€59.88 back. Stripe")
 
 
 def test_unmatched_payment(browsers: Browsers, shop: ShopHelper) -> None:

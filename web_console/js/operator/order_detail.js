@@ -10,7 +10,7 @@ import { errorNotice } from "./error_notice.js";
 import { icon } from "./icons.js";
 import { getOrder } from "./order_api.js";
 import {
-  CHANGE_LABELS,
+  changeLabels,
   displayName,
   isGuest,
   orderName,
@@ -277,8 +277,8 @@ export class OrderDetail {
   }
 
   #history(order) {
-    const { changes = [], refunds = [], delivery, placed_at: placedAt, user } = order;
-    const labels = { ...CHANGE_LABELS, ...(delivery === "returned" && { cancelled: "Returned" }) };
+    const { changes = [], refunds = [], placed_at: placedAt, user } = order;
+    const labels = changeLabels(order);
     const labelOf = ({ what, refund: id }) => {
       const refund = what.startsWith("refund_") && refunds.find((each) => each.id === id);
       const label = labels[what] ?? what;

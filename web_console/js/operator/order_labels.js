@@ -20,13 +20,23 @@ const DELIVERY_LABELS = {
   returned: ["Returned", ""],
 };
 
+/** The labels that replace “Packed” and “Shipped” if the customer collects the order. */
+const PICKUP_LABELS = { packed: "Ready to collect", shipped: "Collected" };
+
+/** Return whether the customer collects an order. */
+export function isPickup({ shipping_method: method }) {
+  return Boolean(method?.pickup);
+}
+
 /** Return `[label, tone]` for an order's status. */
-export function statusLabel({ status, delivery = "open" }) {
+function statusLabel(order) {
+  const { status, delivery = "open" } = order;
   if (status === "unpaid") return ["Unpaid", "warn"];
   if (status === "cancelled") {
     return [delivery === "returned" ? "Returned" : "Cancelled", ""];
   }
-  return DELIVERY_LABELS[delivery];
+  const [label, tone] = DELIVERY_LABELS[delivery];
+  return [(isPickup(order) && PICKUP_LABELS[delivery]) || label, tone];
 }
 
 /** Return whether staff still have to send the customer any money. */
@@ -94,7 +104,16 @@ export function orderName({ number, id }) {
   return String(number ?? id);
 }
 
-/** The labels of the changes in an order's history. */
+/** Return the labels of the changes in an order's history, by kind. */
+export function changeLabels(order) {
+  return {
+    ...CHANGE_LABELS,
+    ...(isPickup(order) && PICKUP_LABELS),
+    ...(order.delivery === "returned" && { cancelled: "Returned" }),
+  };
+}
+
+/** The usual labels of the changes in an order's history. */
 export const CHANGE_LABELS = {
   open: "Marked as unpacked",
   packed: "Packed",

@@ -7,7 +7,7 @@ import { creditNote, hasInvoice, invoice, printDocument } from "../lib/invoice.j
 import { toast } from "../lib/toast.js";
 import { CheckboxField, openFormDialog, TextField } from "./form_dialog.js";
 import { updateOrder } from "./order_api.js";
-import { awaitsPaymentOnDelivery, orderName, owesRefund } from "./order_labels.js";
+import { awaitsPaymentOnDelivery, isPickup, orderName, owesRefund } from "./order_labels.js";
 import { Refundable } from "./refund_amounts.js";
 import { openRefundDialog, refundRoute } from "./refund_dialog.js";
 
@@ -25,16 +25,17 @@ const PAYMENT_STEPS = ["payment", "extend", "refund", "confirm-refund"];
  */
 export function mainSteps(order, account) {
   const { status, delivery = "open", refunds = [] } = order;
+  const [pack, handOver] = isPickup(order) ? [READY, COLLECTED] : [PACK, SHIP];
   const steps = [];
   if (owesRefund(order)) steps.push(confirmRefundStep(refunds.find(isDue)));
   if (status === "unpaid") steps.push(CONFIRM_PAYMENT);
-  if (status === "placed" && delivery === "open") steps.push(PACK, SHIP);
-  if (status === "placed" && delivery === "packed") steps.push(SHIP, UNPACK);
+  if (status === "placed" && delivery === "open") steps.push(pack, handOver);
+  if (status === "placed" && delivery === "packed") steps.push(handOver, UNPACK);
   if (awaitsPaymentOnDelivery(order)) steps.push(CONFIRM_PAYMENT);
   const urgent = bindSteps(steps, order, account);
   if (urgent.length > 0) urgent[0].className = "primary";
   const others = [
-    status === "placed" && delivery === "shipped" && TRACKING,
+    status === "placed" && delivery === "shipped" && !isPickup(order) && TRACKING,
     PRINT,
     status !== "cancelled" && (delivery === "shipped" ? RETURN : CANCEL),
   ];
@@ -99,6 +100,21 @@ const SHIP = [
       title: `Ship order ${orderName(order)}`,
       confirmLabel: "Mark as shipped",
       outcome: "marked as shipped",
+    }),
+];
+const READY = ["packed", "Mark as ready to collect", "", markStep("packed", "is ready to collect")];
+const COLLECTED = [
+  "shipped",
+  "Mark as collected …",
+  "",
+  (order, done) =>
+    openFormDialog({
+      title: `Mark order ${orderName(order)} as collected?`,
+      fields: noteFields("Shown on the order's page."),
+      confirmLabel: "Mark as collected",
+      send: (notes, options) =>
+        updateOrder(order, "mark", { delivery: "shipped", ...notes }, options),
+      done: onSuccess(order, "marked as collected", done),
     }),
 ];
 const TRACKING = [
