@@ -160,7 +160,7 @@ def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     expect(section(page, "Legal pages")).to_be_in_viewport()
     page.go_back()
     expect(page.locator(".setup")).not_to_contain_text("Set up tax")
-    click(page, "Dismiss")
+    click(page.locator(".setup"), "Dismiss")
     expect(page.locator(".setup")).to_have_count(0)
 
 
