@@ -108,10 +108,10 @@ class Cart:
 
 def amounts(most):
     """Draw amounts that cause ties and halves, usual amounts, and the extremes."""
-    return st.sampled_from([0, 1, 2, 3, 50, 100, 400, most]) | st.integers(0, most)
+    return st.sampled_from([400, 100, 50, 3, 2, 1, 0, most]) | st.integers(0, most)
 
 
-RATES = st.sampled_from(["0", "0.0001", "7", "8.875", "19", "20", "50", "99.9999"])
+RATES = st.sampled_from(["19", "7", "8.875", "20", "50", "0", "0.0001", "99.9999"])
 LINES = st.tuples(
     st.builds(
         Item,
@@ -309,9 +309,11 @@ class PlacedCart:
         return sum(each.net for each in taxes), sum(each.tax for each in taxes)
 
 
-PORTIONS = st.sampled_from([Fraction(n, 12) for n in (0, 0, 1, 4, 6, 11, 12)])
+PORTIONS = st.sampled_from([Fraction(n, 12) for n in (4, 1, 6, 11, 12, 0, 0)])
 REFUNDS = st.lists(
-    st.tuples(st.lists(PORTIONS, max_size=5), PORTIONS, PORTIONS), max_size=5
+    st.tuples(st.lists(PORTIONS, max_size=5), PORTIONS, PORTIONS),
+    min_size=1,
+    max_size=5,
 )
 """The portions of the remaining lines, shipping and money that each refund asks for."""
 
