@@ -40,10 +40,7 @@ VARY_OR_NULL: Final = frozenset(
 )
 """Fields that differ from run to run, and that may also be null for a while."""
 
-NEW_NAMES: Final = {
-    "checkout_takes": ["address", "shipping_method", "discount_code", "payment_method"],
-    "rights": ["settings"],
-}
+NEW_NAMES: Final = {"rights": ["settings"]}
 """Fields that list names, and the names that may follow those of the release."""
 
 PROSE_PATHS: Final = re.compile(

@@ -228,6 +228,12 @@ def test_older_group(older: str, tmp_path: Path) -> None:
             assert error.details == {"upgrading": True}, error
             assert f"the upgrade of group {older} has not finished" in error.message
             assert buy(balancer)["total"] == 790, "the older group is not cut off"
+            if older != "lb":
+                with RetryingClient("", [balancer]) as guest:
+                    guest.session = guest.call("create_guest")["session"]
+                    guest.call("add_to_cart", {"item": "A", "quantity": 1})
+                    error = failure(balancer, "quote", {}, guest.session)
+                    assert error.details == {"upgrading": True}, error
 
             cluster.stop("older")
             start_replicas(cluster, "older", behind)
