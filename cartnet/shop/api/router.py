@@ -27,7 +27,7 @@ from cartnet.shop.api.request_context import Handler, RequestContext
 from cartnet.shop.api.shop_info import shop_info
 from cartnet.shop.carts.results import PricedCart
 from cartnet.shop.catalogue.routes import CatalogueRoutes
-from cartnet.shop.discounts.guessing import GuessLimit
+from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.feed import OrderFeed
 from cartnet.shop.orders.routes import OrderRoutes
 from cartnet.shop.orders.shard_ids import ShardIds

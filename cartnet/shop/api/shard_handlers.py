@@ -13,6 +13,7 @@ from cartnet.shop.api.leader_tasks import LeaderTasks
 from cartnet.shop.carts.handlers import CartHandlers
 from cartnet.shop.checkout.coordinator import Coordinator
 from cartnet.shop.checkout.handlers import CheckoutHandlers
+from cartnet.shop.discounts.guess_limit import GuessLimit
 from cartnet.shop.orders.event_reports import EventReporter
 from cartnet.shop.orders.handlers import OrderHandlers
 from cartnet.shop.overview.handlers import OverviewHandlers
@@ -98,6 +99,7 @@ class ShardHandlers:
         logins = Logins(dispatcher, passwords, store.group.name, logger)
         CustomerAccountHandlers(dispatcher, logins, shop, mail_link)
         self._carts = CartHandlers(dispatcher, self._coordinator, inventory)
+        guesses = GuessLimit(clock)
         CheckoutHandlers(
             dispatcher,
             self._carts,
@@ -105,8 +107,9 @@ class ShardHandlers:
             inventory,
             settings,
             currency,
+            guesses,
         )
-        QuoteHandlers(dispatcher, inventory, shop.terms)
+        QuoteHandlers(dispatcher, inventory, shop.terms, guesses)
         OrderHandlers(dispatcher, self._coordinator)
         PaymentSessionHandlers(dispatcher, self._coordinator)
         OverviewHandlers(dispatcher)

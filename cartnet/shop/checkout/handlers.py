@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from cartnet.shop.carts.handlers import CartHandlers
     from cartnet.shop.checkout.coordinator import Coordinator
     from cartnet.shop.checkout.saga import SagaOutcome
+    from cartnet.shop.discounts.guess_limit import GuessLimit
     from cartnet.shop.settings.cache import SettingsCache
 
 ANY_ITEM: Final = "A"
@@ -62,6 +63,7 @@ class CheckoutHandlers:
         inventory: Client,
         settings: SettingsCache,
         currency: ShopCurrency,
+        guesses: GuessLimit,
     ) -> None:
         self._dispatcher = dispatcher
         self._store = dispatcher.store
@@ -71,7 +73,7 @@ class CheckoutHandlers:
         self._inventory_version = 0
         self._settings = settings
         self._currency = currency
-        dispatcher.add_public({"checkout": self._checkout})
+        dispatcher.add_public({"checkout": guesses.wrap(self._checkout)})
 
     async def _checkout(self, context: RequestContext) -> object:
         try:

@@ -2,11 +2,11 @@
 
 Read in this order::
 
-    calls.py     the API calls and their arguments
-    tables.py    the stored codes
-    commands.py  the commands that change them
-    results.py   codes as the API returns them
-    rules.py     changes, checks and counts codes in the state machine
-    handlers.py  handles the calls in the inventory
-    guessing.py  limits the rate at which customers can try unknown codes
+    calls.py        the API calls and their arguments
+    tables.py       the stored codes
+    commands.py     the commands that change them
+    results.py      codes as the API returns them
+    rules.py        changes, checks and counts codes in the state machine
+    handlers.py     handles the calls in the inventory
+    guess_limit.py  limits the rate at which customers can try unknown codes
 """

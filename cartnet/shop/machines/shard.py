@@ -71,6 +71,7 @@ from cartnet.shop.pricing import rules as currency
 from cartnet.shop.pricing.commands import RecordCurrency
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds import stripe_reports
 from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
 
 if TYPE_CHECKING:
@@ -330,7 +331,7 @@ def _apply_background_command(
         case ClosePaymentSession():
             sessions.close_session(tables, order, command)
         case UpdateRefund():
-            refunds.update(tables, index, now, order, command)
+            stripe_reports.apply(tables, index, now, order, command)
         case _:
             assert_never(command)
     return orders.to_response(tables, orders.reload(tables, order))

@@ -225,7 +225,7 @@ def confirm_refund(
     tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
 ) -> CommandRejected | None:
     """Record that staff have paid one refund, or a cancelled order's whole payment."""
-    if command.refund not in (None, CANCELLATION):
+    if command.refund is not None and (order.refunds or command.refund != CANCELLATION):
         return refunds.confirm(tables, now, order, command)
     paid = tables.get(PaymentRow, order.log_index)
     if paid is None or order.status != "cancelled":

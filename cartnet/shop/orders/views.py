@@ -17,11 +17,12 @@ if TYPE_CHECKING:
 
 
 def for_customer(order: Order) -> Order:
-    """Remove the staff's internal notes."""
+    """Remove the staff's internal notes, and Stripe's reasons for failed refunds."""
     if not order.changes:
         return order
     changes = [replace(change, internal_note=None) for change in order.changes]
-    return replace(order, changes=tuple(changes))
+    refunds = [replace(refund, failure=None) for refund in order.refunds]
+    return replace(order, changes=tuple(changes), refunds=tuple(refunds))
 
 
 def for_staff(order: Order) -> Order:

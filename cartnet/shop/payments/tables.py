@@ -31,7 +31,15 @@ class PaymentSessionRow(msgspec.Struct, frozen=True, gc=False):
     is_open: int
 
 
-@stored("unmatched_payments", "order_id", "reference")
+@stored(
+    "unmatched_payments",
+    "order_id",
+    "reference",
+    indexes=(
+        "unmatched_payments_due ON unmatched_payments (received_at)"
+        " WHERE status = 'due'",
+    ),
+)
 class UnmatchedPaymentRow(msgspec.Struct, frozen=True, gc=False):
     """Money that was received, but could not pay for the order that it names.
 

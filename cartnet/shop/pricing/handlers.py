@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.api.dispatcher import Dispatcher
     from cartnet.shop.api.request_context import RequestContext
+    from cartnet.shop.discounts.guess_limit import GuessLimit
     from cartnet.shop.pricing.results import Quote
 
 
@@ -43,11 +44,17 @@ def _no_quotes_yet() -> ApiError:
 class QuoteHandlers:
     """Handles ``quote`` in a shard."""
 
-    def __init__(self, dispatcher: Dispatcher, inventory: Client, terms: Terms) -> None:
+    def __init__(
+        self,
+        dispatcher: Dispatcher,
+        inventory: Client,
+        terms: Terms,
+        guesses: GuessLimit,
+    ) -> None:
         self._dispatcher = dispatcher
         self._inventory = inventory
         self._terms = terms
-        dispatcher.add_public({"quote": self._quote})
+        dispatcher.add_public({"quote": guesses.wrap(self._quote)})
 
     async def _quote(self, context: RequestContext) -> object:
         if self._dispatcher.store.version < versions.V7:

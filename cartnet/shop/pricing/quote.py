@@ -104,9 +104,8 @@ def quote(
             lines, amounts, spread(reduction, amounts), strict=True
         )
     ]
-    if shipping.cost is not None and shipped:
-        goods = [charges[at] for at in shipped]
-        charges += rates.split_shipping(shipping.cost, goods)
+    if shipping.cost:
+        charges += rates.split_shipping(shipping.cost, [charges[at] for at in shipped])
     charges, taxes = apply_tax(charges, is_included=settings.prices_include_tax)
     return Prices(
         sum([charge.amount for charge in charges]),

@@ -64,6 +64,8 @@ def choose_shipping(
     )
     if wanted is None:
         deliveries = [option for option in options if not option.pickup]
+        if choice.country is None and all(method.pickup for method in methods):
+            deliveries = list(options)  # The shop does not deliver at all.
         chosen = min(deliveries, key=lambda option: option.price, default=None)
     else:
         chosen = next((option for option in options if option.id == wanted), None)

@@ -2,11 +2,12 @@
 
 Read in this order::
 
-    calls.py     the API calls and their arguments
-    results.py   refunds as the API returns them
-    amounts.py   calculates a refund and its tax from the prices paid
-    tables.py    the stored refunds
-    commands.py  the commands that create and complete them
-    history.py   reads an order's refunds, as they were at any of its events
-    rules.py     creates and completes refunds in a shard's state machine
+    calls.py           the API calls and their arguments
+    results.py         refunds as the API returns them
+    amounts.py         calculates a refund and its tax from the prices paid
+    tables.py          the stored refunds
+    commands.py        the commands that create and complete them
+    history.py         reads an order's refunds, now or at any of its events
+    rules.py           creates and completes refunds in a shard's state machine
+    stripe_reports.py  applies Stripe's reports about refunds
 """

@@ -7,7 +7,10 @@ add up to exactly its total and its tax, however the order is divided.
 from __future__ import annotations
 
 from collections import Counter
+from operator import sub
 from typing import TYPE_CHECKING, NamedTuple
+
+from msgspec.structs import replace
 
 from cartnet.shop.pricing.arithmetic import divide, spread
 from cartnet.shop.pricing.results import Breakdown, Charge, Tax
@@ -48,8 +51,10 @@ class Refundable:
         self.units = {item: line.quantity for item, line in self._lines.items()}
         for line in [line for credit in earlier for line in credit.lines]:
             self.units[line.item] -= line.quantity
-        self.shipping = sum([charge.amount for charge in breakdown.shipping])
-        self.shipping -= sum([credit.shipping for credit in earlier])
+        left = [charge.amount for charge in breakdown.shipping]
+        for credit in earlier:
+            left = list(map(sub, left, spread(credit.shipping, left)))
+        self._shipping_left, self.shipping = left, sum(left)
         self.amount = order.total - sum([credit.amount for credit in earlier])
 
     def everything(self) -> Credit:
@@ -68,9 +73,8 @@ class Refundable:
         wanted: Counter[str | None] = Counter()
         for line in lines:
             wanted[self._lines[line.item].charge.rate] += line.amount
-        parts = self._breakdown.shipping
-        shares = spread(shipping, [part.amount for part in parts])
-        for part, share in zip(parts, shares, strict=True):
+        shares = spread(shipping, self._shipping_left)
+        for part, share in zip(self._breakdown.shipping, shares, strict=True):
             wanted[part.rate] += share
         amount = min(wanted.total() + extra, self.amount)
 
@@ -113,6 +117,25 @@ class Refundable:
             return sum([each.tax for each in taxes])
         # An order from before format version 7 has a tax amount, but no rates.
         return _share(self._tax, self._total - self.amount, amount, self._total)
+
+
+def split_credit(credit: Credit, amount: int) -> tuple[Credit, Credit]:
+    """Split an amount and its tax off a credit. The second part keeps the lines."""
+    grosses = [each.net + each.tax for each in credit.taxes]
+    shares = spread(amount, [*grosses, credit.amount - sum(grosses)])
+    taken = list(map(_tax_share, credit.taxes, grosses, shares))
+    kept = [
+        Tax(whole.rate, whole.net - part.net, whole.tax - part.tax)
+        for whole, part in zip(credit.taxes, taken, strict=True)
+    ]
+    tax = None if credit.tax is None else sum([each.tax for each in taken])
+    rest = replace(
+        credit,
+        amount=credit.amount - amount,
+        tax=None if credit.tax is None else credit.tax - (tax or 0),
+        taxes=tuple([each for each in kept if each.net or each.tax]),
+    )
+    return Credit(amount, (), 0, tax, tuple([t for t in taken if t.net or t.tax])), rest
 
 
 def _tax_share(sold: Tax, left: int, gross: int) -> Tax:

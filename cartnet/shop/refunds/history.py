@@ -22,7 +22,8 @@ if TYPE_CHECKING:
 CANCELLATION: Final = "cancellation"
 """The id of the refund of a whole payment that staff owe after a cancellation.
 
-That refund has no row, because earlier releases create and confirm it too.
+Earlier releases create and confirm that refund too, so it has no row unless Stripe
+reports on it. The row's ``refund`` is then the order's own log index.
 """
 
 BY_ORDER: Final = "order_index = ? ORDER BY refund"
@@ -56,6 +57,19 @@ def write(tables: Tables, row: RefundRow) -> None:
         tables.note((RefundRow, row.order_index), [rows[at] for at in sorted(rows)])
 
 
+def id_of(row: RefundRow) -> str:
+    return CANCELLATION if row.refund == row.order_index else str(row.refund)
+
+
+def find(rows: Sequence[RefundRow], refund_id: str | None) -> RefundRow | None:
+    return next((row for row in rows if id_of(row) == refund_id), None)
+
+
+def with_credit(row: RefundRow, credit: Credit) -> RefundRow:
+    encoded = msgspec.json.encode(credit).decode()
+    return replace(row, amount=credit.amount, credit=encoded)
+
+
 def credit_of(row: RefundRow) -> Credit:
     return _decode_credit(row.credit)
 
@@ -86,15 +100,15 @@ def after_changes(
             (change, status) for change, status in history if change <= len(changes)
         ]
         for change, _ in past:
-            named[change - 1] = replace(named[change - 1], refund=str(row.refund))
+            named[change - 1] = replace(named[change - 1], refund=id_of(row))
         if past:
             refunds.append(
                 Refund(
                     **asdict(credit_of(row)),
-                    id=str(row.refund),
+                    id=id_of(row),
                     status=past[-1][1],
                     at=row.at,
-                    restock=row.restock is not None,
+                    restock=None if id_of(row) == CANCELLATION else bool(row.restock),
                     reference=row.reference if past == history else None,
                     failure=row.failure if past == history else None,
                 )

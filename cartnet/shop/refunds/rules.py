@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from cartnet.base.limits import ORDER_CHANGES_MAX
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.checkout.commands import RequestedLine
@@ -24,12 +23,10 @@ from cartnet.shop.refunds import history
 from cartnet.shop.refunds.tables import RefundRow
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from cartnet.replication.objects.tables import Tables
     from cartnet.shop.orders.commands import ConfirmRefund
     from cartnet.shop.refunds.amounts import Refundable
-    from cartnet.shop.refunds.commands import RefundOrder, UpdateRefund
+    from cartnet.shop.refunds.commands import RefundOrder
     from cartnet.shop.refunds.results import Credit
 
 REFUNDS_MAX: Final = 20
@@ -59,8 +56,6 @@ NAME_THE_REFUND: Final = stored_rejection(
     "conflict", "Not all of this payment is due: give the id of the refund to confirm."
 )
 
-_STATUS_BY_OUTCOME: Final = {"pending": "pending", "succeeded": "done", "failed": "due"}
-
 
 def refund(
     tables: Tables, index: int, now: int, order: OrderRow, command: RefundOrder
@@ -76,7 +71,7 @@ def refund(
     if isinstance(credit, CommandRejected):
         return credit
     status = _first_status(tables, order, credit)
-    order = _add(tables, index, now, order, credit, status, restock=command.restock)
+    order = add(tables, index, now, order, credit, status, restock=command.restock)
     notes = command.note, command.internal_note
     record(tables, now, order, f"refund_{status}", command.by, *notes)
     return None
@@ -118,15 +113,15 @@ def _too_much(field: str, noun: str, most: int) -> CommandRejected:
 def _first_status(tables: Tables, order: OrderRow, credit: Credit) -> str:
     if credit.amount == 0:
         return "done"
-    return "pending" if _is_paid_through_stripe(tables, order) else "due"
+    return "pending" if is_paid_through_stripe(tables, order) else "due"
 
 
-def _is_paid_through_stripe(tables: Tables, order: OrderRow) -> bool:
+def is_paid_through_stripe(tables: Tables, order: OrderRow) -> bool:
     payment = tables.get(PaymentRow, order.log_index)
     return payment is not None and payment.provider == STRIPE
 
 
-def _add(
+def add(
     tables: Tables,
     index: int,
     now: int,
@@ -158,7 +153,7 @@ def _add(
 
 def cancels_by_refund(tables: Tables, order: OrderRow) -> bool:
     """Return whether cancelling an order must go through :func:`refund_remainder`."""
-    return order.refunds > 0 or _is_paid_through_stripe(tables, order)
+    return order.refunds > 0 or is_paid_through_stripe(tables, order)
 
 
 def refund_remainder(
@@ -169,7 +164,7 @@ def refund_remainder(
     if not (credit.amount or credit.lines):
         return order
     status = _first_status(tables, order, credit)
-    return _add(tables, index, now, order, credit, status, restock=restock)
+    return add(tables, index, now, order, credit, status, restock=restock)
 
 
 def update_due_flag(tables: Tables, order: OrderRow) -> None:
@@ -190,14 +185,16 @@ def confirm(
     tables: Tables, now: int, order: OrderRow, command: ConfirmRefund
 ) -> CommandRejected | None:
     """Record that staff have paid the refund that the command names."""
-    row = _find(history.rows_of(tables, order), command.refund)
+    row = history.find(history.rows_of(tables, order), command.refund)
     if row is None:
         return UNKNOWN
     if row.status == "pending":
         return PAID_BY_STRIPE
     if row.status == "due":
         notes = command.note, command.internal_note
-        _change_status(tables, now, order, row, "done", command.by, *notes)
+        history.write(tables, history.with_status(row, "done", order.changes + 1))
+        update_due_flag(tables, order)
+        record(tables, now, order, "refund_done", command.by, *notes)
     return None
 
 
@@ -211,86 +208,6 @@ def confirm_all(tables: Tables, order: OrderRow) -> None:
     for row in history.rows_of(tables, order):
         if row.status == "due":
             history.write(tables, history.with_status(row, "done", order.changes + 1))
-
-
-def update(
-    tables: Tables, index: int, now: int, order: OrderRow, command: UpdateRefund
-) -> None:
-    """Record the state of one of Stripe's refunds.
-
-    Reports can repeat and arrive in any order. At Stripe, a refund goes from pending to
-    succeeded, and can fail in either state. A failure is final.
-    """
-    if not _is_paid_through_stripe(tables, order):
-        return
-    rows, reference = history.rows_of(tables, order), command.reference
-    row = next(
-        (each for each in rows if reference and each.reference == reference), None
-    )
-    if row is None:
-        row = _find(rows, command.refund)
-        if row is None:
-            if command.outcome == "succeeded":
-                _record_outside_refund(tables, index, now, order, command)
-            return
-        if row.reference is not None or row.status != "pending":
-            return  # The report concerns an attempt that has been superseded.
-    if row.failure is not None or (command.outcome == "pending" and row.reference):
-        return
-    failure = (command.failure or "unknown") if command.outcome == "failed" else None
-    changed = replace(row, reference=reference, failure=failure)
-    status = _STATUS_BY_OUTCOME[command.outcome]
-    if status == row.status:
-        history.write(tables, changed)
-    else:
-        _change_status(tables, now, order, changed, status, STRIPE)
-
-
-def _record_outside_refund(
-    tables: Tables, index: int, now: int, order: OrderRow, command: UpdateRefund
-) -> None:
-    """Record a refund that was made in Stripe's dashboard, or lost in a restore."""
-    rows = history.rows_of(tables, order)
-    for status in ("due", "pending"):
-        for row in rows:
-            is_unsent = row.status == "due" or row.reference is None
-            if row.status == status and is_unsent and row.amount == command.amount:
-                paid = replace(row, reference=command.reference, failure=None)
-                _change_status(tables, now, order, paid, "done", STRIPE)
-                return
-    left = history.refundable(order, rows)
-    payment = tables.get(PaymentRow, order.log_index)
-    if order.status == "cancelled" and not rows and payment and not payment.due:
-        return  # Staff have confirmed the whole refund already.
-    if command.amount > left.amount or order.changes >= 2 * ORDER_CHANGES_MAX:
-        return
-    credit = left.credit({}, 0, command.amount)
-    order = _add(tables, index, now, order, credit, "done", reference=command.reference)
-    if order.status == "cancelled" and command.amount < left.amount:
-        # The whole payment was due, so the rest still is. The order's own index is
-        # free as an id, because its command created no refund.
-        rest = history.refundable(order, history.rows_of(tables, order)).everything()
-        order = _add(tables, order.log_index, now, order, rest, "due")
-    update_due_flag(tables, order)
-    record(tables, now, order, "refund_done", STRIPE)
-
-
-def _change_status(
-    tables: Tables,
-    now: int,
-    order: OrderRow,
-    row: RefundRow,
-    status: str,
-    by: str | None,
-    *notes: str | None,
-) -> None:
-    history.write(tables, history.with_status(row, status, order.changes + 1))
-    update_due_flag(tables, order)
-    record(tables, now, order, f"refund_{status}", by, *notes)
-
-
-def _find(rows: Sequence[RefundRow], refund_id: str | None) -> RefundRow | None:
-    return next((row for row in rows if str(row.refund) == refund_id), None)
 
 
 # --- Restocks ------------------------------------------------------------------------

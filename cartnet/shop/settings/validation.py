@@ -143,6 +143,13 @@ def _tax_rates(settings: Settings) -> tuple[TaxRate, ...]:
         [(rate.country, rate.region, rate.tax_class) for rate in rates],
         "already has a rate in this place",
     )
+    places = {(r.country, r.region) for r in rates if r.tax_class == STANDARD_CLASS}
+    for at, rate in enumerate(rates):
+        if (rate.country, rate.region) not in places:
+            _reject(
+                f"tax_rates.{at}.class",
+                f"needs a {STANDARD_CLASS} rate in the same place, for all other goods",
+            )
     return tuple(rates)
 
 

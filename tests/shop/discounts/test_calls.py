@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import msgspec
 import pytest
 
 from cartnet.base.errors import ApiError
-from cartnet.shop.discounts.guessing import CODE_GUESSES_PER_MINUTE_MAX
+from cartnet.replication.rpc.requests import Request
+from cartnet.shop.discounts.guess_limit import CODE_GUESSES_PER_MINUTE_MAX
 from tests.shop.market import Market
 
 
@@ -81,3 +83,16 @@ def test_guessing_is_limited_for_the_guesser_only(market):
     assert market.ask("quote", other, discount_code="REAL")["total"] == 499
     market.run(61)
     assert market.ask("quote", guesser, discount_code="REAL")["total"] == 499
+
+
+def test_guessing_is_limited_at_a_shard_too(market):
+    args = msgspec.Raw(b'{"discount_code": "X"}')
+    request = Request(1, "quote", args, shopper(market))
+    codes = []
+
+    for _ in range(CODE_GUESSES_PER_MINUTE_MAX + 1):
+        with pytest.raises(ApiError) as raised:
+            market.wait(market.calls["s1"].call(request, market.caller))
+        codes.append(raised.value.code)
+
+    assert codes[-2:] == ["not_found", "rate_limited"]

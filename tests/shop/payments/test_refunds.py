@@ -101,7 +101,7 @@ def test_a_refund_that_fails_later_is_due_until_it_is_paid_otherwise(shop, paid)
     assert shop.refunds(order) == [(300, "done")]
 
 
-def test_a_refund_that_stripe_refuses_is_due(shop, paid):
+def test_dashboard_refund_is_deducted_from_one_that_no_longer_fits(shop, paid):
     order, payment = paid
     shop.refund(order, 800)
     shop.account.refund(payment, 500)
@@ -109,9 +109,7 @@ def test_a_refund_that_stripe_refuses_is_due(shop, paid):
     shop.job.on_elected()
     shop.run(2)
 
-    (refund,) = shop.get(order)["refunds"]
-    assert refund["status"] == "due"
-    assert "unrefunded amount" in refund["failure"]
+    assert shop.refunds(order) == [(300, "done"), (500, "done")]
 
 
 def test_a_refund_of_a_payment_that_stripe_does_not_know_is_due(shop, paid):

@@ -176,3 +176,19 @@ def test_total_is_an_estimate_while_the_place_matters_and_is_unknown(
     assert quote([(item, 1)], settings, choice).missing == (
         missing and Declined(missing)
     )
+
+
+def test_free_shipping_adds_no_empty_tax_rate():
+    settings = replace(SHOP, shipping_tax="standard")
+
+    prices = quote([(BOOK, 1)], settings, Choice(shipping_method="shop"))
+
+    assert [tax.rate for tax in prices.taxes] == ["7"]
+
+
+def test_shop_that_only_offers_a_pickup_needs_no_choice():
+    prices = quote(
+        [(BOOK, 1)], replace(SHOP, shipping_methods=SHOP.shipping_methods[3:])
+    )
+
+    assert (prices.shipping.chosen.id, prices.missing) == ("shop", None)

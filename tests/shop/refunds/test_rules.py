@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
+
 import pytest
+from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -15,6 +18,7 @@ from msgspec.structs import replace
 
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.accounts import deletion
+from cartnet.shop.catalogue.commands import PutItem
 from cartnet.shop.checkout.commands import RequestedLine
 from cartnet.shop.checkout.results import RestockBegun
 from cartnet.shop.discounts.commands import PutDiscount
@@ -212,6 +216,92 @@ def test_dashboard_refund_of_late_money_leaves_the_rest_due():
 
     assert sorted(statuses(after)) == [(500, "done"), (1089, "due")]
     assert (after.payment.refund, sales.stock("mug")) == (None, STOCK)
+
+
+def test_dashboard_refund_pays_what_is_due_before_it_counts_as_a_new_refund():
+    shop = Paid("stripe")
+    first = shop.refund(books=1).refunds[0]
+    shop.report(2000, "failed", first.id)
+
+    partly = shop.report(500, "succeeded", reference="re_2")
+    beyond = shop.report(1600, "succeeded", reference="re_3")
+    undone = shop.report(1600, "failed", reference="re_3")
+
+    assert statuses(partly) == [(1500, "due"), (500, "done")]
+    assert sum(refund.tax for refund in partly.refunds) == first.tax
+    assert statuses(beyond) == [(1500, "done"), (500, "done"), (100, "done")]
+    assert statuses(undone) == [(1500, "due"), (500, "done"), (100, "due")]
+
+
+def test_refund_that_staff_confirm_before_stripe_reports_it_counts_once():
+    shop = Paid("stripe")
+    first = shop.refund(amount=300).refunds[0]
+    shop.report(300, "failed", first.id)
+    shop.confirm(first.id)
+
+    shop.report(300, "succeeded", reference="re_2")
+
+    assert statuses(shop.cancel()) == [(300, "done"), (5289, "pending")]
+
+
+def test_confirmed_refund_of_late_money_is_due_again_if_it_fails():
+    sales = Sales()
+    order = sales.buy({"mug": 1}, payment_method="stripe")
+    sales.change(CancelOrder(None, None, order.id, by="boss"))
+    sales.change(ConfirmPayment(None, None, order.id, 1589, "pi", "stripe", "stripe"))
+    sales.change(ConfirmRefund(None, None, order.id, by="boss"))
+
+    for outcome in ("succeeded", "failed"):
+        after = sales.change(UpdateRefund(order.id, 1589, outcome, reference="re_1"))
+
+    assert (statuses(after), after.payment.refund) == ([(1589, "due")], "due")
+    confirm = ConfirmRefund(None, None, order.id, by="boss", refund="cancellation")
+    assert sales.change(confirm).payment.refund == "done"
+
+
+def test_shipping_refunded_in_halves_leaves_each_line_its_own_rate():
+    sales = Sales()
+    sales.inventory.do(PutItem(None, None, "mug", "Mug", 2000, STOCK))
+    order = sales.buy({"book": 1, "mug": 1})
+    sales.change(ConfirmPayment(None, None, order.id, order.total, "r", "boss"))
+    for _ in range(2):
+        sales.change(RefundOrder(None, None, order.id, shipping=295, by="boss"))
+
+    book = (RequestedLine("book", 1),)
+    after = sales.change(RefundOrder(None, None, order.id, book, by="boss"))
+
+    assert [tax.rate for tax in after.refunds[-1].taxes] == ["7"]
+
+
+@examples(100)
+@given(st.lists(st.tuples(st.sampled_from("RDFCX"), st.integers(1, 3000)), max_size=10))
+def test_all_that_stripe_has_refunded_is_recorded_as_done(steps):
+    """Staff refund, confirm and cancel, while others refund in Stripe's dashboard."""
+    shop, at_stripe = Paid("stripe"), {}
+    for number, (step, amount) in enumerate(steps):
+        refunds = shop.order(shop.id).refunds
+        chosen = refunds[amount % len(refunds)] if refunds else None
+        if step == "R":
+            shop.refund(amount=amount)
+        elif step == "D" and sum(at_stripe.values()) + amount <= 5589:
+            at_stripe[f"re_{number}"] = amount
+            shop.report(amount, "succeeded", reference=f"re_{number}")
+        elif step == "F" and chosen:
+            shop.report(chosen.amount, "failed", chosen.id, chosen.reference)
+            at_stripe.pop(chosen.reference, None)
+        elif step == "C" and chosen:
+            shop.confirm(chosen.id)
+        elif step == "X":
+            shop.cancel()
+
+        order, recorded = shop.order(shop.id), Counter()
+        for refund in order.refunds:
+            if refund.reference and not refund.failure:
+                assert refund.status == "done"
+                recorded[refund.reference] += refund.amount
+        assert recorded == at_stripe
+        assert sum(refund.amount for refund in order.refunds) <= order.total
+        assert sum(refund.tax for refund in order.refunds) <= order.tax
 
 
 class RefundLifecycle(RuleBasedStateMachine):

@@ -222,6 +222,8 @@ def test_longest_lists_fit_in_one_request(market):
         {"country": country, "region": region, "class": f"class-{at}", "rate": "18.875"}
         for at, (country, region) in enumerate(places[: calls.TAX_RATES_MAX])
     ]
+    for rate in rates[: len(states)]:
+        rate["class"] = "standard"
     details = {"free_from": 5000, "max_weight_grams": 31_500, "instructions": "x" * 200}
     methods = [
         {**PARCEL, **details, "id": f"zone-{at}", "countries": ["DE", "AT", "NL"]}
@@ -356,3 +358,12 @@ def test_examples_in_the_manual(market, example, tax_class, choices, total, tax)
     assert quote["total"] == total
     assert sum(each["tax"] for each in quote["taxes"]) == tax
     assert f"{total / 100:.2f}" in page
+
+
+def test_place_without_a_standard_rate_is_refused(market):
+    """Its other goods would silently go untaxed."""
+    rates = [{"country": "DE", "class": "reduced", "rate": "7"}]
+
+    error = error_of(market.change_settings, tax_rates=rates)
+
+    assert error.details == {"field": "tax_rates.0.class"}

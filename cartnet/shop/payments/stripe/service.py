@@ -10,7 +10,6 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-from msgspec.structs import replace
 
 from cartnet.base.currencies import Currency, iso_decimals
 from cartnet.base.errors import ApiError
@@ -292,16 +291,14 @@ class StripeService:
         # replace one of them that failed.
         listed = await self.api.list_refunds(payment)
         refunds = sorted(listed, key=lambda each: each.refund is None)
-        by_id = {refund.id: refund for refund in order.refunds}
+        unsent = {refund.id for refund in order.refunds if _is_unsent(refund)}
         by_reference = {refund.reference: refund for refund in order.refunds}
         for each in refunds:
             if recorded := by_reference.get(each.id):
                 if _outcome_of(recorded) not in (each.outcome, "failed"):
                     await self._record_refund(order, each)
-            elif (named := by_id.get(each.refund or "")) and _is_unsent(named):
+            elif each.outcome == "succeeded" or each.refund in unsent:
                 await self._record_refund(order, each)
-            elif each.outcome == "succeeded":
-                await self._record_refund(order, replace(each, refund=None))
         return refunds
 
     async def _record_refund(self, order: Order, refund: StripeRefund) -> None:

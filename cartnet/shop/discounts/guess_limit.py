@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 CODE_GUESSES_PER_MINUTE_MAX: Final = 10
 """The most unknown discount codes that one session or client address may try in a
-minute, at each balancer or web server. Further codes are ``rate_limited``.
+minute, at each server. Further codes are ``rate_limited``.
 """
 
 
@@ -45,7 +45,8 @@ class GuessLimit:
         return partial(self._call, handler)
 
     def _call(self, handler: Handler, context: RequestContext) -> Awaitable[object]:
-        if context.args.discount_code is None:
+        # A balancer that forwards a request has applied the limit already.
+        if context.args.discount_code is None or context.caller.trusted:
             return handler(context)
         return self._try_code(handler, context)
 

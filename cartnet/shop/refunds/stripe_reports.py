@@ -1,0 +1,151 @@
+"""Applies reports about Stripe's refunds to an order, in a shard's state machine.
+
+Reports can repeat and arrive in any order. At Stripe, a refund goes from pending to
+succeeded, and can fail in either state. A failure is final.
+
+All money that Stripe has refunded ends up in ``done`` refunds that have its reference,
+so staff are never told to pay it again.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from msgspec.structs import replace
+
+from cartnet.base.limits import ORDER_CHANGES_MAX
+from cartnet.shop.orders.events import record
+from cartnet.shop.orders.tables import PaymentRow
+from cartnet.shop.refunds import history
+from cartnet.shop.refunds import rules as refunds
+from cartnet.shop.refunds.amounts import split_credit
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.orders.tables import OrderRow
+    from cartnet.shop.refunds.commands import UpdateRefund
+    from cartnet.shop.refunds.tables import RefundRow
+
+_STATUS_BY_OUTCOME: Final = {"pending": "pending", "succeeded": "done", "failed": "due"}
+
+
+def apply(
+    tables: Tables, index: int, now: int, order: OrderRow, report: UpdateRefund
+) -> None:
+    """Record the state of one of Stripe's refunds."""
+    if not refunds.is_paid_through_stripe(tables, order):
+        return
+    rows = history.rows_of(tables, order)
+    known = [row for row in rows if row.reference and row.reference == report.reference]
+    named = history.find(rows, report.refund)
+    if known:
+        if report.outcome != "pending":
+            _update(tables, now, order, [r for r in known if not r.failure], report)
+    elif named is not None and _is_unsent(named) and named.amount == report.amount:
+        _update(tables, now, order, [named], report)
+    elif report.outcome == "succeeded" and order.changes < 2 * ORDER_CHANGES_MAX:
+        _record_outside_refund(tables, index, now, order, report)
+
+
+def _is_unsent(row: RefundRow) -> bool:
+    return row.status == "pending" and row.reference is None
+
+
+def _update(
+    tables: Tables,
+    now: int,
+    order: OrderRow,
+    rows: Sequence[RefundRow],
+    report: UpdateRefund,
+) -> None:
+    """Give the refunds that one of Stripe's refunds pays its reference and outcome."""
+    status = _STATUS_BY_OUTCOME[report.outcome]
+    if _write(tables, order, rows, status, report):
+        refunds.update_due_flag(tables, order)
+        record(tables, now, order, f"refund_{status}", refunds.STRIPE)
+
+
+def _write(
+    tables: Tables,
+    order: OrderRow,
+    rows: Sequence[RefundRow],
+    status: str,
+    report: UpdateRefund,
+) -> bool:
+    """Store a report with some refunds, and return whether any status has changed."""
+    failure = (report.failure or "unknown") if report.outcome == "failed" else None
+    for row in rows:
+        changed = replace(row, reference=report.reference, failure=failure)
+        if row.status != status:
+            changed = history.with_status(changed, status, order.changes + 1)
+        history.write(tables, changed)
+    return any(row.status != status for row in rows)
+
+
+def _record_outside_refund(
+    tables: Tables, index: int, now: int, order: OrderRow, report: UpdateRefund
+) -> None:
+    """Record a refund that was made in Stripe's dashboard, or lost in a restore.
+
+    It pays existing refunds where it can. The rest becomes a new refund.
+    """
+    stored = _store_cancellation_refund(tables, now, order)
+    rows = history.rows_of(tables, stored)
+    left = history.refundable(stored, rows)
+    paid, rest = [], report.amount
+    new = None
+    for row in _refunds_paid_by(report.amount, rows, left.amount):
+        if row.amount > rest:
+            new, unpaid = split_credit(history.credit_of(row), rest)
+            history.write(tables, history.with_credit(row, unpaid))
+            rest = 0
+        else:
+            paid.append(row)
+            rest -= row.amount
+    if rest and left.amount:
+        new = left.credit({}, 0, rest)
+    has_changed = _write(tables, stored, paid, "done", report)
+    if new is not None:
+        stored = refunds.add(
+            tables, index, now, stored, new, "done", reference=report.reference
+        )
+    if has_changed or stored != order:
+        refunds.update_due_flag(tables, stored)
+        record(tables, now, stored, "refund_done", refunds.STRIPE)
+
+
+def _store_cancellation_refund(tables: Tables, now: int, order: OrderRow) -> OrderRow:
+    """Store the refund of money that came after the order was cancelled, if need be."""
+    payment = tables.get(PaymentRow, order.log_index)
+    if order.status != "cancelled" or order.refunds or payment is None:
+        return order
+    whole = history.refundable(order, []).everything()
+    status = "due" if payment.due else "done"
+    return refunds.add(tables, order.log_index, now, order, whole, status)
+
+
+def _refunds_paid_by(
+    amount: int, rows: Sequence[RefundRow], unrefunded: int
+) -> list[RefundRow]:
+    """Choose the refunds that an outside refund pays. The last may be paid in part.
+
+    :param unrefunded: The part of the order's total that belongs to no refund.
+    """
+    due = [row for row in rows if row.status == "due"]
+    # Staff may have confirmed a refund before Stripe reported it.
+    confirmed = [
+        row
+        for row in rows
+        if row.status == "done" and (row.failure or not row.reference)
+    ]
+    candidates = [*due, *filter(_is_unsent, rows), *confirmed]
+    if exact := [row for row in candidates if row.amount == amount]:
+        return exact[:1]
+    chosen = []
+    for row in candidates:
+        if row.amount and amount > (0 if row.status == "due" else unrefunded):
+            chosen.append(row)
+            amount -= row.amount
+    return chosen
