@@ -153,8 +153,12 @@ export function checkoutView(shop) {
     const control = form.showError(error);
     isErrorAtField = control !== null;
     draw();
-    if (isErrorAtField) control.focus();
-    else announceError(`The order was not placed. ${refusalText(checkout)}`);
+    if (isErrorAtField) {
+      control.focus();
+    } else {
+      notices.scrollIntoView({ block: "nearest" }); // On a phone they are far above the button.
+      announceError(`The order was not placed. ${refusalText(checkout)}`);
+    }
   }
 
   let knownState = "idle";
