@@ -37,7 +37,7 @@ def test_leaders_crash() -> None:
 
 
 @pytest.mark.parametrize("release", RELEASES)
-def test_upgrade(release: Any) -> None:
+def test_upgrade(release: str) -> None:
     """An owner who keeps trying during an upgrade can take cards once it is over."""
     assert_reached(
         "a shopper paid at Stripe",

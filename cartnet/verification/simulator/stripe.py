@@ -46,7 +46,10 @@ the order's deadline.
 """
 
 FAULT_PROBABILITY: Final = 0.2
-"""The probability of each fault of a webhook or a refund."""
+"""The probability of each fault of a webhook."""
+
+REFUND_FAILURE_PROBABILITY: Final = 0.35
+"""The probability that a refund fails in the end, even after faults are healed."""
 
 OUTAGE_PROBABILITY: Final = 0.05
 """The probability that an outage begins just after Stripe has carried out a request."""
@@ -175,7 +178,8 @@ class SimulatedStripe:
         final = replace(refund, outcome="succeeded")
         if self._random.random() < 0.7:
             refund = final
-        if self._strikes("Stripe refund fails later"):
+        if self._random.random() < REFUND_FAILURE_PROBABILITY:
+            self._tally.faults["Stripe refund fails later"] += 1
             final = replace(refund, outcome="failed", failure="lost_or_stolen_card")
         self._set_refund(payment, refund)
         if final != refund:

@@ -126,9 +126,10 @@ class Merchant(WorkloadClient):
                 await self._handle("confirm_refund", order, {})
 
     async def _refund_or_extend(self, order: dict[str, Any]) -> None:
-        """Extend the time to pay, confirm a refund, or refund the rest or a part.
+        """Extend the time to pay, confirm a refund, or refund a random part.
 
         The part is chosen without regard to earlier refunds, so it may be too large.
+        Sometimes the order is then cancelled, which refunds the rest.
         """
         random = self.random
         if "pay_by" in order:
@@ -136,8 +137,6 @@ class Merchant(WorkloadClient):
         elif order.get("refunds") and random.random() < 0.4:
             refund = random.choice(order["refunds"])["id"]
             await self._handle("confirm_refund", order, {"refund": refund})
-        elif order.get("refunds") and random.random() < 0.3:
-            await self._handle("cancel_order", order, {})
         else:
             line = random.choice(order["lines"])
             units = random.randint(1, line["quantity"])
@@ -148,6 +147,8 @@ class Merchant(WorkloadClient):
                 "restock": random.random() < 0.8,
             }
             await self._handle("refund_order", order, args)
+            if random.random() < 0.4:
+                await self._handle("cancel_order", order, {})
 
     async def _pay(self, order: dict[str, Any]) -> None:
         amount = order["total"] + (self.random.random() < 0.1)
