@@ -44,6 +44,8 @@ class ReadmeTests(SynchronousTestCase):
     def test_requests(self) -> None:
         """Every example request in the documentation is valid."""
         for path in self.documents():
+            if path.name == "settings.md":
+                continue  # Its examples are arguments, which the settings' tests save.
             for line in fenced(path.read_text("utf-8"), "json"):
                 request = decode_request(line.encode(), CALL_TABLE)
                 decode_arguments(request.call, msgspec.Raw(request.args), trusted=False)

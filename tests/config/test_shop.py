@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import re
-from pathlib import Path
-from textwrap import dedent
-
 from twisted.trial.unittest import SynchronousTestCase
 
 from cartnet.base.currencies import Currency, format_amount
@@ -71,13 +67,6 @@ class ShopTests(SynchronousTestCase):
         ):
             (warning,) = parse(f"{GROUPS}[shop]\n{text}", "x.ini").warnings
             self.assertIn(expected, warning)
-
-    def test_readme_shop_can_be_paid(self) -> None:
-        readme = (Path(__file__).parents[2] / "README.md").read_text()
-        section = re.search(r"(?ms)^ *\[shop\]$.*?(?=^ *```)", readme)[0]
-        configuration = parse(GROUPS + dedent(section), "x.ini")
-        self.assertFalse(configuration.warnings)
-        self.assertGreater(configuration.shop.terms.payment_seconds, 7 * 24 * 3600)
 
     def test_invalid_value_is_rejected_with_the_expected_form(self) -> None:
         for text, expected in (

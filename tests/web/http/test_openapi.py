@@ -36,6 +36,8 @@ BODIES: dict[str, Any] = {
     "set_quantity": {"quantity": 2},
     "checkout": {},
     "quote": {},
+    "change_settings": {"expected_version": 0},
+    "resolve_unmatched_payment": {"order": "s1-1", "reference": "r"},
     "put_discount": {"percent": "10"},
     "refund_order": {"amount": 1},
     "extend_payment": {"pay_by": 1},
@@ -153,6 +155,9 @@ class DocumentTests(SynchronousTestCase):
                 self.assertEqual(
                     response.status_and_code, (401, "unauthenticated"), path
                 )
+                self.assertIn("401", operation["responses"])
+            elif operation["operationId"] in ("start_payment", "check_payment"):
+                # These take either a session or the order's access key.
                 self.assertIn("401", operation["responses"])
             elif operation["operationId"] != "login":
                 self.assertNotEqual(response.status, 401, path)
