@@ -67,6 +67,7 @@ class FailpointRun(Simulation):
             drift=0.0,
             sale=0,
             terms=None,
+            settings=False,
         )
         super().__init__(1, options)
         self.points = points

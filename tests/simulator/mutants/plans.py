@@ -151,7 +151,7 @@ PLANS = {
     "M35": Plan("shoppers", "K1 S5"),
     "M36": Plan("wrong total", "S10 S6 K1"),
     "M37": Plan("shoppers", "S1"),
-    "M38": Plan("shoppers", "S6 O1"),
+    "M38": Plan("shoppers", "S6 O1 P1"),
     "M39": Plan("clock jumps", "S6"),
     "M40": Plan("deposed leader", "S10"),
     "M41": Plan("lost request", "S8 S6"),
