@@ -38,6 +38,8 @@ class _Country(NamedTuple):
 
     :ivar layout: The lines of an address, with placeholders.
     :ivar region_codes: The code of each region, by its case-folded code or name.
+    :ivar postcode_prefixes: For the regions that have one, the pattern of the start of
+        their postcodes.
     """
 
     name: str
@@ -45,6 +47,7 @@ class _Country(NamedTuple):
     layout: tuple[str, ...]
     postcode: re.Pattern[str] | None
     region_codes: dict[str, str]
+    postcode_prefixes: dict[str, str]
 
 
 @cache
@@ -56,9 +59,9 @@ def country_codes() -> frozenset[str]:
 
 @cache
 def list_countries() -> Countries:
-    """Return all countries with their English names."""
+    """Return all countries with the names that postal services use."""
     codes = sorted(country_codes())
-    return Countries(tuple([Place(code, _load(code).name.title()) for code in codes]))
+    return Countries(tuple([Place(code, _load(code).name) for code in codes]))
 
 
 def address_form(country: str) -> AddressForm:
@@ -123,6 +126,10 @@ def normalise_address(given: AddressArgs) -> PostalAddress:
                 f"must be a postcode of {country}, such as"
                 f" {found.form.postcode_example}, not {quote_value(postcode)}",
             )
+        # The region decides the tax, so a wrong one must not go unnoticed.
+        if not re.match(found.postcode_prefixes.get(region or "", ""), postcode):
+            problem = f"{quote_value(postcode)} is not in the region {region}"
+            raise _field_error("address.postcode", "wrong_region", problem)
     return PostalAddress(**fields)
 
 
@@ -184,7 +191,8 @@ def _load(code: str) -> _Country:
         for text in (name, key)
     }
     postcode = re.compile(data["zip"], re.ASCII) if "zip" in data else None
-    return _Country(rules.country_name, form, layout, postcode, region_codes)
+    prefixes = dict(zip(keys, data.get("sub_zips", "").split("~"), strict=False))
+    return _Country(rules.country_name, form, layout, postcode, region_codes, prefixes)
 
 
 def _form_rows(line: str) -> list[tuple[str, ...]]:

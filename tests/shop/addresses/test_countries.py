@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import pytest
+from i18naddress import load_validation_data
 
 from cartnet.base.errors import ApiError
 from cartnet.shop.addresses import countries
@@ -55,6 +56,7 @@ def test_address_is_laid_out_for_its_country(fields, text):
         ({**BERLIN, "name": " "}, "name", "missing"),
         ({**BERLIN, "postcode": ""}, "postcode", "missing"),
         ({**BERLIN, "postcode": "101155"}, "postcode", "invalid"),
+        ({**NEW_YORK, "region": "CA"}, "postcode", "wrong_region"),
         ({**NEW_YORK, "region": None}, "region", "missing"),
         ({**NEW_YORK, "region": "Bavaria"}, "region", "invalid"),
     ],
@@ -71,9 +73,16 @@ def test_every_country_accepts_its_own_form_and_prints_all_of_it():
     assert len(places) > 240
     for place in places:
         form = countries.address_form(place.code)
+        region = form.regions[-1] if form.regions else None
+        local = load_validation_data(place.code).get(
+            f"{place.code}/{region and region.code}", {}
+        )
+        example = local.get("zipex", "").partition(",")[0].partition(":")[0]
+        if "zip" in local and not example:
+            continue  # The data has no postcode of that region to try.
         samples = {
-            "postcode": form.postcode_example or "1234",
-            "region": form.regions[-1].code if form.regions else "Province",
+            "postcode": example or form.postcode_example or "1234",
+            "region": region.code if region else "Province",
         }
         fields = {
             name: samples.get(name, f"<{name}>") for row in form.rows for name in row

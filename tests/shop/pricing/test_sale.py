@@ -5,11 +5,15 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from cartnet.base.limits import CART_LINES_MAX, PRICE_MAX, QUANTITY_MAX
 from cartnet.config.shop import Terms
+from cartnet.shop.catalogue.tables import ItemRow
 from cartnet.shop.checkout import messages
 from cartnet.shop.discounts.commands import PutDiscount
 from cartnet.shop.orders.commands import ExpireOrder, ExtendPayment
-from cartnet.shop.pricing.results import Tax
+from cartnet.shop.pricing.declines import Declined
+from cartnet.shop.pricing.results import Choice, Tax
+from cartnet.shop.pricing.sale import price_order
 from tests.shop.log_fixture import START
 from tests.shop.sales import GERMANY, STOCK, Sales
 
@@ -127,3 +131,16 @@ def test_extended_order_expires_at_its_new_deadline():
     sales.wait(1)
     assert sales.change(ExpireOrder(order.id)).status == "cancelled"
     assert extend(START + 2 * DAY).code == "conflict"
+
+
+def test_total_that_a_browser_cannot_represent_is_declined():
+    sales = Sales()
+    book = sales.inventory.read(lambda tables: tables.get(ItemRow, "book"))
+    lines = [(replace(book, price=PRICE_MAX), QUANTITY_MAX)] * CART_LINES_MAX
+    on_top = replace(GERMANY, version=1, prices_include_tax=False)
+
+    priced = sales.inventory.read(
+        lambda tables: price_order(tables, START, lines, on_top, Choice("DE"))
+    )
+
+    assert priced == Declined("total_too_large")
