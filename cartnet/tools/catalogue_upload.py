@@ -183,7 +183,7 @@ class CatalogueUpload:
         batch = {"batch": self._run_id}
         parts = [
             ShopCall("stage_items", {**batch, "part": number, "items": items})
-            for number, items in enumerate(plan.batches())
+            for number, items in enumerate(plan.batches(check=dry_run))
         ]
         staged_count = 0
         for call, result in self._send(parts, IMPORT_WINDOW_PARTS):
@@ -199,6 +199,8 @@ class CatalogueUpload:
             if not dry_run:
                 self._state = "the import may or may not have happened: run it again"
             raise
+        if dry_run:
+            imported = plan.correct_counts(imported)
         return UploadResult(plan, imported, imported.revision)
 
     def _import_one_by_one(

@@ -103,6 +103,13 @@ class AtomicImportTests(UploadTests):
         assert outcome is not None
         self.assertEqual((outcome.added, shop.items), (1, {}))
 
+    def test_check_stages_no_weights(self) -> None:
+        """Staging a weight would shut out older releases."""
+        self.upload(FakeShop(), "id,name,price,weight_grams\nA,A,1,9", check=True)
+
+        self.assertIn("stage_items", self.calls())
+        self.assertNotIn("weight_grams", str(self.balancer.requests))
+
     def test_weights_are_left_out_during_an_upgrade(self) -> None:
         """The rest of the file is still imported atomically."""
         shop = FakeShop(error("unavailable", upgrading=True))

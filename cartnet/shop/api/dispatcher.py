@@ -9,6 +9,7 @@ import msgspec
 from twisted.internet.defer import CancelledError, Deferred, fail
 from twisted.python.failure import Failure
 
+from cartnet.base import versions
 from cartnet.base.errors import ApiError
 from cartnet.base.timeouts import with_timeout
 from cartnet.replication.objects.commands import CommandRejected
@@ -177,7 +178,7 @@ class Dispatcher:
 
     async def _require_version(self, context: RequestContext) -> object:
         store, version = self.store, context.args.version
-        if version > store.version:
+        if store.version < max(version, versions.V7):
             raise still_upgrading(store.group.name, "try again when that has finished")
         required = store.require_version(version)
         await self.wait_until(context.deadline, required, _outcome_unknown)

@@ -109,6 +109,12 @@ class LeaderTasks:
         if work is not None:
             work.cancel()
 
+    def restart(self) -> None:
+        """Run all steps again if this replica leads, because their input changed."""
+        if self._work is not None:
+            self.on_step_down()
+            self.on_elected()
+
     async def _run(self) -> None:
         for step in self._steps:
             backoff = Backoff(

@@ -12,6 +12,8 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
+from twisted.internet.defer import Deferred, DeferredList
+from twisted.python.failure import Failure
 
 from cartnet import __version__
 from cartnet.base import versions
@@ -38,7 +40,11 @@ GATE_SECONDS_MAX: Final = 2.0
 POLL_SECONDS: Final = 0.25
 
 MEMBER_SECONDS_MAX: Final = 1.0
-"""The longest wait for a replica's list of the older processes connected to it."""
+"""The longest wait for a replica's list of the older processes connected to it.
+
+The wait is also limited to a third of the request's remaining time, so that a silent
+replica leaves enough time for the write.
+"""
 
 _decode_versions = msgspec.json.Decoder(Versions).decode
 
@@ -107,60 +113,81 @@ class ReleaseGate:
         """
         if self._passed:
             return
-        reports = await _ask_members(self._inventory)
+        reports = await self._ask_members(self._inventory, deadline)
         if all(report.minimum < versions.V7 for report in reports):
-            await self._await_upgrade(deadline)
+            await self._await_upgrade(reports, deadline)
             for group in self._groups:
                 await _require_version(group, deadline)
         self._passed = True
 
-    async def _await_upgrade(self, deadline: float) -> None:
-        deadline = min(deadline, self._clock.seconds() + GATE_SECONDS_MAX)
-        while blocker := await self._find_blocker():
-            if self._clock.seconds() + POLL_SECONDS >= deadline:
+    async def _await_upgrade(
+        self, inventory_reports: list[Versions], deadline: float
+    ) -> None:
+        give_up_at = min(deadline, self._clock.seconds() + GATE_SECONDS_MAX)
+        reports = await self._ask_groups(self._groups[:-1], deadline)
+        reports[self._inventory.group.name] = inventory_reports
+        while blocker := _find_blocker(reports):
+            if self._clock.seconds() + POLL_SECONDS >= give_up_at:
                 raise still_upgrading(
                     "the shop",
                     f"this needs cartnet {__version__} everywhere, but {blocker}",
                 )
             await pause(self._clock, POLL_SECONDS)
+            reports = await self._ask_groups(self._groups, deadline)
 
-    async def _find_blocker(self) -> str | None:
-        """Describe the groups that are not upgraded, or else the older processes."""
-        behind: list[str] = []
-        names_by_host: dict[str, set[str]] = {}
-        for group in self._groups:
-            reports = await _ask_members(group)
-            if all(report.version < versions.V7 for report in reports):
-                behind.append(f"group {group.group.name}")
-            for client in [each for report in reports for each in report.older_clients]:
-                if client.speaks < versions.V7:
-                    names_by_host.setdefault(client.host, set()).add(client.name)
-        if behind:
-            return (
-                f"the upgrade of {', '.join(behind)} has not finished "
-                "(`cartnet ctl list` shows why)"
-            )
-        hosts = [
-            f"{host} ({', '.join(sorted(names))})"
-            for host, names in sorted(names_by_host.items())
-        ]
-        return f"an older release still runs on {', '.join(hosts)}" if hosts else None
-
-
-async def _ask_members(group: Client) -> list[Versions]:
-    """Return the reports of those members of a group that run this release.
-
-    :raises ApiError: ``unavailable`` if no member of any release responds.
-    """
-    outcomes = await group.call_members("get_versions", timeout=MEMBER_SECONDS_MAX)
-    # An older release does not know the call.
-    if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
-        raise ApiError(
-            "unavailable", f"group {group.group.name} is not responding: try again"
+    async def _ask_groups(
+        self, groups: list[Client], deadline: float
+    ) -> dict[str, list[Versions]]:
+        """Ask several groups at once, and return their members' reports by group."""
+        outcomes: list[tuple[bool, Any]] = await DeferredList(
+            [Deferred.fromCoroutine(self._ask_members(g, deadline)) for g in groups],
+            consumeErrors=True,
         )
-    return [
-        _decode_versions(each) for each in outcomes if isinstance(each, msgspec.Raw)
+        reports: dict[str, list[Versions]] = {}
+        for group, (_, outcome) in zip(groups, outcomes, strict=True):
+            if isinstance(outcome, Failure):
+                outcome.raiseException()
+            reports[group.group.name] = outcome
+        return reports
+
+    async def _ask_members(self, group: Client, deadline: float) -> list[Versions]:
+        """Return the reports of those members of a group that run this release.
+
+        :raises ApiError: ``unavailable`` if no member of any release responds.
+        """
+        remaining = max(0.0, deadline - self._clock.seconds())
+        timeout = min(MEMBER_SECONDS_MAX, remaining / 3)
+        outcomes = await group.call_members("get_versions", timeout=timeout)
+        # An older release does not know the call.
+        if all(isinstance(e, ApiError) and e.code != "bad_request" for e in outcomes):
+            raise ApiError(
+                "unavailable", f"group {group.group.name} is not responding: try again"
+            )
+        return [
+            _decode_versions(each) for each in outcomes if isinstance(each, msgspec.Raw)
+        ]
+
+
+def _find_blocker(reports_by_group: Mapping[str, list[Versions]]) -> str | None:
+    """Describe the groups that are not upgraded, or else the older processes."""
+    behind: list[str] = []
+    names_by_host: dict[str, set[str]] = {}
+    for name, reports in reports_by_group.items():
+        if all(report.version < versions.V7 for report in reports):
+            behind.append(f"group {name}")
+        for client in [each for report in reports for each in report.older_clients]:
+            if client.speaks < versions.V7:
+                names_by_host.setdefault(client.host, set()).add(client.name)
+    if behind:
+        return (
+            f"the upgrade of {', '.join(behind)} has not finished "
+            "(`cartnet ctl list` shows why)"
+        )
+    hosts = [
+        f"{host} ({', '.join(sorted(names))})"
+        for host, names in sorted(names_by_host.items())
     ]
+    return f"an older release still runs on {', '.join(hosts)}" if hosts else None
 
 
 async def _require_version(group: Client, deadline: float) -> None:

@@ -86,7 +86,9 @@ class ShardHandlers:
             store, inventory, environment, request_timeout, logger, on_fatal_error
         )
         currency = ShopCurrency(shop, first_version_from(inventory))
-        recorder = CurrencyRecorder(currency, store, clock, request_timeout)
+        recorder = CurrencyRecorder(
+            currency, store, clock, request_timeout, cache=settings
+        )
         self._leader_tasks = LeaderTasks(
             store,
             environment,
@@ -95,6 +97,7 @@ class ShardHandlers:
             on_fatal_error,
             after=(recorder.record,),
         )
+        settings.listen(self._leader_tasks.restart)
         # Each of these registers its calls with the dispatcher.
         logins = Logins(dispatcher, passwords, store.group.name, logger)
         CustomerAccountHandlers(dispatcher, logins, shop, mail_link)

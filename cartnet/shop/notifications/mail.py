@@ -14,7 +14,7 @@ from cartnet.shop.notifications.mail_addresses import encode_address
 from cartnet.shop.notifications.smtp import submit
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Awaitable, Callable
 
     from twisted.internet.interfaces import IReactorTime
 
@@ -65,11 +65,13 @@ class MailSubscriber:
 
     :ivar name: the name under which the inventory group records its progress.
     :ivar compose: returns the message for an order's latest change, if there is one.
+    :ivar when_ready: waits until ``compose`` knows the shop's saved settings.
     """
 
     name: str
     compose: Callable[[Order], MailMessage | None]
     mailer: Mailer
+    when_ready: Callable[[], Awaitable[None]]
 
 
 def _mailbox(configured: str) -> str:

@@ -120,6 +120,7 @@ class MailQueue:
 
         :raises Undelivered: the server accepts no mail at the moment.
         """
+        await self._subscriber.when_ready()
         order = _ORDER.decode(event.order)
         offset = int(event.cursor.rpartition("-")[2])
         if order is None or not self._has_mail(order):
@@ -201,6 +202,7 @@ class MailQueue:
 
     async def _retry_forever(self) -> None:
         name = self._subscriber.name
+        await self._subscriber.when_ready()
         while True:
             await pause(self._clock, POLL_SECONDS)
             due = await self._read(

@@ -51,17 +51,19 @@ def _change_time(order: Order) -> int:
 def customer_mail(shop: SettingsCache, order: Order) -> MailMessage | None:
     """Return the mail to the customer about an order's latest change, if one is due."""
     address = order.contact and order.contact.email
-    news = _news(shop, order) if address else None
-    if not address or news is None:
+    announcement = _announcement(shop, order) if address else None
+    if not address or announcement is None:
         return None
-    subject = news.subject % {"number": _order_reference(order)}
+    subject = announcement.subject % {"number": _order_reference(order)}
     name = shop.current.name
     signature = "\n".join(filter(None, [name, shop.current.address]))
-    text = "\n\n".join([*news.paragraphs, *_order_summary(shop, order), signature])
+    text = "\n\n".join(
+        [*announcement.paragraphs, *_order_summary(shop, order), signature]
+    )
     return MailMessage(address, f"{name}: {subject}", text, _change_time(order))
 
 
-class _News(NamedTuple):
+class _Announcement(NamedTuple):
     """The part of a customer's mail that depends on the order's latest change.
 
     :ivar subject: a template for the order's ``number``.
@@ -71,24 +73,26 @@ class _News(NamedTuple):
     paragraphs: list[str]
 
 
-def _news(shop: SettingsCache, order: Order) -> _News | None:
+def _announcement(shop: SettingsCache, order: Order) -> _Announcement | None:
     is_pickup = order.shipping_method is not None and order.shipping_method.pickup
     match latest_change(order):
         case ("unpaid" | "extended", "unpaid"):
             return _payment_request(shop, order)
         case ("placed" | "paid", "placed"):
-            return _News(_("Your order %(number)s"), [*_confirmation(shop, order)])
+            return _Announcement(
+                _("Your order %(number)s"), [*_confirmation(shop, order)]
+            )
         case ("paid", "cancelled"):
             apology = _(
                 "Unfortunately, your order had already been cancelled when we "
                 "received your payment."
             )
-            return _News(
+            return _Announcement(
                 _("Your payment for order %(number)s arrived too late"),
                 [apology, *_refund_promise(shop, order)],
             )
         case ("refunded", _):
-            return _News(
+            return _Announcement(
                 _("Your refund for order %(number)s"),
                 [_("We have refunded your payment.")],
             )
@@ -96,7 +100,7 @@ def _news(shop: SettingsCache, order: Order) -> _News | None:
             return _partial_refund(shop, order)
         case ("packed", _) if is_pickup:
             ready = _("Your order is ready for you to collect.")
-            return _News(
+            return _Announcement(
                 _("Your order %(number)s is ready"),
                 [ready, *_shipping_instructions(order), *_note(order)],
             )
@@ -106,11 +110,11 @@ def _news(shop: SettingsCache, order: Order) -> _News | None:
                 shipped = _("Your tracking number is %(tracking)s") % {
                     "tracking": isolate_bidi(order.tracking)
                 }
-            return _News(
+            return _Announcement(
                 _("Your order %(number)s is on its way"), [shipped, *_note(order)]
             )
         case ("cancelled", _):
-            return _News(
+            return _Announcement(
                 _("We have received the return of your order %(number)s")
                 if order.delivery == "returned"
                 else _("Your order %(number)s has been cancelled"),
@@ -120,7 +124,7 @@ def _news(shop: SettingsCache, order: Order) -> _News | None:
             return None
 
 
-def _payment_request(shop: SettingsCache, order: Order) -> _News | None:
+def _payment_request(shop: SettingsCache, order: Order) -> _Announcement | None:
     """Ask for the payment of a new order, or announce its extended deadline.
 
     A new order gets no such mail if the customer pays straight after the checkout.
@@ -145,14 +149,14 @@ def _payment_request(shop: SettingsCache, order: Order) -> _News | None:
         extension = _(
             "You have more time to pay: we will keep your items until %(deadline)s."
         )
-        return _News(
+        return _Announcement(
             _("More time to pay for your order %(number)s"),
             [extension % values, *requests],
         )
     if not requests:
         return None
     thanks = _("Thank you for your order. Your items are reserved until %(deadline)s.")
-    return _News(
+    return _Announcement(
         _("Please pay for your order %(number)s"), [thanks % values, *requests]
     )
 
@@ -185,7 +189,7 @@ def _note(order: Order) -> Iterator[str]:
         yield isolate_bidi(note)
 
 
-def _partial_refund(shop: SettingsCache, order: Order) -> _News | None:
+def _partial_refund(shop: SettingsCache, order: Order) -> _Announcement | None:
     """Announce a refund when it is created. Its later changes are not mailed."""
     *earlier, change = order.changes or ()
     refund = _find_refund(order, change.refund)
@@ -200,7 +204,9 @@ def _partial_refund(shop: SettingsCache, order: Order) -> _News | None:
     paragraphs = [announcement % {"amount": currency.format(refund.amount)}]
     if refund.lines or refund.shipping:
         paragraphs.append(refund_table(order, refund, currency))
-    return _News(_("Your refund for order %(number)s"), [*paragraphs, *_note(order)])
+    return _Announcement(
+        _("Your refund for order %(number)s"), [*paragraphs, *_note(order)]
+    )
 
 
 def _cancellation_reason(order: Order) -> Iterator[str]:

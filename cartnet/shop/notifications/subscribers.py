@@ -53,12 +53,15 @@ def make_subscribers(
     mail = configuration.mail
     if mail is not None:
         mailer = Mailer(mail, reactor, environment.clock)
+        compose = partial(customer_mail, settings)
         subscribers.append(
-            MailSubscriber(CUSTOMERS, partial(customer_mail, settings), mailer)
+            MailSubscriber(CUSTOMERS, compose, mailer, settings.when_loaded)
         )
         if mail.owner is not None:
             compose = partial(owner_mail, settings, mail.owner)
-            subscribers.append(MailSubscriber(OWNER, compose, mailer))
+            subscribers.append(
+                MailSubscriber(OWNER, compose, mailer, settings.when_loaded)
+            )
     return subscribers
 
 

@@ -1,6 +1,6 @@
 """Records the shop's currency in a Raft group's state.
 
-The configuration sets the currency, and the shop's owner may change it. The inventory
+The settings name the currency, and the shop's owner may change it. The inventory
 group records the currency in order to notice a change. A shard records it for orders
 from before format version 7, which store no currency of their own.
 """

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from cartnet.config.shop import ShopConfig
     from cartnet.replication.client.interfaces import Client
     from cartnet.replication.objects.store import Store
+    from cartnet.shop.settings.cache import SettingsCache
 
 FirstVersionSource: TypeAlias = "Callable[[float], Awaitable[int]]"
 """A function that takes a deadline, and returns the format version at which the shop
@@ -105,9 +106,11 @@ class ShopCurrency:
 
 
 class CurrencyRecorder:
-    """A leader task that writes the configured currency to the group's log.
+    """A leader task that writes the shop's currency to the group's log.
 
     :param logger: Receives a warning when the currency changes; None for no warning.
+    :param cache: A shard's copy of the settings. Once they have been saved, they
+        override the configured currency.
     """
 
     def __init__(
@@ -117,12 +120,14 @@ class CurrencyRecorder:
         clock: IReactorTime,
         timeout: float,
         logger: Logger | None = None,
+        cache: SettingsCache | None = None,
     ) -> None:
         self._configured = configured
         self._store = store
         self._clock = clock
         self._timeout = timeout
         self._logger = logger
+        self._cache = cache
 
     async def record(self) -> None:
         """Record the currency unless the log has it already.
@@ -130,7 +135,7 @@ class CurrencyRecorder:
         :raises ApiError: the task must be repeated.
         """
         store, clock, timeout = self._store, self._clock, self._timeout
-        new = await self._configured.get(clock.seconds() + timeout)
+        new = await self._current()
         old = await with_timeout(clock, timeout, store.read(currency.latest), timed_out)
         if old == new:
             return
@@ -149,3 +154,11 @@ class CurrencyRecorder:
             )
         proposed = store.propose(RecordCurrency(new.code, new.decimals))
         await with_timeout(clock, timeout, proposed, timed_out)
+
+    async def _current(self) -> Currency:
+        clock, timeout, cache = self._clock, self._timeout, self._cache
+        if cache is not None:
+            await with_timeout(clock, timeout, cache.when_loaded(), timed_out)
+            if cache.current.version > 0:
+                return Currency(cache.current.currency, cache.current.decimals)
+        return await self._configured.get(clock.seconds() + timeout)

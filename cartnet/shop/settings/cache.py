@@ -55,7 +55,7 @@ class SettingsCache:
         self._listeners: list[Callable[[], None]] = []
         self._watch: WatchHandle | None = None
         self._stale_events = 0
-        self._is_asking = False
+        self._is_reading = False
 
     def start(self, inventory: Client, clock: IReactorTime) -> None:
         """Start following the inventory group's feed."""
@@ -85,6 +85,15 @@ class SettingsCache:
                 await loaded.addTimeout(seconds, self._clock)
         return self.current
 
+    def when_loaded(self) -> defer.Deferred[None]:
+        """Fire once the cache is no longer loading, however long that takes."""
+        if not self.is_loading:
+            return defer.succeed(None)
+        loaded: defer.Deferred[None] = defer.Deferred()
+        self._waiters = [each for each in self._waiters if not each.called]
+        self._waiters.append(loaded)
+        return loaded
+
     def advance(self, response: msgspec.Raw) -> None:
         """Take the settings from a response of the inventory, if they are newer."""
         settings = _decode_settings(response)
@@ -105,8 +114,8 @@ class SettingsCache:
             self._watch.fail_over()
 
     def _ask_leader(self) -> None:
-        if not self._is_asking:
-            self._is_asking = True
+        if not self._is_reading:
+            self._is_reading = True
             defer.Deferred.fromCoroutine(self._read_from_leader())
 
     async def _read_from_leader(self) -> None:
@@ -122,7 +131,7 @@ class SettingsCache:
                 self._finish_loading()
             return
         finally:
-            self._is_asking = False
+            self._is_reading = False
         settings = _decode_settings(response)
         # Settings that arrived during the read may be newer than its result.
         if self.current is before or settings.version > self.current.version:

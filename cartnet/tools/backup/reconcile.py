@@ -77,6 +77,7 @@ def after_restore(
         groups.require_version(copy.objects, minimum)
         copy.index = index_after_gap(copy.index, now)
     groups.rename(inventory.objects, feed_name)
+    _skip_settings_versions(inventory)
     _bump_item_revisions(inventory)
     shop.flush()
     return notes

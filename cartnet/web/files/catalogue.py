@@ -97,7 +97,7 @@ class CatalogueFileHandlers:
         replace: bool,
     ) -> Imported:
         try:
-            batch, parts = await self._stage(request, import_plan)
+            batch, parts = await self._stage(request, import_plan, check=check)
         except ApiError as error:
             if not (
                 error.details.get("upgrading")
@@ -105,20 +105,21 @@ class CatalogueFileHandlers:
             ):
                 raise
             import_plan.drop_shipping_and_tax_fields()
-            batch, parts = await self._stage(request, import_plan)
+            batch, parts = await self._stage(request, import_plan, check=check)
         # The shop's first import always removes the demo items.
         replace = replace or import_plan.is_first
         args = {"batch": batch, "parts": parts, "replace": replace, "check": check}
-        return await self._call(request, "import_items", args, Imported)
+        outcome = await self._call(request, "import_items", args, Imported)
+        return import_plan.correct_counts(outcome) if check else outcome
 
     async def _stage(
-        self, request: HttpRequest, import_plan: ImportPlan
+        self, request: HttpRequest, import_plan: ImportPlan, *, check: bool
     ) -> tuple[str, int]:
         """Upload the items as a new batch; return its name and its number of parts."""
         batch = self._environment.token_bytes(16).hex()
         awaits_upgrade = not import_plan.sets_shipping_or_tax_fields
         parts = 0
-        for parts, items in enumerate(import_plan.batches(), 1):
+        for parts, items in enumerate(import_plan.batches(check=check), 1):
             await call_with_retry(
                 self._calls,
                 self._environment.clock,

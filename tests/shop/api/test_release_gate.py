@@ -8,8 +8,9 @@ import pytest
 from twisted.internet.defer import Deferred, fail, succeed
 
 from cartnet.base.errors import ApiError
+from cartnet.base.timeouts import pause
 from cartnet.replication.objects.store import ClientProcess, Versions
-from tests.shop.market import Market
+from tests.shop.market import TIMEOUT, Market
 
 CODE = {"code": "TEN", "percent": "10"}
 ITEM = {"item": "A", "name": "Apple", "price": 1, "stock": 1}
@@ -112,3 +113,34 @@ def test_interrupted_switch_is_repeated() -> None:
     market.stalled = None
     market.attempt("put_discount", CODE)
     assert market.required[2:] == ["lb", "s1", "s2", "it"]
+
+
+def test_silent_members_leave_time_for_the_write() -> None:
+    """A hung host has a member of every group."""
+    market = GatedMarket()
+    for client in market.clients.values():
+
+        async def call_members(
+            call: str, *, timeout: float, ask: Any = client.call_members
+        ) -> list[Any]:
+            outcomes = await ask(call, timeout=timeout)
+            await pause(market.clock, timeout)
+            return [*outcomes, ApiError("timeout", "no answer")]
+
+        client.call_members = call_members
+    started_at = market.clock.seconds()
+
+    assert market.attempt("put_discount", CODE)["code"] == "TEN"
+    assert market.clock.seconds() - started_at < TIMEOUT * 2 / 3
+    assert market.questions == len(market.groups)
+
+
+def test_group_below_version_7_logs_no_minimum() -> None:
+    """Its older replicas could not apply the entry, even for a lower minimum."""
+    market = GatedMarket()
+    market.groups["s1"].version = 6
+    call = market.clients["s1"].call("require_version", {"version": 6}, resend=False)
+
+    with pytest.raises(ApiError, match="upgrad"):
+        market.wait(call)
+    assert market.required == []

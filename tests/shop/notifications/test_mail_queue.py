@@ -76,7 +76,9 @@ class MailQueueTests(SynchronousTestCase):
         orders = OrderFeed(market.clients["it"], ids, market.clock, TIMEOUT)
         self.addCleanup(orders.stop)
         delivery = SubscriberDelivery(
-            MailSubscriber(CUSTOMERS, self.write, self.mailer),
+            MailSubscriber(
+                CUSTOMERS, self.write, self.mailer, market.settings.when_loaded
+            ),
             market.groups["it"].members["it0"],
             orders,
             market.environment,
@@ -140,6 +142,25 @@ class MailQueueTests(SynchronousTestCase):
 
         self.assertEqual(self.sent(), [BOB, ANN])
         self.assertEqual(self.state("deferred", "failing_since"), (0, None))
+
+    def test_mail_waits_for_the_saved_settings(self) -> None:
+        """Just after a start, neither a new mail nor a deferred one is composed."""
+        self.mailer.outcomes[ANN] = GREYLISTED
+        self.order(ANN)
+        self.mailer.outcomes.clear()
+        self.delivery.stop()
+        self.order(BOB)
+        settings = self.market.settings
+        settings.stop()
+        settings.is_loading = True
+
+        self.start_delivery()
+        self.jump(RETRY_SECONDS_MIN)
+        self.assertEqual(self.sent(), [])
+
+        settings.start(self.market.clients["it"], self.market.clock)
+        self.market.run(5)
+        self.assertEqual(sorted(self.sent()), [ANN, BOB])
 
     def test_new_leader_retries_recorded_mails(self) -> None:
         """The next leader sends both a deferred mail and an interrupted one."""

@@ -208,3 +208,13 @@ def test_process_warns_once_about_the_keys_that_its_file_sets_in_vain():
 
     (event,) = events
     assert formatEvent(event).startswith("shop.ini: [shop] currency, tax: ignored")
+
+
+def test_earlier_orders_get_the_first_currency_that_is_saved(market):
+    session = market.log_in("s1", "ann")
+    order = market.order(session)["id"]
+
+    for currency in ("EUR", "USD"):
+        market.change_settings(currency=currency)
+        market.run(2)
+        assert market.ask("get_order", session, order=order)["currency"] == "EUR"

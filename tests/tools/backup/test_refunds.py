@@ -404,6 +404,14 @@ def test_recovered_settings_replace_lost_ones_in_caches() -> None:
         assert saved.currency == "EUR"
 
 
+def test_restored_settings_replace_lost_ones_in_caches() -> None:
+    with History().copy() as shop:
+        restored(shop)
+        saved = settings.saved(shop.inventory.objects)
+        assert saved is not None
+        assert saved.version > 1_000
+
+
 def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
     source = Configuration(topology(), data=tmp_path / "here")
     target = Configuration(topology(), data=tmp_path / "there")
@@ -417,7 +425,7 @@ def test_backup_keeps_the_newest_tables(tmp_path: Path) -> None:
     report = check.run(target, print)
     assert report.clean, "\n".join(report.lines())
     unchanged: Mapping[str, str] = {
-        "SELECT * FROM settings": "it0",
+        "SELECT id, settings FROM settings": "it0",
         "SELECT * FROM discounts": "it0",
         "SELECT * FROM unmatched_payments": "it0",
         "SELECT * FROM payment_sessions": "s1r0",

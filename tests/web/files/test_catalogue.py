@@ -87,6 +87,20 @@ class CatalogueFileTests(SynchronousTestCase):
         again = self.send(PRICES).json
         self.assertEqual((again["unchanged"], again["items"]), (2, []))
 
+    def test_check_counts_weights_without_staging_them(self) -> None:
+        """Staging a weight would shut out older releases."""
+        header = "id,name,price,weight_grams\n"
+        self.send(f"{header}a,A,1,\nb,B,1,\nc,C,1,\n")
+        file = f"{header}a,A,1,5\nb,B,2,5\nc,C,1,\nd,D,1,5\n"
+
+        checked = self.send(file, "check=true").json
+
+        entries = b"".join(self.console.shop.inventory.entries)
+        self.assertNotIn(b"weight_grams", entries)
+        counts = [checked[name] for name in ("added", "changed", "unchanged")]
+        self.assertEqual(counts, [1, 2, 1])
+        self.assertEqual(self.send(file).json, checked | {"imported": True})
+
     def test_weights_are_left_out_during_an_upgrade(self) -> None:
         """A file that release 0.5.0 imported does not have to wait for the upgrade."""
         shopify = "Handle,Title,Variant Price,Variant Grams\nmug,Mug,8.59,300\n"

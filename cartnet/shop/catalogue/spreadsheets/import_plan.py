@@ -52,11 +52,15 @@ class ImportPlan:
     unstocked: list[str]
     is_first: bool = False
 
-    def batches(self) -> Iterator[tuple[StagedItem, ...]]:
-        """Yield the items in batches that each fit within the limits of one request."""
+    def batches(self, *, check: bool = False) -> Iterator[tuple[StagedItem, ...]]:
+        """Yield the items in batches that each fit within the limits of one request.
+
+        :param check: leave out the shipping and tax fields, because staging them shuts
+            out older releases for good. :meth:`correct_counts` makes up for that.
+        """
         batch: list[StagedItem] = []
         length = punctuation = 0
-        for item in self.items:
+        for item in map(_without_shipping_and_tax, self.items) if check else self.items:
             line = _encode(item)
             item_punctuation = sum(line.count(sign) for sign in _JSON_PUNCTUATION)
             full = length + len(line) > IMPORT_PART_BYTES_MAX
@@ -70,6 +74,18 @@ class ImportPlan:
         if batch:
             yield tuple(batch)
 
+    def correct_counts(self, checked: Imported) -> Imported:
+        """Add the changes that the batches of a check left out to its result."""
+        missed = sum(
+            item != _without_shipping_and_tax(item) == StagedItem(item.item)
+            for item in self.items
+        )
+        return msgspec.structs.replace(
+            checked,
+            changed=checked.changed + missed,
+            unchanged=checked.unchanged - missed,
+        )
+
     @property
     def sets_shipping_or_tax_fields(self) -> bool:
         return any(
@@ -80,8 +96,7 @@ class ImportPlan:
 
     def drop_shipping_and_tax_fields(self) -> None:
         """Leave out the fields that a shop cannot store until it has been upgraded."""
-        unset = dict.fromkeys(ITEM_SHIPPING_AND_TAX_FIELDS)
-        self.items = [msgspec.structs.replace(item, **unset) for item in self.items]
+        self.items = [_without_shipping_and_tax(item) for item in self.items]
         self.parsed.notices.append(
             Notice(
                 "Weights, tax classes and whether items need shipping were left out,"
@@ -167,6 +182,10 @@ def plan_import(
         planned.items.clear()
     planned.is_first &= all(item.item not in before for item in planned.items)
     return planned
+
+
+def _without_shipping_and_tax(item: StagedItem) -> StagedItem:
+    return msgspec.structs.replace(item, **dict.fromkeys(ITEM_SHIPPING_AND_TAX_FIELDS))
 
 
 def _without_defaults(item: StagedItem) -> StagedItem:

@@ -92,7 +92,7 @@ class StripeLibrary:
         def create() -> stripe.checkout.Session:
             sessions, params = self._api.checkout.sessions, _to_params(session)
             if session.email is not None:
-                # If Stripe dislikes the address, its page asks for another.
+                # If Stripe rejects the address, its page asks for another.
                 with suppress(stripe.InvalidRequestError):
                     return sessions.create(
                         {**params, "customer_email": session.email},
@@ -184,7 +184,7 @@ class StripeLibrary:
         except (stripe.InvalidRequestError, stripe.CardError) as error:
             raise StripeRefusedError(error.user_message) from None
         except stripe.StripeError as error:
-            # This includes a wrong key, which the owner can put right. Stripe's message
+            # This includes a wrong key, which the owner can correct. Stripe's message
             # may quote a part of the key, so it goes only to the log.
             self._logger.warn(
                 "a request to Stripe failed: {why}", why=" ".join(str(error).split())
