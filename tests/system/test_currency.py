@@ -63,7 +63,7 @@ def test_orders_keep_their_currency(cluster):
 
     start(cluster, "JPY")
 
-    cluster.wait_for_output("all", "what cost CHF 12.50 now costs JPY 1250")
+    cluster.wait_for_output("all", "that cost CHF 12.50 now costs JPY 1250")
     assert currency_of(cluster, before_upgrade) == ("CHF", 2)
     assert currency_of(cluster, after_upgrade) == ("CHF", 2)
     assert currency_of(cluster, buy(cluster, "cyd")) == ("JPY", 0)
