@@ -200,6 +200,8 @@ def test_print_documents(browsers: Browsers, shop: ShopHelper) -> None:
     modal = open_refund_dialog(page, order)
     modal.get_by_role("button", name="Select everything").click()
     expect(modal.get_by_role("status")).to_contain_text("€68.87")
+    page.set_viewport_size({"width": 390, "height": 700})
+    expect(modal.get_by_role("button", name="Refund", exact=True)).to_be_in_viewport()
     confirm(modal, "Refund")
     expect(page.get_by_role("button", name="Refund …")).to_have_count(0)
     check_accessibility(page)

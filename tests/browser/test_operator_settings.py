@@ -164,15 +164,36 @@ def test_german_shop(browsers: Browsers, shop: ShopHelper) -> None:
     expect(page.locator(".setup")).to_have_count(0)
 
 
+def test_guide_asks_to_remove_the_samples(browsers: Browsers, shop: ShopHelper) -> None:
+    shop.operator.call("reset_inventory")
+    shop.put_item("mug", "Mug")
+    page = open_page(browsers, shop, "")
+    step = page.get_by_role("link", name="Remove the sample products")
+    expect(step).to_contain_text("Item A, Item B, Item C")
+    step.click()
+    expect(page.get_by_role("table", name="Products")).to_be_visible()
+    page.go_back()
+    expect(step).to_be_visible()
+    for item in "ABC":
+        shop.operator.call("remove_item", {"item": item})
+    expect(step).to_have_count(0)
+    shop.operator.call("reset_inventory")
+
+
 def test_new_york_shop(browsers: Browsers, shop: ShopHelper) -> None:
     """A new tax rate starts in the shop's own state, and may have three decimals."""
     page = open_page(browsers, shop, "settings")
     field(page, "Country").select_option(label="United States")
+    countries = field(page, "Country").locator("option").all_text_contents()
+    assert len(set(countries)) == len(countries)
     field(page, "State or region").select_option(label="New York")
     field(page, "Prices").select_option(index=1)
     add_method(page, "Counter", "0").get_by_label("Pickup").check()
     click(page, "Add tax rate")
-    page.keyboard.type("8.875")
+    page.keyboard.type("190")
+    click(page, "Save")
+    expect_error(field(page, "Standard rate"), "from 0 to 99.9999")
+    fill(page, {"Standard rate": "8.875"})
     click(page, "Add tax class …")
     fill(dialog(page, "Add tax class"), {"Name": "Clothing"})
     click(page, "Add class")

@@ -38,7 +38,7 @@ export function editDiscount(shop, discount, existing, done) {
   const percent = percentField("percent", "Percentage", {
     min: 0.0001,
     max: 100,
-    expected: () => "a percentage up to 100, such as 10. Below 1, include the sign: 0.5 %",
+    expected: () => "a percentage up to 100, such as 10. Below 1, type the % too, as in 0.5 %",
     missing: "Enter a percentage.",
   });
   const amount = moneyField("amount", "Amount", money, { min: 1, missing: "Enter an amount." });

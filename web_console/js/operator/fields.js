@@ -80,7 +80,7 @@ export function percentField(name, label, { min = 0, max = 99.9999, ...options }
   return new NumberField(name, label, {
     parse: (text) => within(parsePercent(text), min, max),
     format: (rate) => (rate > 0 && rate < 1 ? `${Number(rate)} %` : String(Number(rate))),
-    expected: () => "a percentage such as 19 or 8.875. Below 1, include the sign: 0.5 %",
+    expected: () => `a percentage from ${min} to ${max}. Below 1, type the % too, as in 0.5 %`,
     unit: "%",
     ...options,
   });

@@ -199,7 +199,10 @@ export function openFormDialog({
       if (field?.showError) {
         showFieldError(field, error);
         field.input.focus();
-      } else setChildren(problem, errorNotice(error));
+      } else {
+        setChildren(problem, errorNotice(error));
+        problem.scrollIntoView({ block: "nearest" });
+      }
     } finally {
       busy = false;
       confirmButton.removeAttribute("aria-busy");

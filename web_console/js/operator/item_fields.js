@@ -50,7 +50,7 @@ const PARSERS = {
   },
   tax: (text) => [
     text && parseRate(text),
-    "a percentage such as 8.1. Below 1, include the sign: 0.5 %",
+    "a percentage from 0 to 99.99. Below 1, type the % too, as in 0.5 %",
   ],
 };
 

@@ -1,6 +1,7 @@
 // Form fields that choose countries and regions by name. Their values are codes.
 
 import { ApiError, api } from "../lib/api.js";
+import { namedCountries } from "../lib/country_names.js";
 import { h, icon, setChildren } from "../lib/dom.js";
 import { normaliseText } from "../lib/input.js";
 import { reportEdit, SelectField } from "./fields.js";
@@ -14,7 +15,8 @@ const addressForms = new Map();
 
 /** Resolve to a Map from each country's code to its name, sorted by name. */
 export async function loadCountries() {
-  return new Map(toChoices((await api("GET", "/countries")).countries));
+  const { countries } = await api("GET", "/countries");
+  return new Map(toChoices(namedCountries(countries.map(({ code }) => code))));
 }
 
 function toChoices(places) {

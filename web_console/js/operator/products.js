@@ -25,11 +25,14 @@ const FILTERS = {
   hidden: ["Hidden", ({ hidden }) => hidden],
 };
 
-/** Return whether the shop has only the sample items that every new shop starts with. */
+/** Return whether an item is one of the samples that every new shop starts with. */
+export function isSample({ id, name }) {
+  return ["A", "B", "C"].includes(id) && name === `Item ${id}`;
+}
+
+/** Return whether the shop has no items of its own yet. */
 export function hasOnlySamples(items) {
-  return [...items.values()].every(
-    ({ id, name }) => ["A", "B", "C"].includes(id) && name === `Item ${id}`,
-  );
+  return [...items.values()].every(isSample);
 }
 
 /** The Products view. */

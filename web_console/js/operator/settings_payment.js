@@ -24,6 +24,7 @@ export function paymentSection({ draft }) {
   const minutes = integerField("payment_minutes", "Time to pay online", {
     min: 1,
     max: DAYS_MAX * 24 * 60,
+    expected: () => "a whole number of minutes, from 1 minute to a year",
     unit: "minutes",
     hint: "After this time, an unpaid order is cancelled and its stock is released.",
     missing: "Enter a whole number of minutes.",

@@ -27,7 +27,7 @@ const SHIPPING_RULES = { goods: "Like the products in the order", none: "No tax"
 export function taxSection({ countries, draft }) {
   const included = new SelectField("prices_include_tax", "Prices", [
     [true, "Include tax (usual in Europe)"],
-    [false, "Have tax added at checkout (usual in the US)"],
+    [false, "Exclude tax (usual in the US)"],
   ]);
   const shipping = new SelectField("shipping_tax", "Tax on shipping", []);
   const placeIn = (country) => ({
@@ -195,7 +195,7 @@ class TaxRates extends FieldList {
       const missing = taxClass === USUAL_TAX_CLASSES[0] && "Enter a rate, or 0.";
       const field = percentField(`rate ${taxClass}`, `${capitalise(taxClass)} rate`, { missing });
       row.fields.push(Object.assign(field, { taxClass }));
-      columns.append(field.element);
+      columns.append(field.element, field.error); // The column is too narrow for the error.
     };
     for (const name of this.#classes) row.addClass(name);
     return row;

@@ -6,7 +6,7 @@ import { h, setChildren } from "../lib/dom.js";
 import { plural } from "../lib/format.js";
 import { readStored, writeStored } from "../lib/storage.js";
 import { icon } from "./icons.js";
-import { hasOnlySamples } from "./products.js";
+import { hasOnlySamples, isSample } from "./products.js";
 
 /** The steps on the Settings page, by section, each as `[title, explanation, isDone(settings)]`. */
 const SETTINGS_STEPS = {
@@ -89,7 +89,7 @@ export class SetupChecklist {
     const { items, inventory } = this.model;
     if (this.#isDismissed || this.#settings === null || !inventory.received) return;
     const links = [
-      hasOnlySamples(items) && ["#import", "Import your products", "They replace the samples."],
+      productsStep(items),
       ...Object.entries(SETTINGS_STEPS).map(
         ([section, [title, explanation, isDone]]) =>
           !isDone(this.#settings) && [`#settings?show=${section}`, title, explanation],
@@ -136,6 +136,16 @@ export class SetupChecklist {
     this.element.replaceChildren();
     document.getElementById("title").focus();
   }
+}
+
+/** Return the step for products as `[href, title, explanation]`, or null if it is done. */
+function productsStep(items) {
+  if (hasOnlySamples(items))
+    return ["#import", "Import your products", "They replace the samples."];
+  const onSale = [...items.values()].filter((item) => isSample(item) && !item.hidden);
+  if (onSale.length === 0) return null;
+  const names = onSale.map(({ name }) => name).join(", ");
+  return ["#items", "Remove the sample products", `Customers can still buy ${names}.`];
 }
 
 function label(title, explanation) {

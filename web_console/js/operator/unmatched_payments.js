@@ -20,6 +20,19 @@ export async function listUnmatchedPayments(account) {
   return (await api("GET", "/payments/unmatched")).payments;
 }
 
+function explain(payments) {
+  const isStripe = ({ provider }) => provider === "stripe";
+  const sentences = ["This money arrived, but could not pay for an order."];
+  if (payments.some(isStripe)) {
+    sentences.push(
+      "Part of a Stripe payment may already be refunded.",
+      "Refund whatever is left of it in Stripe's dashboard.",
+    );
+    if (!payments.every(isStripe)) sentences.push("Send the other payments back to their payers.");
+  } else sentences.push("Send it back to the payer.");
+  return sentences.join(" ");
+}
+
 /** The card that lists the unmatched payments. It is empty if there are none. */
 export class UnmatchedPayments {
   element = h("div", {});
@@ -49,10 +62,10 @@ export class UnmatchedPayments {
         section(
           "unmatched",
           "Unmatched payments",
-          "This money arrived, but could not pay for an order. Send it back to the payer.",
+          explain(payments),
           table(
             "Unmatched payments",
-            ["Amount", "Received", "Reference", "Problem", ""],
+            ["Amount", "Noticed", "Reference", "Problem", ""],
             payments.map((payment) => this.#cells(payment)),
           ),
         ),
@@ -79,10 +92,12 @@ export class UnmatchedPayments {
 
   #resolve(payment) {
     const { order, reference, provider } = payment;
-    const where = provider === "stripe" ? " in Stripe's dashboard" : "";
+    const named = `the payment ${isolateText(reference)}`;
+    const what =
+      provider === "stripe" ? `whatever is left of ${named} in Stripe's dashboard` : named;
     openFormDialog({
       title: `Mark ${this.#formatAmount(payment)} as refunded?`,
-      description: `Refund the payment ${isolateText(reference)}${where} first. This only records it.`,
+      description: `Refund ${what} first. This only records it.`,
       confirmLabel: "Mark as refunded",
       send: (_, { key }) =>
         api("POST", "/payments/unmatched/resolve", { body: { order, reference }, key }),

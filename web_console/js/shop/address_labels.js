@@ -6,7 +6,7 @@ const LABELS = {
   name: gettext("Full name"),
   company: gettext("Company"),
   line1: gettext("Street address"),
-  line2: gettext("Flat, suite or building"),
+  line2: gettext("Apartment, suite or building"),
   city: gettext("City"),
 };
 const REGION_LABELS = {
@@ -48,8 +48,8 @@ export function addressProblem(name, layout) {
   if (name === "postcode" && layout.postcode_example !== null) {
     const message =
       layout.postcode_kind === "zip"
-        ? gettext("Enter a ZIP code such as %(example)s.")
-        : gettext("Enter a postcode such as %(example)s.");
+        ? gettext("Enter your ZIP code in the same format as %(example)s.")
+        : gettext("Enter your postcode in the same format as %(example)s.");
     return interpolate(message, { example: layout.postcode_example });
   }
   if (name === "region" && layout.regions.length > 0) return gettext("Choose one from the list.");

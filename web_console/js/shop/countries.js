@@ -1,4 +1,4 @@
-// The list of countries, their names, and the layout of each country's addresses.
+// The list of countries, and the layout of each country's addresses.
 
 import { api } from "../lib/api.js";
 import { Store, sleep } from "../lib/store.js";
@@ -6,7 +6,6 @@ import { Store, sleep } from "../lib/store.js";
 const RETRY_MS = 2000;
 
 const { lang } = document.documentElement;
-const names = new Intl.DisplayNames([lang], { type: "region" });
 
 /** The layout that is shown until a country is chosen. */
 export const GENERIC_LAYOUT = {
@@ -18,13 +17,6 @@ export const GENERIC_LAYOUT = {
   postcode_kind: "postal",
   postcode_example: null,
 };
-
-/** Return countries as `{ code, name }`, sorted by their names in the page's language. */
-export function namedCountries(codes) {
-  return codes
-    .map((code) => ({ code, name: names.of(code) }))
-    .sort((a, b) => a.name.localeCompare(b.name, lang));
-}
 
 /** Return the code of the region that `text` names by its code or its name, or "". */
 export function findRegion(regions, text) {

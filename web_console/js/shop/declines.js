@@ -5,6 +5,7 @@ import { gettext, interpolate } from "../lib/i18n.js";
 
 const TEXTS = {
   address_missing: gettext("Enter your address, so that we can calculate shipping and tax."),
+  wrong_region: gettext("This code belongs to a different state or region. Check both fields."),
   country_not_served: gettext("We do not ship to this country."),
   too_heavy: gettext("This order is too heavy to ship to this country. Try ordering fewer items."),
   shipping_method_unavailable: gettext("The method you chose is not available for this order."),

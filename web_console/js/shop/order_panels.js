@@ -18,7 +18,7 @@ function panel(id, className, iconName, headline, text, ...actions) {
 
 export function thankYouPanel(order, isGuest) {
   const text = isGuest
-    ? "You can track your order on this page. Create an account now to save the order in it."
+    ? "You can track your order on this page. Create an account now to keep it in your order history."
     : "You can track your order on this page.";
   const isDue = order.payment_method?.id === "on_delivery" && !order.payment;
   const total = formatMoney(order.total, order);

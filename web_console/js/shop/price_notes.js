@@ -4,6 +4,9 @@ import { formatMoney } from "../lib/format.js";
 import { gettext, interpolate } from "../lib/i18n.js";
 import { formatRate } from "../lib/invoice.js";
 
+const TAX_AT_CHECKOUT = gettext("Tax is added at checkout.");
+const SHIPPING_AT_CHECKOUT = gettext("Shipping is calculated at checkout.");
+
 /** Return the text below a product's price. */
 export function productPriceNote(settings, item) {
   const rate = Number(item.tax ?? settings.tax);
@@ -12,7 +15,7 @@ export function productPriceNote(settings, item) {
   const tax = hasFlatRate
     ? interpolate(gettext("Includes %(rate)s tax."), { rate: formatRate(rate) })
     : taxNote(settings, [item]);
-  return [tax, shippingNote(settings, [item])].filter(Boolean).join(" ");
+  return joinNotes(tax, shippingNote(settings, [item]));
 }
 
 /** Return whether the checkout may add shipping or tax to the cart's total. */
@@ -26,7 +29,13 @@ export function isTotalOpen(settings, items) {
 /** Return the text below the cart's total. */
 export function cartPriceNote(settings, items) {
   const shipping = isTotalOpen(settings, items) && shippingNote(settings, items);
-  return [taxNote(settings, items), shipping].filter(Boolean).join(" ");
+  return joinNotes(taxNote(settings, items), shipping);
+}
+
+function joinNotes(tax, shipping) {
+  if (tax === TAX_AT_CHECKOUT && shipping === SHIPPING_AT_CHECKOUT)
+    return gettext("Tax and shipping are calculated at checkout.");
+  return [tax, shipping].filter(Boolean).join(" ");
 }
 
 function isShipped(item) {
@@ -40,15 +49,12 @@ function isTaxed(settings, item) {
 
 function taxNote(settings, items) {
   if (!items.some((item) => isTaxed(settings, item))) return "";
-  return settings.prices_include_tax
-    ? gettext("Tax included.")
-    : gettext("Tax is added at checkout.");
+  return settings.prices_include_tax ? gettext("Tax included.") : TAX_AT_CHECKOUT;
 }
 
 function shippingNote({ shipping_methods: methods, shipping, shipping_free_from: from }, items) {
   if (!items.some(isShipped)) return "";
-  if (methods.some((method) => !method.pickup))
-    return gettext("Shipping is calculated at checkout.");
+  if (methods.some((method) => !method.pickup)) return SHIPPING_AT_CHECKOUT;
   if (methods.length > 0) return gettext("Pickup only.");
   if (shipping === null) return "";
   if (shipping === 0) return gettext("Free shipping.");
