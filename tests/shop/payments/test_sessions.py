@@ -42,7 +42,7 @@ def test_the_session_asks_for_the_total_and_holds_no_secret(shop):
     assert key not in str(session)
 
 
-def test_an_address_that_stripe_dislikes_does_not_prevent_payment(shop):
+def test_an_address_that_stripe_rejects_does_not_prevent_payment(shop):
     _, page = shop.start(contact={"email": "ada@bücher.example"})
 
     assert "customer_email" not in shop.account.session(page)
