@@ -393,7 +393,8 @@ def test_product_tax_class_and_weight(browsers: Browsers, shop: ShopHelper) -> N
         names = ("tax_class", "weight_grams", "requires_shipping")
         return tuple(item.get(name) for name in names)
 
-    change(shop, tax_rates=[{"country": "DE", "class": "books", "rate": "7"}])
+    standard = {"country": "DE", "class": "standard", "rate": "19"}
+    change(shop, tax_rates=[standard, {"country": "DE", "class": "books", "rate": "7"}])
     page = open_page(browsers, shop, "add-item")
     fill(page, {"Name": "Book", "Price": "20", "Weight (grams)": "1,250"})
     field(page, "Tax class").select_option(label="Books")

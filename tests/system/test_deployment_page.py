@@ -52,6 +52,9 @@ def installed(folder: Path, count: int) -> Iterator[list[Server]]:
         yield servers
 
 
+PASSWORD_FILE = "/var/lib/cartnet/operator-password"
+
+
 def set_keys(file: Path, keys: str) -> None:
     """Merge INI settings into a configuration file."""
     parser = configparser.ConfigParser(interpolation=None)
@@ -71,7 +74,7 @@ def post(server: Server, url: str, body: object, options: str = "") -> str:
 
 def log_in(server: Server, origin: str, options: str = "") -> None:
     """Log in as the operator, with the password from the documented file."""
-    file = server.path("/var/lib/cartnet/operator-password")
+    file = server.path(PASSWORD_FILE)
     password = eventually(lambda: file.exists() and file.read_text(), "a password")
     body = {"username": "operator", "password": str(password).strip()}
     assert '"session"' in post(server, f"{origin}/api/v1/session", body, options)
@@ -195,7 +198,11 @@ def test_three_hosts(tmp_path: Path) -> None:
             server.run(start)
         for server in servers:
             server.wait_until_serving()
-        log_in(servers[0], "http://127.0.0.1:8080")
+        first_leader = eventually(
+            lambda: next((s for s in servers if s.path(PASSWORD_FILE).exists()), None),
+            "a host has the password",
+        )
+        log_in(first_leader, "http://127.0.0.1:8080")
         buy(servers[0], "first")
 
         def restart(server: Server) -> None:

@@ -20,11 +20,14 @@ SHOPPING = "^/api/v1/(account|cart|checkout|orders|session)"
 
 CONFIGURATION = """
 [[operations]]
-include-operation-id = ["create_account", "change_account", "checkout"]
+include-operation-id = [
+    "create_account", "change_account", "checkout", "quote",
+    "refund_order", "put_discount", "change_settings",
+]
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 """
-"""These calls validate an e-mail address after encoding it, which no schema can
-express.
+"""These calls have rules that their schemas do not express: they encode an e-mail
+address, look up a country, or compare one argument with another.
 """
 
 

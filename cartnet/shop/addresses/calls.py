@@ -69,5 +69,6 @@ CALLS: Final = by_name(
         "Get the fields of an address in one country",
         AddressForm,
         http="GET /countries/{country}",
+        errors=("not_found",),
     ),
 )

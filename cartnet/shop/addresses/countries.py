@@ -67,9 +67,11 @@ def list_countries() -> Countries:
 def address_form(country: str) -> AddressForm:
     """Return the fields of an address in a country.
 
-    :raises ApiError: ``bad_request`` if there is no such country.
+    :raises ApiError: ``not_found`` if there is no such country.
     """
-    return _find(country, "country").form
+    if country.upper() not in country_codes():
+        raise ApiError("not_found", "There is no such country.")
+    return _load(country.upper()).form
 
 
 def normalise_place(
