@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
 import msgspec
 
 from cartnet.base.errors import ApiError
+from cartnet.shop.addresses.calls import AddressArgs
+from cartnet.shop.addresses.countries import normalise_address
 from cartnet.shop.addresses.model import AddressForm
 from cartnet.shop.settings.model import OTHER_COUNTRIES, Settings
 
@@ -62,8 +65,11 @@ def _served_country(settings: Settings) -> str:
 
 def _address(form: AddressForm) -> dict[str, str]:
     address = dict.fromkeys(form.required, PLACEHOLDER) | {"country": form.country}
-    if form.regions:
-        address["region"] = form.regions[0].code
     if form.postcode_example is not None:
         address["postcode"] = form.postcode_example
+    for region in form.regions:  # Find the region that has this postcode.
+        address["region"] = region.code
+        with suppress(ApiError):
+            normalise_address(AddressArgs(**address))
+            break
     return address
