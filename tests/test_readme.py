@@ -56,6 +56,7 @@ class ReadmeTests(SynchronousTestCase):
             text = path.read_text("utf-8")
             linked = re.findall(r"\]\((?!https?:)([^)#]+)", text)
             for target in linked:
-                self.assertTrue((path.parent / target).exists(), (path, target))
+                from_top = (path.parent / target).resolve().relative_to(TOP)
+                self.assertTrue(resolve(from_top.as_posix()).exists(), (path, target))
             for named in re.findall(r"`((?:cartnet|tests|examples)/[\w/.]+)`", text):
                 self.assertTrue(resolve(named).exists(), (path, named))
