@@ -49,6 +49,10 @@ def test_separate_console_reports_backups_and_certificates(
         listen = f"tcp:{cluster.console_port}:interface=127.0.0.1"
         cluster.start("console", "--role", "console", "--console", listen)
         eventually(lambda: metrics(cluster).get(("cartnet_backup_failing",)), "failure")
+        eventually(
+            lambda: sum(key[:2] == (EXPIRY, "replica") for key in metrics(cluster)) > 3,
+            "all four certificates are reported",
+        )
 
         found = metrics(cluster)
         assert found[AGE] == float("inf")
