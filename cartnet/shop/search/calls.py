@@ -1,0 +1,144 @@
+"""API calls and their arguments for search and listing."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, Literal
+
+from msgspec import Meta
+
+from cartnet.replication.rpc.arguments import Arguments
+from cartnet.shop.api.call import Call, by_name
+from cartnet.shop.api.field_types import Flag, ItemId, Label, Stock
+from cartnet.shop.search import cursors
+from cartnet.shop.search.results import Categories, FoundItems, ItemIds, StockSummary
+from cartnet.shop.search.text import search_words
+
+SEARCH_CHARACTERS_MAX: Final = 200
+"""The longest search text."""
+
+RESULTS_PER_PAGE_MAX: Final = 100
+"""The most search results in one page."""
+
+SearchText = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{SEARCH_CHARACTERS_MAX}}}\Z",
+        description=f"one line of at most {SEARCH_CHARACTERS_MAX} characters",
+    ),
+]
+CategoryPath = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[^\x00-\x1f\x7f-\x9f]{0,255}\Z",
+        description="a category of at most 255 characters, such as Garden > Chairs",
+    ),
+]
+Sort = Annotated[
+    Literal["relevance", "name", "price", "-price"],
+    Meta(description="one of relevance, name, price and -price"),
+]
+SearchCursor = Annotated[
+    str,
+    Meta(
+        pattern=r"\A[A-Za-z0-9_-]{1,2000}\Z",
+        description="the value of 'next' from the previous page",
+    ),
+]
+ResultsLimit = Annotated[
+    int,
+    Meta(
+        ge=1,
+        le=RESULTS_PER_PAGE_MAX,
+        description=f"an integer from 1 to {RESULTS_PER_PAGE_MAX}",
+    ),
+]
+IdsPart = Annotated[
+    int, Meta(ge=0, le=1_000_000, description="an integer from 0 to 1000000")
+]
+
+
+class FindItemsArgs(Arguments, frozen=True):
+    """Setting ``all`` includes hidden items; it needs the ``catalogue`` staff right."""
+
+    text: SearchText | None = None
+    category: CategoryPath | None = None
+    group: Label | None = None
+    in_stock: Flag = False
+    sort: Sort | None = None
+    after: SearchCursor | None = None
+    limit: ResultsLimit = 48
+    all: Flag = False
+
+    def __post_init__(self) -> None:
+        if self.after is not None:
+            cursors.decode(self.after, self.order)
+
+    @property
+    def order(self) -> cursors.Order:
+        """The order of the results."""
+        if self.group:
+            return "variant"
+        if self.sort not in (None, "relevance"):
+            return self.sort
+        return "relevance" if search_words(self.text or "") else "name"
+
+
+class ListCategoriesArgs(Arguments, frozen=True):
+    parent: CategoryPath | None = None
+    after: CategoryPath | None = None
+    all: Flag = False
+
+
+class GetStockSummaryArgs(Arguments, frozen=True):
+    threshold: Stock | None = None
+
+
+class ListItemIdsArgs(Arguments, frozen=True):
+    part: IdsPart
+    after: ItemId | None = None
+
+
+CALLS: Final = by_name(
+    Call(
+        "find_items",
+        FindItemsArgs,
+        "anyone",
+        "Search or list products, one page at a time. The variants of a group are one"
+        " result, unless `group` asks for them. `category` includes its descendants",
+        FoundItems,
+        http="GET /search",
+        is_read=True,
+        is_large=True,
+    ),
+    Call(
+        "list_categories",
+        ListCategoriesArgs,
+        "anyone",
+        "List the categories with their numbers of products. With `parent`, list only"
+        " its direct children; an empty `parent` stands for the top level",
+        Categories,
+        http="GET /categories",
+        is_read=True,
+    ),
+    Call(
+        "get_stock_summary",
+        GetStockSummaryArgs,
+        "staff",
+        "Count the items and units, and list the items with the least stock."
+        " `threshold` defaults to the shop's setting `low_stock`",
+        StockSummary,
+        http="GET /stock",
+        is_read=True,
+        right="catalogue",
+    ),
+    Call(
+        "list_item_ids",
+        ListItemIdsArgs,
+        "anyone",
+        "List the ids of the items for sale, for a sitemap. They are split into parts"
+        " of about 5,000, numbered from 0",
+        ItemIds,
+        is_read=True,
+        is_large=True,
+    ),
+)

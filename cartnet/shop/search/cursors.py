@@ -1,0 +1,50 @@
+"""Positions in a list of search results.
+
+A cursor holds the sort key of the last result, so it is valid on every replica, and a
+late page costs no more than the first.
+"""
+
+from __future__ import annotations
+
+from base64 import urlsafe_b64decode, urlsafe_b64encode
+from typing import Annotated, Literal
+
+import msgspec
+from msgspec import Meta
+
+Order = Literal["relevance", "name", "price", "-price", "variant"]
+
+_Text = Annotated[str, Meta(pattern=r"\A[^\x00]*\Z")]
+
+
+class Cursor(msgspec.Struct, frozen=True, array_like=True):
+    """The position of one result.
+
+    :ivar rank: The result's class of relevance, best first; 0 in other orders.
+    :ivar value: Its price, or the sort key of its name or option.
+    :ivar key: Its unique key, which orders results that have the same value.
+    """
+
+    order: Order
+    rank: Annotated[int, Meta(ge=0, le=2)]
+    value: Annotated[int, Meta(ge=0, le=2**53)] | _Text
+    key: _Text
+
+    def encode(self) -> str:
+        """Return the cursor as text that needs no escaping in a URL."""
+        return urlsafe_b64encode(msgspec.json.encode(self)).decode().rstrip("=")
+
+
+def decode(text: str, order: Order) -> Cursor:
+    """Decode a cursor that a client has sent.
+
+    :raises ValueError: if it is not a position in a list that has this order.
+    """
+    problem = "after must be the value of 'next' from a page with the same sort order"
+    try:
+        cursor = msgspec.json.decode(urlsafe_b64decode(text + "=="), type=Cursor)
+    except (ValueError, RecursionError, msgspec.MsgspecError):
+        raise ValueError(problem) from None
+    if cursor.order != order or isinstance(cursor.value, int) != ("price" in order):
+        raise ValueError(problem)
+    return cursor

@@ -1,0 +1,96 @@
+"""API responses for search and listing."""
+
+from __future__ import annotations
+
+import msgspec
+
+from cartnet.shop.catalogue.results import Item
+
+
+class Product(Item, frozen=True, omit_defaults=True):
+    """An item in a list of results, which may stand for all variants of its group.
+
+    That item is the cheapest variant in stock, or else the cheapest. If it has no
+    picture, ``picture`` is that of another variant.
+
+    :ivar variants: The number of variants, if there are several.
+    :ivar price_max: The highest price among them.
+    :ivar group_stock: The sum of their stock.
+    """
+
+    variants: int | None = None
+    price_max: int | None = None
+    group_stock: int | None = None
+
+
+class FoundItems(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A page of search results.
+
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
+    :ivar total: The number of results on all pages. Counting stops at 1,000.
+    :ivar total_capped: Whether there are more results than ``total``.
+    """
+
+    items: tuple[Product, ...]
+    next: str | None
+    total: int
+    total_capped: bool = False
+
+
+class Category(msgspec.Struct, frozen=True):
+    """A category that has products.
+
+    :ivar path: Its full name, such as ``Garden > Chairs``.
+    :ivar name: The last level of its path.
+    :ivar products: The number of products in it and in its descendants.
+    :ivar children: The number of categories directly below it.
+    """
+
+    path: str
+    name: str
+    products: int
+    children: int
+
+
+class Categories(msgspec.Struct, frozen=True):
+    """A page of categories, sorted by name, with parents before their children.
+
+    :ivar next: The value of ``after`` for the next page, or null on the last page.
+    """
+
+    categories: tuple[Category, ...]
+    next: str | None
+
+
+class StockSummary(msgspec.Struct, frozen=True):
+    """Totals of the catalogue.
+
+    :ivar items: The number of items, including hidden ones.
+    :ivar products: The same number, with the variants of a group counted as one.
+    :ivar hidden: The number of hidden items.
+    :ivar units: The sum of all stock that is tracked.
+    :ivar sold_out: The number of items for sale that have no stock.
+    :ivar low: The number of items for sale whose stock is tracked and is at most the
+        threshold. It includes those that are sold out.
+    :ivar lowest: The 20 of those that have the least stock.
+    """
+
+    items: int
+    products: int
+    hidden: int
+    units: int
+    sold_out: int
+    low: int
+    lowest: tuple[Item, ...]
+
+
+class ItemIds(msgspec.Struct, frozen=True):
+    """A page of the ids in one part of the catalogue.
+
+    :ivar parts: The number of parts, which is at least 1.
+    :ivar next: The value of ``after`` for the part's next page, or null on its last.
+    """
+
+    parts: int
+    ids: tuple[str, ...]
+    next: str | None

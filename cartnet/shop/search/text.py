@@ -1,0 +1,120 @@
+"""Text folding for search, sort keys, and the paths of nested categories.
+
+Sort keys are strings that sort correctly by their bytes, so that both engines give the
+same order whatever their locale.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from typing import Final
+
+SEARCH_WORDS_MAX: Final = 16
+"""The most words of a search text that count. Further words are ignored."""
+
+CATEGORY_SEPARATOR: Final = " > "
+
+_KEY_CHARACTERS: Final = 100
+"""The length at which sort keys are cut, so that they fit in a database's index."""
+
+_IGNORED: Final = re.compile(
+    # Invisible characters, then the accents and vowel marks that people leave out.
+    "[\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff"
+    "\u0300-\u036f\u0591-\u05c7\u064b-\u065f]"
+)
+_APOSTROPHES: Final = re.compile("[\u2018\u2019\u00b4]")
+_DASHES: Final = re.compile("[\u058a\u2010-\u2015\u2e3a\u2e3b\u301c\u3030\u30a0]")
+_SPELLINGS: Final = {
+    "æ": "ae",
+    "œ": "oe",
+    "ø": "o",
+    "ł": "l",
+    "đ": "d",
+    "ð": "d",
+    "þ": "th",
+    "\N{LATIN SMALL LETTER DOTLESS I}": "i",
+}
+"""The ASCII spellings of letters that Unicode normalisation does not decompose."""
+
+_SPELLED: Final = re.compile(f"[{''.join(_SPELLINGS)}]")
+_NUMBER: Final = re.compile(r"0*([0-9]{1,40})")
+
+_SIZES: Final = (
+    *("xxxs", "xxs", "xs", "s", "small", "m", "medium", "l", "large"),
+    *("xl", "xxl", "2xl", "xxxl", "3xl", "4xl", "5xl"),
+)
+_UNITS: Final = {
+    **{"g": 1, "kg": 1000},
+    **{"ml": 1, "cl": 10, "dl": 100, "l": 1000},
+    **{"mm": 1, "cm": 10, "m": 1000},
+}
+_OPTION_PART: Final = re.compile(
+    r"([0-9]+(?:[.,][0-9]+)?)(?:\s*(kg|g|ml|cl|dl|l|mm|cm|m))?(?![^\W_])|[^\s,;/|]+"
+)
+
+
+def fold(text: str) -> str:
+    """Remove case and accents, so that "Café" becomes "cafe" and "ß" becomes "ss"."""
+    text = text.replace("`", "'")
+    if text.isascii():
+        return text.lower()
+    text = unicodedata.normalize("NFKD", _APOSTROPHES.sub("'", text))
+    text = _DASHES.sub("-", _IGNORED.sub("", text).casefold())
+    return _SPELLED.sub(lambda letter: _SPELLINGS[letter[0]], text)
+
+
+def search_words(text: str) -> tuple[str, ...]:
+    """Return the distinct folded words of a search text."""
+    return tuple(dict.fromkeys(fold(text).split()))[:SEARCH_WORDS_MAX]
+
+
+def name_key(name: str) -> str:
+    """Return the sort key of a name, in which "Size 9" comes before "size 10"."""
+    return _NUMBER.sub(_number_key, fold(name).strip())[:_KEY_CHARACTERS]
+
+
+def _number_key(number: re.Match[str]) -> str:
+    return f"{len(number[1]):02}{number[1]}"
+
+
+def option_key(option: str) -> str:
+    """Return the sort key of a variant's option, such as "Blue, XL, 1.5 kg".
+
+    Amounts sort numerically, clothing sizes from small to large, and other words
+    alphabetically.
+    """
+    keys = []
+    for part in _OPTION_PART.finditer(option.lower()):
+        if part[1]:
+            amount = float(part[1].replace(",", ".")) * _UNITS.get(part[2], 1)
+            keys.append(f"a{amount:016.4f}")
+        elif part[0] in _SIZES:
+            keys.append(f"s{_SIZES.index(part[0]):02}")
+        else:
+            keys.append(f"w{name_key(part[0])}")
+    return " ".join(keys)[:_KEY_CHARACTERS]
+
+
+def category_levels(category: str) -> list[str]:
+    """Split a category such as "Garden > Chairs" into its levels."""
+    # The lookarounds let two separators share a space, so no level contains one.
+    levels = (level.strip() for level in re.split(r"(?<!\S)>(?!\S)", category))
+    return [level for level in levels if level]
+
+
+def category_path(category: str) -> str:
+    """Return a category without empty levels or surplus spaces."""
+    return CATEGORY_SEPARATOR.join(category_levels(category))
+
+
+def path_and_ancestors(path: str) -> list[str]:
+    """Return the paths from the top level down to ``path``; none if that is empty."""
+    levels = path.split(CATEGORY_SEPARATOR) if path else []
+    return [CATEGORY_SEPARATOR.join(levels[: at + 1]) for at in range(len(levels))]
+
+
+def category_key(path: str) -> str:
+    """Return the sort key of a category, which puts it directly after its parent."""
+    keys = map(name_key, path.split(CATEGORY_SEPARATOR))
+    return "\x01".join(keys)[:_KEY_CHARACTERS]
