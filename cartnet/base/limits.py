@@ -166,14 +166,35 @@ KEY_SECONDS_MAX: Final = 24 * 3600
 
 # --- Catalogue, carts and orders ------------------------------------------------------
 
-CATALOGUE_ITEMS_MAX: Final = 4_000
+CATALOGUE_ITEMS_MAX: Final = 1_000_000
 """The most items in the catalogue."""
+
+SMALL_CATALOGUE_ITEMS_MAX: Final = 4_000
+"""The most items in a small catalogue, which ``get_inventory`` can list, and in a small
+import.
+"""
+
+ITEM_IDS_MAX: Final = 200
+"""The most ids in one ``get_items`` or ``watch_items``."""
 
 ITEM_ID_CHARACTERS_MAX: Final = 64
 """The longest item id."""
 
-ITEM_NAME_CHARACTERS_MAX: Final = 100
+ITEM_NAME_CHARACTERS_MAX: Final = 255
 """The longest item name."""
+
+CATEGORY_CHARACTERS_MAX: Final = 255
+"""The longest category, including the names of its parents."""
+
+LABEL_CHARACTERS_MAX: Final = 100
+"""The longest name of a group of variants, and the longest name or value of an option.
+"""
+
+ITEM_OPTIONS_MAX: Final = 5
+"""The most named options of one item."""
+
+ITEM_PICTURES_MAX: Final = 12
+"""The most pictures of one item."""
 
 DESCRIPTION_CHARACTERS_MAX: Final = 5_000
 """The longest item description."""
@@ -184,7 +205,7 @@ PICTURE_CHARACTERS_MAX: Final = 500
 UPLOADED_PICTURE_BYTES_MAX: Final = 1024 * 1024
 """The largest picture that can be uploaded."""
 
-PRICE_MAX: Final = 90_000_000
+PRICE_MAX: Final = 10**15
 """The highest price, in the currency's smallest unit."""
 
 STOCK_MAX: Final = 1_000_000_000
@@ -219,7 +240,10 @@ counted.
 """
 
 STAGED_ITEMS_MAX: Final = 100
-"""The most items in one part of a catalogue import that is sent in several parts."""
+"""The most items in one part of a small import."""
+
+IMPORT_JOB_PART_ITEMS_MAX: Final = 500
+"""The most items in one part of an import job."""
 
 IMPORT_PART_BYTES_MAX: Final = 48 * 1024
 """The largest part of a catalogue import that is sent in several parts."""
@@ -418,8 +442,8 @@ assert UNAUTHENTICATED_LINE_BYTES_MAX < LINE_BYTES_MAX
 assert IMPORT_PART_BYTES_MAX < HTTP_BODY_BYTES_MAX
 assert IMPORT_PART_DELIMITERS_MAX < JSON_DELIMITERS_MAX
 
-# An order's total must be an exact number in JavaScript.
-assert CART_LINES_MAX * QUANTITY_MAX * PRICE_MAX < INTEGER_MAX
+# A price must be an exact number in JavaScript. Totals are checked at the checkout.
+assert PRICE_MAX < INTEGER_MAX
 
 # An append must fit in a line and in the window, and the window in the log's cache.
 assert APPEND_BYTES_MAX + PROPOSAL_BYTES_MAX < LINE_BYTES_MAX

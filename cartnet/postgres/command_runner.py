@@ -29,6 +29,7 @@ from cartnet.shop.checkout import allocation, messages
 from cartnet.shop.checkout.commands import BeginCheckout, Decision, FinishRestock
 from cartnet.shop.checkout.results import CheckoutBegun, RestockBegun
 from cartnet.shop.machines.factory import machine_for
+from cartnet.shop.machines.locks import Lock
 from cartnet.shop.orders.tables import InventoryCountersRow, ShardCountersRow
 from cartnet.shop.payments.tables import PaymentSessionRow
 
@@ -86,7 +87,7 @@ class CommandRunner:
         self._inventory = inventory
         self._inventory_machine = machine_for("inventory")
         self._terms = terms
-        # A cache of each group's own row, which is constant once it has an id.
+        # A cache of each group's own row, which hardly changes once it has an id.
         self._group_rows: dict[str, GroupRow] = {}
 
     def apply(self, command: Any, now: int, transaction: Transaction) -> CommandResult:
@@ -97,6 +98,9 @@ class CommandRunner:
             restored from a backup. Nothing has been changed.
         """
         changes_group_row = isinstance(command, InitGroup | RecordClockSkew)
+        if not changes_group_row and Lock.CATALOGUE in (command.locks or ()):
+            # The catalogue's limits depend on the row's minimum version.
+            self._group_rows.pop(self._group.name, None)
         objects = self._objects(
             transaction, self._group, now, changes_group_row=changes_group_row
         )

@@ -1,9 +1,9 @@
 """Row locks for commands, always taken in the same order to prevent deadlocks.
 
 Each command declares its locks; see :mod:`cartnet.shop.machines.locks`. Accounts and
-API tokens are locked first, then the terms of sale, a discount code, and items sorted
-by id. The counters come last: a shard's event numbers, the catalogue's revision
-(:mod:`cartnet.postgres.objects`) and the last feed offset
+API tokens are locked first, then the terms of sale, the catalogue, a discount code,
+and items sorted by id. The counters come last: a shard's event numbers, the
+catalogue's revision (:mod:`cartnet.postgres.objects`) and the last feed offset
 (:mod:`cartnet.postgres.command_runner`).
 """
 
@@ -15,7 +15,8 @@ from cartnet.replication.objects.commands import InitGroup, RecordClockSkew
 from cartnet.shop.accounts.rules import OPERATOR
 from cartnet.shop.accounts.tables import SessionRow
 from cartnet.shop.carts.tables import CartLineRow, CartRow
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue import view
+from cartnet.shop.catalogue.tables import CatalogueRow, ImportedItemRow, ItemRow
 from cartnet.shop.checkout.commands import BeginCheckout
 from cartnet.shop.checkout.tables import AllocationRow, PartialRestockRow, RestockRow
 from cartnet.shop.discounts.tables import DiscountRow
@@ -59,10 +60,14 @@ _TERMS: Final = int.from_bytes(b"cartnetT")
 Checkouts share it, and a change takes it exclusively. So a checkout never commits at
 terms that a finished change has replaced. A row lock would not do: the settings have no
 row until they are first saved, and a steady stream of checkouts could starve a change.
+
+Restocks share it too. Commands that may change any item, such as the steps of an import
+job, take it exclusively instead of locking the items.
 """
 
 _LOCK_TERMS: Final = f"SELECT pg_advisory_xact_lock({_TERMS})"
 _SHARE_TERMS: Final = f"SELECT pg_advisory_xact_lock_shared({_TERMS})"
+_LOCK_CATALOGUE: Final = f"SELECT pg_advisory_xact_lock({int.from_bytes(b'cartnetC')})"
 
 _BY_SESSION = "username = (SELECT username FROM sessions WHERE session = ?)"
 _SESSION_COLUMNS = """
@@ -120,6 +125,8 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
             )
         case Lock.SETTINGS:
             cursor.execute(_LOCK_TERMS)
+        case Lock.CATALOGUE:
+            cursor.execute(_LOCK_CATALOGUE)
         case Lock.DISCOUNT:
             cursor.execute(_LOCK_TERMS)
             tables.queue_get(DiscountRow, command.code, lock=True)()
@@ -129,7 +136,8 @@ def _lock_rows(tables: TransactionObjects, rows: Lock, command: Any) -> None:
         case Lock.ITEM:
             _lock_items(tables, [command.item])
         case Lock.ALL_ITEMS:
-            _lock_and_cache_items(tables, "TRUE", [])
+            if tables.get(CatalogueRow, 1) is None:
+                _lock_and_cache_items(tables, "TRUE", [])
         case Lock.SUBSCRIBER:
             cursor.execute(
                 "SELECT name FROM receivers WHERE name = ? FOR UPDATE", (command.name,)
@@ -156,6 +164,7 @@ def lock_for_restock(inventory: TransactionObjects, command: Restock) -> None:
 
     The caller's lock on the order protects the order's allocation.
     """
+    inventory.cursor.execute(_SHARE_TERMS)
     order = command.group_id, command.index
     fetch_allocation = inventory.queue_get(AllocationRow, order)
     fetch_restock = inventory.queue_get(RestockRow, order)
@@ -178,9 +187,23 @@ def _lock_code_and_items(
     fetch_code()
 
 
-def _lock_items(tables: Tables, items: Iterable[str]) -> None:
+def _lock_items(tables: TransactionObjects, items: Iterable[str]) -> None:
     """Lock the items that are about to be sold or changed, and cache their rows."""
     ids = sorted(items)
+    fetch_catalogue = tables.queue_get(CatalogueRow, 1)
+    _lock_by_id(tables, ids)
+    fetch_catalogue()
+    # An imported item may have no row to lock yet. If another transaction has created
+    # it just now, its import row says so. If that happens later, the insert here fails.
+    for item in ids:
+        catalogue = view.merge_pending(tables, item)
+        if catalogue is not None and tables.get(ItemRow, item) is None:
+            imported = tables.get(ImportedItemRow, (catalogue.number, item))
+            if imported is not None and imported.change is None:
+                _lock_by_id(tables, [item])
+
+
+def _lock_by_id(tables: Tables, ids: list[str]) -> None:
     placeholders = ", ".join("?" * len(ids))
     for item in ids:
         tables.cache_absent(ItemRow, item)

@@ -13,7 +13,7 @@ from cartnet.replication.objects.group import GroupRow
 from cartnet.replication.objects.layout import LAYOUTS
 from cartnet.replication.objects.rows import table_diffs
 from cartnet.replication.objects.tables import Tables
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue.tables import MERGED_REVISION, ItemRow, ReloadRow
 from cartnet.shop.orders.tables import (
     InventoryCountersRow,
     OrderEventRow,
@@ -42,7 +42,11 @@ _FILL_EVENT_NUMBER: Final = (
 )
 
 _COUNTED_COLUMNS: Final = {
-    LAYOUTS[ItemRow].table: ("revision", _COUNTER_VALUE),
+    LAYOUTS[ItemRow].table: (
+        "revision",
+        f"CASE revision WHEN {MERGED_REVISION} THEN revision ELSE {_COUNTER_VALUE} END",
+    ),
+    LAYOUTS[ReloadRow].table: ("revision", _COUNTER_VALUE),
     LAYOUTS[OrderEventRow].table: (
         "number",
         _FILL_EVENT_NUMBER.format(*2 * ["number"]),

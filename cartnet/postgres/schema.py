@@ -23,6 +23,13 @@ if TYPE_CHECKING:
 
 _TYPES: Final = {"TEXT": "text", "BIGINT": "bigint"}
 
+_BYTEWISE: Final = 'COLLATE "C"'
+
+_PAGED_BY_KEY: Final = ("import_rows",)
+"""The tables that are read in the order of their primary key, which must therefore sort
+text by its bytes.
+"""
+
 _LOCK: Final = b"SELECT pg_advisory_xact_lock(%d)" % int.from_bytes(b"cartnetS")
 """Makes processes that start together take turns, as ``IF NOT EXISTS`` can race."""
 
@@ -121,7 +128,7 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
         if version:
             yield from _add_column_statements(schema, table, version)
         for index in table.indexes:
-            name, _, on = index.partition(" ON ")
+            name, _, on = index.replace("COLLATE BINARY", _BYTEWISE).partition(" ON ")
             yield f"CREATE INDEX IF NOT EXISTS {name} ON {schema}.{on}"
     if group.kind == "inventory":
         yield from restores.create_statements(group.name, new=not version)
@@ -137,6 +144,8 @@ def _migration_statements(group: groups.Group, version: int) -> Iterator[str]:
 
 def _create_table_sql(schema: str, table: Table) -> str:
     parts = [_column_sql(column) for column in table.columns]
+    if table.name in _PAGED_BY_KEY:
+        parts = [part.replace(" text", f" text {_BYTEWISE}") for part in parts]
     parts.append(f"PRIMARY KEY ({', '.join(table.primary)})")
     parts += [f"UNIQUE ({columns})" for columns in table.unique]
     return f"CREATE TABLE IF NOT EXISTS {schema}.{table.name} ({', '.join(parts)})"

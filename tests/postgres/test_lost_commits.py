@@ -37,7 +37,7 @@ async def sell(shop: DatabaseShop) -> Sale:
     order = await (await shop.new_customer()).order()
     read = shop.groups["it"].read
     return Sale(
-        order, await read(feed_offsets.last_offset), await read(catalogue.revision)
+        order, await read(feed_offsets.last_offset), await read(view.revision)
     )
 
 

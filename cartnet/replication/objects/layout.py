@@ -26,7 +26,7 @@ import msgspec
 from msgspec.structs import astuple
 
 from cartnet.base import versions
-from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 
 if TYPE_CHECKING:
     from cartnet.base.environment import Cursor
@@ -203,7 +203,7 @@ class Table:
         return f"DELETE FROM {self.name} WHERE {' OR '.join([self.where_key] * rows)}"
 
 
-@lru_cache(CATALOGUE_ITEMS_MAX)
+@lru_cache(SMALL_CATALOGUE_ITEMS_MAX)
 def interned(name: str | int) -> Any:
     """Intern a string such as an item id, so that all carts share one copy of it.
 
@@ -234,6 +234,7 @@ class Layout:
         per object, and gets None for a deleted one.
     :ivar caches_absence: whether a read that finds no object is cached too. That is
         safe only if clients cannot invent keys, because they could fill the cache.
+    :ivar cached_max: the most objects of this type to cache, if it has its own limit.
     :ivar line: the struct type of the object's lines, which are stored in ``lines``.
     """
 
@@ -243,6 +244,7 @@ class Layout:
     always: bool
     kept: bool | Callable[[Any], bool]
     caches_absence: bool
+    cached_max: int | None
     line: Any = None
     lines: Table | None = None
     ordered_by: str = ""
@@ -293,6 +295,7 @@ def stored(
     always: bool = False,
     kept: bool | Callable[[Any], bool] = False,
     caches_absence: bool = False,
+    cached_max: int | None = None,
 ) -> Callable[[type[S]], type[S]]:
     """Return a class decorator that maps a struct to the table ``name``.
 
@@ -323,6 +326,7 @@ def stored(
             always,
             kept,
             caches_absence,
+            cached_max,
             line,
             line_table,
             ordered_by,

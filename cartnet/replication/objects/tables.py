@@ -7,7 +7,7 @@ flushed in batches, so a state machine needs SQL only for searches.
 from __future__ import annotations
 
 from collections import defaultdict
-from itertools import chain
+from itertools import chain, islice
 from typing import TYPE_CHECKING, Any, Final, NoReturn, TypeVar, cast
 
 import msgspec
@@ -17,7 +17,7 @@ from cartnet.replication.objects.layout import LAYOUTS, Layout, Row, Table, inte
 from cartnet.replication.objects.rows import ObjectChanges, table_diffs
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Callable, Iterable, Iterator, Sequence
 
     from cartnet.base.environment import Cursor
 
@@ -26,6 +26,10 @@ STATEMENT_ROWS: Final = (128, 16, 4, 1)
 is used first.
 """
 
+_LOAD_KEYS_MAX: Final = 500
+
+_MERGED_OBJECTS_MAX: Final = 256
+"""A read of more objects of one limited type is a scan, and does not fill the cache."""
 
 S = TypeVar("S", bound=msgspec.Struct)
 T = TypeVar("T")
@@ -52,7 +56,7 @@ class Tables:
         with the cache. Set them with :meth:`note`.
     :ivar keys_used: notes on each user's idempotency keys, by username.
     :ivar extra_size: the approximate number of cached lines and notes.
-    :ivar generation: the number of times that the cache has been cleared.
+    :ivar generation: the number of times that objects have been evicted.
     """
 
     def __init__(self, cursor: Cursor) -> None:
@@ -75,6 +79,25 @@ class Tables:
         except KeyError:
             found = self._read(kind, key)
         return found
+
+    def load(self, kind: type[msgspec.Struct], keys: Sequence[Any]) -> None:
+        """Cache several objects with few queries, so that :meth:`get` needs none.
+
+        Composite keys may only differ in their last part.
+        """
+        layout, known = LAYOUTS[kind], self._cache[kind]
+        missing = [key for key in keys if key not in known]
+        *shared, last = layout.table.key
+        for start in range(0, len(missing), _LOAD_KEYS_MAX):
+            chunk = missing[start : start + _LOAD_KEYS_MAX]
+            columns = [layout.key_columns(key) for key in chunk]
+            terms = [f"{name} = ?" for name in shared]
+            terms.append(f"{last} IN ({', '.join('?' * len(chunk))})")
+            values = (*columns[0][:-1], *[each[-1] for each in columns])
+            # An object that is not cached has no pending changes.
+            self.select_flushed(kind, " AND ".join(terms), *values)
+            for key in chunk:
+                known.setdefault(key, None)
 
     def put(self, new: msgspec.Struct) -> None:
         """Insert an object, or replace the one with the same key."""
@@ -193,7 +216,17 @@ class Tables:
                 )
         if _count(self._cache) + self.extra_size > OBJECTS_CACHED_MAX:
             self.clear_cache()
+        self._evict()
         return changes
+
+    def _evict(self) -> None:
+        """Drop the oldest objects of each type that has exceeded its own limit."""
+        for kind, known in self._cache.items():
+            limit = LAYOUTS[kind].cached_max
+            if limit is not None and len(known) > limit:
+                self.generation += 1
+                for key in list(islice(known, len(known) - limit * 7 // 8)):
+                    del known[key]
 
     def write(self, cursor: Cursor, changes: ObjectChanges) -> None:
         """Write changes from :meth:`take_changes` to the tables.
@@ -214,14 +247,18 @@ class Tables:
     def merge_cache(self, reader: Tables) -> None:
         """Copy the objects that ``reader`` has cached into this cache, if they fit.
 
-        ``reader`` must have seen everything that was flushed before this cache was last
-        cleared. Objects that changed since then are already cached, and are not
+        ``reader`` must have seen everything that was flushed before this cache last
+        evicted objects. Objects that changed since then are already cached, and are not
         overwritten.
         """
         room = OBJECTS_CACHED_MAX // 2 - _count(self._cache)
         for kind, objects in reader._cache.items():
             known, layout = self._cache[kind], LAYOUTS[kind]
             if layout.kept is not True:
+                continue
+            if layout.cached_max is not None and (
+                len(objects) > _MERGED_OBJECTS_MAX or len(known) >= layout.cached_max
+            ):
                 continue
             for key, found in objects.items():
                 if self.extra_size >= room:

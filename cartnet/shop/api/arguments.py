@@ -20,6 +20,7 @@ from cartnet.replication.rpc.arguments import Arguments
 from cartnet.replication.rpc.field_types import Index, LogLines, ReplicaName
 from cartnet.shop.api.field_types import (
     Batch,
+    Category,
     ControlCommand,
     Delivery,
     Description,
@@ -31,10 +32,12 @@ from cartnet.shop.api.field_types import (
     ItemName,
     Label,
     Note,
+    Options,
     OrderId,
     PartCount,
     PartNumber,
     Picture,
+    Pictures,
     Price,
     Quantity,
     QuantityChange,
@@ -71,6 +74,11 @@ FIELD_TYPES: Final[Mapping[str, Any]] = {
     "tax_class": TaxClassOrEmpty,
     "weight_grams": Weight,
     "requires_shipping": Flag,
+    "compare_at_price": Price,
+    "track_stock": Flag,
+    "options": Options,
+    "pictures": Pictures,
+    "category": Category,
     "batch": Batch,
     "part": PartNumber,
     "parts": PartCount,
@@ -80,7 +88,7 @@ FIELD_TYPES: Final[Mapping[str, Any]] = {
     "group_id": GroupId,
     "shard": GroupName,
     **dict.fromkeys(("created_at", "pay_by"), Timestamp),
-    **dict.fromkeys(("category", "group", "option"), Label),
+    **dict.fromkeys(("group", "option"), Label),
     **dict.fromkeys(("note", "internal_note", "reason"), Note),
     **dict.fromkeys(("by", "user", "reference", "refund", "provider"), SingleLine),
     **dict.fromkeys(
@@ -180,7 +188,7 @@ class GetLog(Arguments, frozen=True):
 
 
 TRUSTED_FIELDS: Final = frozenset(
-    {"unchecked", "address", "by", "token", "created_at", "provider"}
+    {"unchecked", "address", "by", "token", "created_at", "provider", "reloads"}
 )
 """The arguments that only callers who know the cluster's shared secret may send, unless
 a call lists them in its ``public_fields``.
@@ -191,6 +199,7 @@ OMITTABLE_SINCE: Final[Mapping[str, int]] = {
     "address": 3,
     "all": 5,
     "itemised": 7,
+    "reloads": 7,
     **dict.fromkeys(("keep_orders", "preferred_shard", "shard", "with_access_keys"), 7),
     **dict.fromkeys(("numbered", "shipping_free_from", "tax"), 4),
 }

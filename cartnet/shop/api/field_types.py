@@ -12,15 +12,21 @@ from msgspec import Meta
 
 from cartnet.base.limits import (
     CATALOGUE_ITEMS_MAX,
+    CATEGORY_CHARACTERS_MAX,
     DESCRIPTION_CHARACTERS_MAX,
     INTEGER_MAX,
     ITEM_ID_CHARACTERS_MAX,
+    ITEM_IDS_MAX,
     ITEM_NAME_CHARACTERS_MAX,
+    ITEM_OPTIONS_MAX,
+    ITEM_PICTURES_MAX,
+    LABEL_CHARACTERS_MAX,
     PASSWORD_CHARACTERS_MAX,
     PASSWORD_CHARACTERS_MIN,
     PICTURE_CHARACTERS_MAX,
     PRICE_MAX,
     QUANTITY_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
     USERNAME_CHARACTERS_MAX,
 )
@@ -29,9 +35,6 @@ from cartnet.shop.api.admin_commands import REPLICA_CONTROLS
 
 ORDER_ID_CHARACTERS_MAX: Final = 128
 """The longest order id in a request. A longer one is a ``bad_request``."""
-
-CATEGORY_CHARACTERS_MAX: Final = 100
-"""The longest category name."""
 
 TAX_CLASS_CHARACTERS_MAX: Final = 32
 """The longest name of a tax class."""
@@ -69,6 +72,14 @@ ItemId = Annotated[
         "or leading or trailing spaces",
     ),
 ]
+ItemIds = Annotated[
+    tuple[ItemId, ...],
+    Meta(
+        min_length=1,
+        max_length=ITEM_IDS_MAX,
+        description=f"a list of 1 to {ITEM_IDS_MAX} item ids",
+    ),
+]
 ItemName = Annotated[
     str,
     Meta(
@@ -87,16 +98,51 @@ Description = Annotated[
 Label = Annotated[
     str,
     Meta(
+        pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{LABEL_CHARACTERS_MAX}}}\Z",
+        description=f"one line of at most {LABEL_CHARACTERS_MAX} characters",
+    ),
+]
+Category = Annotated[
+    str,
+    Meta(
         pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{0,{CATEGORY_CHARACTERS_MAX}}}\Z",
         description=f"one line of at most {CATEGORY_CHARACTERS_MAX} characters",
     ),
 ]
+_OptionText = Annotated[
+    str, Meta(pattern=rf"\A[^\x00-\x1f\x7f-\x9f]{{1,{LABEL_CHARACTERS_MAX}}}\Z")
+]
+Options = Annotated[
+    dict[_OptionText, _OptionText],
+    Meta(
+        max_length=ITEM_OPTIONS_MAX,
+        description=f"an object with at most {ITEM_OPTIONS_MAX} names and values, each"
+        f" one line of 1 to {LABEL_CHARACTERS_MAX} characters",
+    ),
+]
+_PICTURE: Final = r"https?://[!-~]+|[A-Za-z0-9_-]+\.[a-z]+"
+_PICTURE_DESCRIPTION: Final = "the name of an uploaded picture, or an https:// URL"
 Picture = Annotated[
     str,
     Meta(
-        pattern=r"\A(https?://[!-~]+|[A-Za-z0-9_-]+\.[a-z]+)?\Z",
+        pattern=rf"\A({_PICTURE})?\Z",
         max_length=PICTURE_CHARACTERS_MAX,
-        description="the name of an uploaded picture, or an https:// URL",
+        description=_PICTURE_DESCRIPTION,
+    ),
+]
+_ListedPicture = Annotated[
+    str,
+    Meta(
+        pattern=rf"\A({_PICTURE})\Z",
+        max_length=PICTURE_CHARACTERS_MAX,
+        description=_PICTURE_DESCRIPTION,
+    ),
+]
+Pictures = Annotated[
+    tuple[_ListedPicture, ...],
+    Meta(
+        max_length=ITEM_PICTURES_MAX,
+        description=f"a list of at most {ITEM_PICTURES_MAX} pictures",
     ),
 ]
 Tax = Annotated[
@@ -132,6 +178,14 @@ PartNumber = Annotated[
     int,
     Meta(
         ge=0,
+        lt=SMALL_CATALOGUE_ITEMS_MAX,
+        description=f"an integer from 0 to {SMALL_CATALOGUE_ITEMS_MAX - 1}",
+    ),
+]
+JobPartNumber = Annotated[
+    int,
+    Meta(
+        ge=0,
         lt=CATALOGUE_ITEMS_MAX,
         description=f"an integer from 0 to {CATALOGUE_ITEMS_MAX - 1}",
     ),
@@ -140,8 +194,8 @@ PartCount = Annotated[
     int,
     Meta(
         ge=1,
-        le=CATALOGUE_ITEMS_MAX,
-        description=f"an integer from 1 to {CATALOGUE_ITEMS_MAX}",
+        le=SMALL_CATALOGUE_ITEMS_MAX,
+        description=f"an integer from 1 to {SMALL_CATALOGUE_ITEMS_MAX}",
     ),
 ]
 Username = Annotated[

@@ -22,7 +22,8 @@ from cartnet.base.timeouts import pause
 from cartnet.replication.objects.store import Versions
 from cartnet.shop.api.definitions import CALLS
 from cartnet.shop.api.errors import still_upgrading
-from cartnet.shop.catalogue.commands import ITEM_SHIPPING_AND_TAX_FIELDS
+from cartnet.shop.catalogue.commands import needs_version_7
+from cartnet.shop.catalogue.size import NEEDS_VERSION
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Mapping
@@ -49,21 +50,22 @@ replica leaves enough time for the write.
 _decode_versions = msgspec.json.Decoder(Versions).decode
 
 
-def _has_new_item_field(item: Any) -> bool:
-    return any(getattr(item, name) is not None for name in ITEM_SHIPPING_AND_TAX_FIELDS)
-
-
 GATED: Final[Mapping[str, Callable[[Any], bool]]] = {
     "change_settings": lambda _: True,
     "put_discount": lambda _: True,
     "refund_order": lambda _: True,
     "extend_payment": lambda _: True,
     "confirm_refund": lambda args: args.refund is not None,
-    "put_item": _has_new_item_field,
-    "change_item": _has_new_item_field,
-    "stage_items": lambda args: any(map(_has_new_item_field, args.items)),
+    "put_item": needs_version_7,
+    "change_item": needs_version_7,
+    "stage_items": lambda args: any(map(needs_version_7, args.items)),
+    "import_items": lambda _: False,
+    "begin_import": lambda _: True,
 }
-"""The staff calls that may need version 7, each with a test of its arguments."""
+"""The staff calls that may need version 7, each with a test of its arguments.
+
+A call also needs it if the inventory says so, because the catalogue would become large.
+"""
 
 
 class ReleaseGate:
@@ -100,6 +102,14 @@ class ReleaseGate:
             assert right is not None, "only staff can shut processes out"
             await rights.require(request.session, right, context.deadline)
             await self.require(context.deadline)
+        try:
+            return await handler(context)
+        except ApiError as error:
+            if NEEDS_VERSION not in error.details:
+                raise
+        # The inventory has checked the caller's right, and has changed nothing.
+        self._passed = False
+        await self.require(context.deadline)
         return await handler(context)
 
     async def require(self, deadline: float) -> None:

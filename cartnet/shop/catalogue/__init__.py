@@ -6,8 +6,13 @@ Read in this order::
     tables.py        the stored items, descriptions and staged imports
     commands.py      the commands that change items and stock
     results.py       items as the API returns them
-    rules.py         items, stock and revisions in the state machine
-    imports.py       stages an import, and applies it in one log entry
+    fields.py        applies the fields of a command to an item's row
+    view.py          reads items and revisions, also in the middle of an import
+    size.py          the size of the catalogue, and its limits
+    rules.py         changes items and stock in the state machine
+    imports.py       stages a small import, and applies it in one log entry
+    import_jobs.py   stages, commits and merges an import of any size
+    merger.py        proposes the background steps of import jobs
     stock_ledger.py  checks that stock is conserved
     handlers.py      handles catalogue calls in the inventory
     feed.py          serves watch_inventory from an inventory replica

@@ -4,14 +4,27 @@ from __future__ import annotations
 
 from typing import Any, Final
 
-from cartnet.base.limits import STAGED_ITEMS_MAX
+from cartnet.base.limits import IMPORT_JOB_PART_ITEMS_MAX, STAGED_ITEMS_MAX
 from cartnet.replication.rpc.arguments import Arguments
 from cartnet.shop.api.arguments import NoArguments, arguments_for, list_of
 from cartnet.shop.api.call import Call, by_name
-from cartnet.shop.api.field_types import Flag, ItemId, Revision, SingleLine
+from cartnet.shop.api.field_types import (
+    Batch,
+    Flag,
+    ItemId,
+    ItemIds,
+    JobPartNumber,
+    Revision,
+    SingleLine,
+    Total,
+)
 from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CancelImport,
     ChangeItem,
     ChangeStock,
+    CommitImport,
     ImportItems,
     PutItem,
     RemoveItem,
@@ -23,7 +36,9 @@ from cartnet.shop.catalogue.commands import (
 from cartnet.shop.catalogue.results import (
     DescribedItems,
     Imported,
+    ImportStatus,
     Items,
+    SelectedItems,
     ShownItem,
     Staged,
 )
@@ -40,9 +55,22 @@ class GetItemArgs(Arguments, frozen=True):
     all: Flag = False
 
 
+class ItemIdsArgs(Arguments, frozen=True):
+    ids: ItemIds
+    all: Flag = False
+
+
 class WatchInventoryArgs(Arguments, frozen=True):
+    """Balancers set ``reloads``, to follow a large catalogue too."""
+
     from_revision: Revision | None = None
     all: Flag = False
+    reloads: Flag = False
+
+
+class GetImportArgs(Arguments, frozen=True):
+    batch: Batch | None = None
+    by: SingleLine | None = None
 
 
 class ListItemsArgs(Arguments, frozen=True):
@@ -71,14 +99,23 @@ StageItemsArgs = arguments_for(
 )
 
 
+AddImportItemsArgs = arguments_for(
+    AddImportItems,
+    part=JobPartNumber,
+    items=list_of(StagedItem, IMPORT_JOB_PART_ITEMS_MAX, "items"),
+)
+
+
 CALLS: Final = by_name(
     Call(
         "get_inventory",
         GetInventoryArgs,
         "anyone",
-        "List all items with their prices and stock, sorted by id",
+        "List all items with their prices and stock, sorted by id. A large catalogue is"
+        " `too_large`",
         Items,
         http="GET /inventory",
+        errors=("too_large",),
         is_read=True,
         is_large=True,
     ),
@@ -93,12 +130,30 @@ CALLS: Final = by_name(
         is_read=True,
     ),
     Call(
+        "get_items",
+        ItemIdsArgs,
+        "anyone",
+        "Get several items by id, without their descriptions. Unknown ids are left out",
+        SelectedItems,
+        http="GET /lookup",
+        errors=("too_large",),
+        is_read=True,
+        is_large=True,
+    ),
+    Call(
+        "watch_items",
+        ItemIdsArgs,
+        "anyone",
+        "Subscribe to the current values of some items, and to their changes",
+        errors=("overloaded", "too_large"),
+    ),
+    Call(
         "watch_inventory",
         WatchInventoryArgs,
         "anyone",
-        "Subscribe to changes of the inventory. More than 32 subscriptions "
+        "Subscribe to all changes of a small catalogue. More than 32 subscriptions "
         "fail with `overloaded`",
-        errors=("overloaded",),
+        errors=("overloaded", "too_large"),
     ),
     Call(
         "put_item",
@@ -117,10 +172,10 @@ CALLS: Final = by_name(
         ChangeItemArgs,
         "staff",
         "Change only the given fields of an item. Omit `stock` to avoid overwriting"
-        " concurrent sales. An empty string clears a text, and 0 the weight",
+        " concurrent sales. An empty value or 0 clears an optional field",
         Items,
         http="PATCH /inventory/{item}",
-        errors=("not_found", "conflict"),
+        errors=("not_found", "conflict", "too_large"),
         via="catalogue",
         right="catalogue",
         is_large=True,
@@ -177,7 +232,7 @@ CALLS: Final = by_name(
         "stage_items",
         StageItemsArgs,
         "staff",
-        "Upload one part of a catalogue import without applying it. Each of `items`"
+        "Upload one part of a small import without applying it. Each of `items`"
         " has the arguments of `change_item`",
         Staged,
         http="POST /imports/{batch}/parts",
@@ -188,11 +243,69 @@ CALLS: Final = by_name(
         "import_items",
         arguments_for(ImportItems),
         "staff",
-        "Apply all uploaded parts of an import atomically. `replace` removes the"
+        "Apply all uploaded parts of a small import atomically. `replace` removes the"
         " items that are not in the import, and `check` is a dry run",
         Imported,
         http="POST /imports/{batch}",
         errors=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "begin_import",
+        arguments_for(BeginImport, total=Total),
+        "staff",
+        "Start an import job of any size. `replace` removes the items that are not in"
+        " the import, and `total` announces its number of items. While another job"
+        " runs, this is a `conflict`",
+        ImportStatus,
+        http="PUT /imports/{batch}",
+        errors=("conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "add_import_items",
+        AddImportItemsArgs,
+        "staff",
+        "Upload one part of an import job. Each of `items` has the arguments of"
+        " `change_item`. Parts may arrive in any order, and more than once",
+        ImportStatus,
+        http="POST /imports/{batch}/items",
+        errors=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "commit_import",
+        arguments_for(CommitImport, count=Total),
+        "staff",
+        "Apply an import job atomically, provided that it has `count` items",
+        ImportStatus,
+        http="POST /imports/{batch}/commit",
+        errors=("not_found", "conflict", "too_large"),
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "cancel_import",
+        arguments_for(CancelImport),
+        "staff",
+        "Discard an import job that has not been committed",
+        ImportStatus,
+        http="DELETE /imports/{batch}",
+        errors=("not_found", "conflict"),
+        via="catalogue",
+        right="catalogue",
+    ),
+    Call(
+        "get_import",
+        GetImportArgs,
+        "staff",
+        "Get the progress of an import job. Without `batch`, get that of the latest",
+        ImportStatus,
+        http="GET /imports",
+        errors=("not_found",),
         via="catalogue",
         right="catalogue",
     ),

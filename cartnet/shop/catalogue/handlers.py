@@ -15,17 +15,18 @@ from cartnet.shop.accounts import staff_rules
 from cartnet.shop.api.definitions import writes_via
 from cartnet.shop.api.errors import still_upgrading
 from cartnet.shop.api.session_watch import SessionCheckedSubscription
+from cartnet.shop.catalogue import import_jobs, stock_ledger
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue import stock_ledger
 from cartnet.shop.catalogue.commands import (
     ITEM_DETAIL_FIELDS,
-    ITEM_SHIPPING_AND_TAX_FIELDS,
     ChangeItem,
     PutItem,
     SetStock,
     StageItems,
+    needs_version_7,
 )
 from cartnet.shop.catalogue.feed import CatalogueFeed
+from cartnet.shop.catalogue.merger import ImportMerger
 from cartnet.shop.machines import inventory
 
 if TYPE_CHECKING:
@@ -51,6 +52,7 @@ class CatalogueHandlers:
         self._clock = dispatcher.environment.clock
         self._ledger = stock_ledger.StockLedger()
         self._ledger_started_at = 0.0
+        self._merger = ImportMerger(dispatcher)
         # One feed for the public, and one for staff that includes hidden items.
         self._feeds = {
             hidden: CatalogueFeed(
@@ -67,6 +69,7 @@ class CatalogueHandlers:
             {
                 "get_inventory": self._get_inventory,
                 "get_item": self._get_item,
+                "get_items": self._get_items,
                 "watch_inventory": self._watch_inventory,
             }
         )
@@ -74,6 +77,7 @@ class CatalogueHandlers:
             {
                 "find_item": self._find_item,
                 "list_items": self._list_items,
+                "get_import": self._get_import,
                 **dict.fromkeys(writes_via("catalogue"), self._change_catalogue),
                 "set_stock": self._set_stock,
                 "conservation": self._check_conservation,
@@ -81,16 +85,22 @@ class CatalogueHandlers:
         )
 
     def on_elected(self) -> None:
-        """Discard the cached stock ledger, which a snapshot may have invalidated."""
+        """Discard the cached stock ledger, which a snapshot may have invalidated.
+
+        Also continue an import that the previous leader was merging.
+        """
         self._ledger = stock_ledger.StockLedger()
+        self._merger.wake()
 
     def on_applied(self) -> None:
-        """Notify the feeds that entries were applied."""
+        """Notify the feeds and the merger that entries were applied."""
+        self._merger.wake()
         for feed in self._feeds.values():
             feed.on_applied()
 
     def stop(self) -> None:
-        """End all subscriptions."""
+        """End all subscriptions and background work."""
+        self._merger.stop()
         for feed in self._feeds.values():
             feed.stop()
 
@@ -161,6 +171,17 @@ class CatalogueHandlers:
 
         return await self._dispatcher.read_response(context, require_initialised(query))
 
+    async def _get_items(self, context: RequestContext) -> object:
+        hidden = await self._include_hidden(context)
+        query = partial(catalogue.some_items, ids=context.args.ids, hidden=hidden)
+        return await self._dispatcher.read_response(context, require_initialised(query))
+
+    async def _get_import(self, context: RequestContext) -> object:
+        if context.args.by is None:
+            await self._require_right(context)
+        query = partial(import_jobs.status, batch=context.args.batch)
+        return await self._dispatcher.read_linearizable(context, query)
+
     async def _list_items(self, context: RequestContext) -> object:
         if context.args.by is None:
             await self._require_right(context)
@@ -229,13 +250,15 @@ def _reject_newer_fields(command: Command, version: int) -> None:
         raise still_upgrading(
             "the inventory", "items can only have a name, price and stock until then"
         )
-    items = command.items if isinstance(command, StageItems) else (command,)
-    if version < versions.V7 and any(
-        _sets_any(item, ITEM_SHIPPING_AND_TAX_FIELDS) for item in items
+    if version >= versions.V7 or not isinstance(
+        command, PutItem | ChangeItem | StageItems
     ):
+        return
+    changes = command.items if isinstance(command, StageItems) else (command,)
+    if any(map(needs_version_7, changes)):
         raise still_upgrading(
             "the inventory",
-            "tax_class, weight_grams and requires_shipping cannot be set until then",
+            "items can only have the fields and limits of release 0.5.0 until then",
         )
 
 

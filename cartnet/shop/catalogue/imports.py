@@ -1,4 +1,7 @@
-"""Catalogue imports: parts are staged, then one log entry applies them all."""
+"""Small imports: parts are staged, then one log entry applies them all.
+
+Unlike an import job, this works while hosts run an older release.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,9 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from cartnet.base.limits import SMALL_CATALOGUE_ITEMS_MAX
 from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.catalogue import fields, import_jobs, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import Imported, Staged
@@ -23,6 +28,12 @@ STAGED_SECONDS_MAX: Final = 3600
 PARTS_MISSING: Final = CommandRejected(
     "not_found",
     "Some parts of this import are missing: upload them again, then repeat this call.",
+)
+
+NEEDS_JOB: Final = CommandRejected(
+    "too_large",
+    f"import_items takes at most {SMALL_CATALOGUE_ITEMS_MAX} items, and cannot replace"
+    " a large catalogue: use begin_import.",
 )
 
 _RESULT_PART: Final = -1
@@ -53,7 +64,7 @@ def apply(
     if [each.part for each in staged] != list(range(command.parts)):
         return PARTS_MISSING
     items = _items_of(staged)
-    outcome = _dry_run(tables, items, replaces=command.replace)
+    outcome = _dry_run(tables, items, command)
     if isinstance(outcome, CommandRejected) or command.check:
         return outcome
     outcome = msgspec.structs.replace(outcome, revision=index)
@@ -76,32 +87,32 @@ def _items_of(staged: list[StagedItemsRow]) -> list[StagedItem]:
 
 
 def _dry_run(
-    tables: Tables, items: list[StagedItem], *, replaces: bool
+    tables: Tables, items: list[StagedItem], command: ImportItems
 ) -> Imported | CommandRejected:
     """Validate an import and count its changes, without changing anything."""
-    size = catalogue.CatalogueSize() if replaces else catalogue.size(tables)
+    if len(items) > SMALL_CATALOGUE_ITEMS_MAX or (
+        command.replace and not size.is_small(tables)
+    ):
+        return NEEDS_JOB
+    existing = {row.item: row for row in view.get_many(tables, [i.item for i in items])}
+    new_size = size.CatalogueSize() if command.replace else size.current(tables)
     seen: set[str] = set()
-    added = unchanged = 0
+    unchanged = 0
     for item in items:
         if item.item in seen:
-            return CommandRejected(
-                "conflict", f"The item {item.item} appears twice in the import."
-            )
+            return import_jobs.duplicate(item.item)
         seen.add(item.item)
-        old, new = catalogue.before_and_after(tables, 0, item)
-        if old is None and (not item.name or item.price is None):
-            return CommandRejected(
-                "not_found",
-                f"There is no item {item.item}: a new one needs a name and a price.",
-            )
-        size = size.with_change(None if replaces else old, new)
-        added += old is None
-        unchanged += old is not None and not catalogue.differs(tables, old, new, item)
-    if size.rejection is not None:
-        return size.rejection
-    removed = 0
-    if replaces:
-        present = catalogue.items(tables).items
-        removed = sum(each.id not in seen for each in present)
-    changed = len(items) - added - unchanged
-    return Imported(catalogue.revision(tables), added, changed, unchanged, removed)
+        old = existing.get(item.item)
+        if fields.is_incomplete(old, item):
+            return import_jobs.incomplete(item.item)
+        new = fields.updated(old, item, 0)
+        new_size = new_size.with_change(None if command.replace else old, new)
+        unchanged += catalogue.is_unchanged(tables, old, item)
+    rejection = size.check(tables, new_size)
+    # A dry run must not cause older releases to be shut out.
+    if rejection and not (command.check and size.NEEDS_VERSION in rejection.details):
+        return rejection
+    matched = len(existing)
+    removed = size.current(tables).items - matched if command.replace else 0
+    added, changed = len(items) - matched, matched - unchanged
+    return Imported(view.revision(tables), added, changed, unchanged, removed)

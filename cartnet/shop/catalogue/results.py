@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from cartnet.shop.catalogue.tables import ImportState
+
 
 class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     """A catalogue item, without its description.
@@ -15,6 +17,12 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     :ivar option: The label of this variant within its group.
     :ivar tax_class: The class that selects its tax rate; null for ``standard``.
     :ivar requires_shipping: False for goods that are not shipped, such as services.
+    :ivar compare_at_price: The usual price of an item that is on sale.
+    :ivar track_stock: False for goods that never run out. Their ``stock`` is always
+        1,000,000,000.
+    :ivar options: The variant's value for each named option, such as its size.
+    :ivar pictures: All its pictures, starting with ``picture``. It is absent if only
+        ``picture`` has been set.
     """
 
     id: str
@@ -30,6 +38,10 @@ class Item(msgspec.Struct, frozen=True, omit_defaults=True):
     tax_class: str | None = None
     weight_grams: int | None = None
     requires_shipping: bool = True
+    compare_at_price: int | None = None
+    track_stock: bool = True
+    options: dict[str, str] | None = None
+    pictures: tuple[str, ...] | None = None
 
 
 class DescribedItem(Item, frozen=True, omit_defaults=True):
@@ -61,6 +73,28 @@ class Imported(msgspec.Struct, frozen=True):
     removed: int
 
 
+class ImportStatus(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The progress of an import job, and the changes that it makes.
+
+    :ivar state: ``merging`` and ``done`` both mean that the import has taken effect.
+    :ivar total: The number of items that the client has announced.
+    :ivar staged: The number of items that have arrived.
+    :ivar merged: The number of those that have been merged into the stored catalogue.
+    :ivar reason: Why it was cancelled.
+    """
+
+    batch: str
+    state: ImportState
+    total: int | None
+    staged: int
+    merged: int
+    added: int
+    changed: int
+    unchanged: int
+    removed: int
+    reason: str | None = None
+
+
 class Staged(msgspec.Struct, frozen=True):
     """One part of a catalogue import is stored, but not yet applied."""
 
@@ -88,22 +122,36 @@ class InventoryChanged(msgspec.Struct, frozen=True):
     revision: int
 
 
-class CatalogueChanges(msgspec.Struct, frozen=True):
+class CatalogueChanges(msgspec.Struct, frozen=True, omit_defaults=True):
     """The changes that bring a subscriber's copy of the catalogue up to ``revision``.
 
     :ivar full: Whether ``items`` is the whole catalogue and replaces the copy.
     :ivar items: The new and changed items, sorted by id.
     :ivar removed: The ids of the removed items.
+    :ivar reload: Whether the changes of a large catalogue cannot be listed, so that
+        every item of the copy may be outdated.
     """
 
     revision: int
     full: bool
     items: tuple[Item, ...]
     removed: tuple[str, ...]
+    reload: bool = False
 
 
 class Items(Inventory, omit_defaults=True, frozen=True):
-    """All items, sorted by id. ``revision`` increases with every change."""
+    """All items, sorted by id. ``revision`` increases with every change.
+
+    :ivar partial: Whether the catalogue is too large to list, so that ``items`` only
+        has the changed item.
+    """
+
+    stale: bool = False
+    partial: bool = False
+
+
+class SelectedItems(Inventory, omit_defaults=True, frozen=True):
+    """Those of the requested items that exist, sorted by id."""
 
     stale: bool = False
 

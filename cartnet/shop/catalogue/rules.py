@@ -1,22 +1,19 @@
-"""Items in the inventory group's state machine: their fields, stock and revisions."""
+"""Items in the inventory group's state machine: their responses, changes and stock."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeVar
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import asdict, replace
 
-from cartnet.base import versions
 from cartnet.base.limits import (
-    CATALOGUE_ITEMS_MAX,
-    LINE_BYTES_MAX,
     REVISIONS_BEHIND_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
     STOCK_MAX,
 )
-from cartnet.config.shop import format_tax_rate, parse_tax_rate
 from cartnet.replication.objects.commands import CommandRejected
-from cartnet.replication.objects.group import version
+from cartnet.shop.catalogue import fields, size, view
 from cartnet.shop.catalogue.commands import StagedItem
 from cartnet.shop.catalogue.results import (
     CatalogueChanges,
@@ -25,23 +22,14 @@ from cartnet.shop.catalogue.results import (
     Inventory,
     Item,
 )
-from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow
+from cartnet.shop.catalogue.tables import DescriptionRow, ImportedItemRow, ItemRow
 from cartnet.shop.machines.stored_rejections import stored_rejection
-from cartnet.shop.settings.model import STANDARD_CLASS
 
 if TYPE_CHECKING:
-    from collections.abc import Iterable
+    from collections.abc import Iterable, Sequence
 
     from cartnet.replication.objects.tables import Tables
-    from cartnet.shop.catalogue.commands import ChangeItem, PutItem
-
-T = TypeVar("T", str, int)
-
-CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
-"""The largest encoded size of the whole catalogue, without descriptions. The catalogue
-must fit in one response line; a change that would exceed this fails with ``too_large``.
-"""
-
+    from cartnet.shop.catalogue.commands import ItemChange
 
 INITIAL_ITEMS: Final = (
     Item("A", "Item A", 100, 100),
@@ -50,93 +38,25 @@ INITIAL_ITEMS: Final = (
 )
 """The sample items of a new or reset inventory. Prices are in cents."""
 
-FULL: Final = stored_rejection(
-    "too_large", f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items."
-)
-"""The rejection for a full catalogue in format versions below 5."""
-
 STOCK_TOO_LARGE: Final = stored_rejection(
     "too_large", f"The stock of an item is at most {STOCK_MAX}."
 )
 STOCK_TOO_SMALL: Final = stored_rejection(
     "conflict", "The stock of an item cannot fall below zero."
 )
+TOO_LARGE_TO_LIST: Final = CommandRejected(
+    "too_large",
+    "The catalogue is too large for one response: use find_items, get_items,"
+    " watch_items or list_items.",
+)
 
-_RECENT: Final = "recent items"
-"""The key under which recent changes are cached: a revision, and the items changed
-since that revision, by id.
-"""
-
-_ITEM_BYTES: Final = 150
-"""An upper bound on an item's encoded size in bytes, without its strings and its
-shipping and tax fields.
-"""
+_LIST_ROWS: Final = 500
+"""The number of items that ``list_items`` reads at a time."""
 
 _encode = msgspec.json.Encoder().encode
 
 
-class CatalogueSize(NamedTuple):
-    """The size of a catalogue.
-
-    :ivar length: An upper bound on the encoded size of its items, in bytes.
-    """
-
-    items: int = 0
-    length: int = 0
-
-    def with_change(self, old: ItemRow | None, new: ItemRow | None) -> CatalogueSize:
-        """Return the size after ``old`` is replaced with ``new``."""
-        items, length = self
-        for item, sign in ((old, -1), (new, 1)):
-            if item is not None and not item.removed:
-                items += sign
-                length += sign * _length(item)
-        return CatalogueSize(items, length)
-
-    @property
-    def rejection(self) -> CommandRejected | None:
-        """The rejection for a catalogue of this size, or None if it is allowed."""
-        if self.items > CATALOGUE_ITEMS_MAX:
-            return stored_rejection(
-                "too_large",
-                f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items; this would"
-                f" make {self.items}.",
-            )
-        if self.length > CATALOGUE_BYTES_MAX:
-            return stored_rejection(
-                "too_large",
-                "The names of all items, with their categories and pictures, are too"
-                f" long together: {self.length} bytes of {CATALOGUE_BYTES_MAX}.",
-            )
-        return None
-
-
-def _length(item: ItemRow) -> int:
-    texts = (item.item, item.name, item.category, item.picture, item.item_group)
-    length = _ITEM_BYTES + len(_encode((*texts, item.option)))
-    # Newer fields count only when set, so that every release computes the same size
-    # for an item without them.
-    if item.tax_class is not None:
-        length += len(f',"tax_class":"{item.tax_class}"')
-    if item.weight_grams is not None:
-        length += len(f',"weight_grams":{item.weight_grams}')
-    if not item.requires_shipping:
-        length += len(',"requires_shipping":false')
-    return length
-
-
 # --- Reads ---------------------------------------------------------------------------
-
-
-def revision(tables: Tables) -> int:
-    """Return the log index of the latest change to any item, or 0 if there is none."""
-    latest: int | None = tables.notes.get(ItemRow)
-    if latest is None:
-        tables.flush()
-        tables.cursor.execute("SELECT COALESCE(MAX(revision), 0) FROM items")
-        latest = int(tables.cursor.fetchone()[0])
-        tables.note(ItemRow, latest)
-    return latest
 
 
 def to_response(item: ItemRow) -> Item:
@@ -155,6 +75,10 @@ def to_response(item: ItemRow) -> Item:
         item.tax_class,
         item.weight_grams,
         bool(item.requires_shipping),
+        item.compare_at_price,
+        bool(item.track_stock),
+        None if item.options is None else fields.decode_options(item.options),
+        None if item.pictures is None else fields.decode_pictures(item.pictures),
     )
 
 
@@ -162,10 +86,21 @@ def items(tables: Tables, *, hidden: bool = True) -> Inventory:
     """Return all items, sorted by id, and the current revision.
 
     :param hidden: Whether to include hidden items.
+    :raises ApiError: ``too_large``, unless the catalogue is small.
     """
-    found = tables.select(ItemRow, "removed = 0 ORDER BY item")
-    listed = [to_response(item) for item in found if hidden or not item.hidden]
-    return Inventory(revision(tables), tuple(listed))
+    if not size.is_small(tables):
+        TOO_LARGE_TO_LIST.raise_()
+    return _inventory(tables, view.page(tables, "", SMALL_CATALOGUE_ITEMS_MAX), hidden)
+
+
+def some_items(tables: Tables, ids: Sequence[str], *, hidden: bool) -> Inventory:
+    """Return those of some items that exist, sorted by id, and the current revision."""
+    return _inventory(tables, view.get_many(tables, sorted(set(ids))), hidden)
+
+
+def _inventory(tables: Tables, rows: list[ItemRow], hidden: bool) -> Inventory:
+    listed = [to_response(item) for item in rows if hidden or not item.hidden]
+    return Inventory(view.revision(tables), tuple(listed))
 
 
 def changes(
@@ -173,18 +108,21 @@ def changes(
 ) -> CatalogueChanges:
     """Return the changes since ``from_revision``.
 
-    Return the full catalogue if that revision is None, in the future or from before a
-    restore. Also do so if more items have changed than a catalogue can hold: removed
-    items keep their rows, so the list might not fit in one response.
+    They cannot be listed if that revision is None, in the future or from before a
+    restore or a reload, or if they would not fit in one response. The result is then a
+    small catalogue in full, or the request to reload a large one.
     """
-    latest = revision(tables)
+    latest = view.revision(tables)
+    changed = None
     oldest = max(0, latest - REVISIONS_BEHIND_MAX)
-    if from_revision is None or not oldest <= from_revision <= latest:
-        return CatalogueChanges(latest, True, items(tables, hidden=hidden).items, ())
-    # Sort here. With ORDER BY, SQLite would scan all items by id.
-    changed = sorted(_changed_since(tables, from_revision), key=lambda item: item.item)
-    if len(changed) > CATALOGUE_ITEMS_MAX:
-        return CatalogueChanges(latest, True, items(tables, hidden=hidden).items, ())
+    if from_revision is not None and oldest <= from_revision <= latest:
+        changed = view.changed_since(tables, from_revision, SMALL_CATALOGUE_ITEMS_MAX)
+    if changed is None or not _fit_in_one_event(changed):
+        if size.is_small(tables):
+            everything = items(tables, hidden=hidden).items
+            return CatalogueChanges(latest, True, everything, ())
+        return CatalogueChanges(latest, False, (), (), reload=True)
+    changed.sort(key=lambda item: item.item)
     visible = [
         item for item in changed if not item.removed and (hidden or not item.hidden)
     ]
@@ -197,26 +135,22 @@ def changes(
     )
 
 
-def _changed_since(tables: Tables, after: int) -> list[ItemRow]:
-    """Return the items changed after a revision. Recent changes come from memory."""
-    recent = tables.notes.get(_RECENT)
-    if recent is None or after < recent[0]:
-        return tables.select(ItemRow, "revision > ?", after)
-    return [item for item in recent[1].values() if item.revision > after]
+def _fit_in_one_event(changed: list[ItemRow]) -> bool:
+    length = sum(
+        len(_encode(item.item)) + 1 if item.removed else size.length_of(item)
+        for item in changed
+    )
+    return length <= size.SMALL_CATALOGUE_BYTES_MAX
 
 
 def find(tables: Tables, item: str) -> Item | None:
     """Return an item, or None if it does not exist or was removed."""
-    found = tables.get(ItemRow, item)
-    return None if found is None or found.removed else to_response(found)
+    found = fields.if_present(view.get(tables, item))
+    return None if found is None else to_response(found)
 
 
 def with_description(tables: Tables, item: Item) -> DescribedItem:
-    description_row = tables.get(DescriptionRow, item.id)
-    return DescribedItem(
-        **asdict(item),
-        description=None if description_row is None else description_row.text,
-    )
+    return DescribedItem(**asdict(item), description=view.description(tables, item.id))
 
 
 def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedItems:
@@ -226,140 +160,54 @@ def list_page(tables: Tables, after: str | None, length_max: int) -> DescribedIt
     """
     listed: list[DescribedItem] = []
     length = 0
-    rows = tables.select(ItemRow, "removed = 0 AND item > ? ORDER BY item", after or "")
-    for row in rows:
-        item = with_description(tables, to_response(row))
-        length += len(_encode(item)) + 1
-        if length > length_max:
-            return DescribedItems(tuple(listed), listed[-1].id)
-        listed.append(item)
+    while rows := view.page(tables, after or "", _LIST_ROWS):
+        texts = view.descriptions(tables, [row.item for row in rows])
+        for row in rows:
+            values = asdict(to_response(row))
+            item = DescribedItem(**values, description=texts.get(row.item))
+            length += len(_encode(item)) + 1
+            if length > length_max:
+                return DescribedItems(tuple(listed), listed[-1].id)
+            listed.append(item)
+        after = rows[-1].item
     return DescribedItems(tuple(listed), None)
-
-
-def size(tables: Tables) -> CatalogueSize:
-    known: CatalogueSize | None = tables.notes.get(CatalogueSize)
-    if known is None:
-        known = CatalogueSize()
-        for item in tables.select(ItemRow, "removed = 0"):
-            known = known.with_change(None, item)
-        tables.note(CatalogueSize, known)
-    return known
 
 
 # --- Writes --------------------------------------------------------------------------
 
 
-def before_and_after(
-    tables: Tables, index: int, command: PutItem | ChangeItem | StagedItem
-) -> tuple[ItemRow | None, ItemRow]:
-    """Return an item's row before and after a command, without storing anything.
-
-    Fields that the command omits keep their value, or are empty in a new item. The
-    stock with which an item id is first created is stored as ``initial_stock``. Later
-    changes by staff are summed in ``operator_changes``.
-    """
-    old = tables.get(ItemRow, command.item)
-    present = old is not None and not old.removed
-    before = old if old is not None and present else None
-    blank = ItemRow(command.item, "", 0, 0, 0, 0, 0, 0)
-    base = before or blank
-    stock = base.stock if command.stock is None else command.stock
-    assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"
-    initial, operator_changes = stock, 0
-    if old is not None:
-        initial = old.initial_stock
-        operator_changes = old.operator_changes + stock - old.stock
-    new = ItemRow(
-        command.item,
-        base.name if command.name is None else command.name,
-        base.price if command.price is None else command.price,
-        stock,
-        0,
-        index,
-        initial,
-        operator_changes,
-        _updated(command.category, base.category),
-        _updated(command.picture, base.picture),
-        _updated_flag(command.hidden, base.hidden),
-        _updated_tax_rate(command.tax, base.tax),
-        _updated(command.group, base.item_group),
-        _updated(command.option, base.option),
-        _updated_tax_class(command.tax_class, base.tax_class),
-        _updated(command.weight_grams, base.weight_grams),
-        _updated_flag(command.requires_shipping, base.requires_shipping),
-    )
-    return before, new
-
-
-def _updated(value: T | None, before: T | None) -> T | None:
-    """Return a field's new value. None keeps it; an empty string or 0 clears it."""
-    return before if value is None else value or None
-
-
-def _updated_flag(flag: bool | None, before: int) -> int:
-    return before if flag is None else int(flag)
-
-
-def _updated_tax_class(label: str | None, before: str | None) -> str | None:
-    return None if label == STANDARD_CLASS else _updated(label, before)
-
-
-def _updated_tax_rate(text: str | None, before: str | None) -> str | None:
-    return format_tax_rate(parse_tax_rate(text)) if text else _updated(text, before)
-
-
 def put(
-    tables: Tables,
-    index: int,
-    command: PutItem | ChangeItem | StagedItem,
-    *,
-    skip_size_check: bool = False,
+    tables: Tables, index: int, change: ItemChange, *, skip_size_check: bool = False
 ) -> CommandRejected | None:
     """Create an item, or update the given fields of an existing one.
 
     :param skip_size_check: Set by an import, which has already checked its final size.
     """
-    old, new = before_and_after(tables, index, command)
-    if old is not None and not differs(tables, old, new, command):
+    old = view.get(tables, change.item)
+    if is_unchanged(tables, old, change):
         return None
-    if not skip_size_check and (old is None or _length(new) > _length(old)):
-        rejection = _check_size(tables, size(tables).with_change(old, new), old)
-        if rejection is not None:
+    new, present = fields.updated(old, change, index), fields.if_present(old)
+    if present is None or size.length_of(new) > size.length_of(present):
+        new_size = size.current(tables).with_change(old, new)
+        rejection = size.check(tables, new_size, adds_item=present is None)
+        if rejection is not None and not skip_size_check:
             return rejection
     write(tables, old, new)
-    if command.description is not None:
-        _set_description(tables, command.item, command.description)
+    if change.description is not None:
+        set_description(tables, change.item, change.description)
     return None
 
 
-def _check_size(
-    tables: Tables, new_size: CatalogueSize, old: ItemRow | None
-) -> CommandRejected | None:
-    """Reject a catalogue that is too large for the group's format version."""
-    if version(tables) >= versions.V5_ITEM_DETAILS:
-        return new_size.rejection
-    return FULL if old is None and new_size.items > CATALOGUE_ITEMS_MAX else None
-
-
-def differs(
-    tables: Tables,
-    old: ItemRow,
-    new: ItemRow,
-    command: PutItem | ChangeItem | StagedItem,
-) -> bool:
-    """Return whether a command changes an item or its description."""
-    if to_response(old) != to_response(new):
-        return True
-    if command.description is None:
+def is_unchanged(tables: Tables, old: ItemRow | None, change: ItemChange) -> bool:
+    """Return whether a change leaves an item and its description as they are."""
+    if old is None or old != fields.updated(old, change, old.revision):
         return False
-    description_row = tables.get(DescriptionRow, command.item)
-    return command.description != (
-        "" if description_row is None else description_row.text
-    )
+    text = change.description
+    return text is None or text == (view.description(tables, change.item) or "")
 
 
-def _set_description(tables: Tables, item: str, text: str) -> None:
-    """Set an item's description. An empty string deletes it."""
+def set_description(tables: Tables, item: str, text: str | None) -> None:
+    """Store an item's description. Without a text, delete it."""
     if text:
         tables.put(DescriptionRow(item, text))
     elif (description_row := tables.get(DescriptionRow, item)) is not None:
@@ -369,7 +217,12 @@ def _set_description(tables: Tables, item: str, text: str) -> None:
 def set_stock(
     tables: Tables, index: int, item: Item, stock: int
 ) -> CommandRejected | None:
-    """Set the stock of an existing item, and count the difference as a staff change."""
+    """Set the stock of an existing item, and count the difference as a staff change.
+
+    This has no effect on an item whose stock is not tracked.
+    """
+    if not item.track_stock:
+        return None
     if stock < 0:
         return STOCK_TOO_SMALL
     if stock > STOCK_MAX:
@@ -389,19 +242,12 @@ def set_stock(
 def remove(tables: Tables, index: int, item: str) -> None:
     """Mark an item as removed, and write its stock off as a staff change."""
     old = _existing_row(tables, item)
-    gone = replace(
-        old,
-        removed=1,
-        revision=index,
-        operator_changes=old.operator_changes - old.stock,
-        stock=0,
-    )
-    write(tables, old, gone)
-    _set_description(tables, item, "")
+    write(tables, old, fields.removed(old, index))
+    set_description(tables, item, None)
 
 
 def reset(tables: Tables, index: int) -> None:
-    """Restore the sample items, and remove all others."""
+    """Restore the sample items of a small catalogue, and remove all others."""
     initial = {item.id: item for item in INITIAL_ITEMS}
     present = {item.id: item for item in items(tables).items}
     for item in sorted(present.keys() - initial.keys()):
@@ -419,11 +265,19 @@ def reset(tables: Tables, index: int) -> None:
 
 
 def sell(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
-    """Deduct sold units from stock. The caller has checked that there are enough."""
+    """Deduct sold units from stock. The caller has checked that there are enough.
+
+    Untracked stock is refilled at once as if by staff, so that it still adds up (S7).
+    """
     for item, quantity in lines:
         old = _existing_row(tables, item)
         assert old.stock >= quantity, "stock never becomes negative (S7)"
-        _write(tables, replace(old, stock=old.stock - quantity, revision=index))
+        if old.track_stock:
+            new = replace(old, stock=old.stock - quantity, revision=index)
+        else:
+            refilled = old.operator_changes + quantity
+            new = replace(old, operator_changes=refilled, revision=index)
+        _write(tables, new)
 
 
 def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> None:
@@ -447,23 +301,24 @@ def restock(tables: Tables, index: int, lines: Iterable[tuple[str, int]]) -> Non
 
 
 def write(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
-    """Store an item's new row, and update the cached size of the catalogue."""
-    known: CatalogueSize | None = tables.notes.get(CatalogueSize)
-    if known is not None:
-        tables.note(CatalogueSize, known.with_change(old, new))
+    """Store an item's new row, and update the size of the catalogue.
+
+    :param old: The row that :func:`cartnet.shop.catalogue.view.get` returned.
+    """
+    size.record_change(tables, old, new)
     _write(tables, new)
 
 
 def _write(tables: Tables, item: ItemRow) -> None:
+    if (catalogue := view.merge_pending(tables, item.item)) is not None:
+        # The new row includes the import's changes, so the merge must skip it.
+        set_description(tables, item.item, view.description(tables, item.item))
+        tables.put(ImportedItemRow(catalogue.number, item.item))
     tables.put(item)
-    if tables.notes.get(ItemRow) != item.revision:
-        tables.note(ItemRow, item.revision)
-    if _RECENT not in tables.notes:
-        tables.note(_RECENT, (item.revision, {}))
-    tables.note(item.item, item, tables.notes[_RECENT][1])
+    view.note_change(tables, item)
 
 
 def _existing_row(tables: Tables, item: str) -> ItemRow:
-    found = tables.get(ItemRow, item)
+    found = view.get(tables, item)
     assert found is not None, "the caller has checked that the item exists"
     return found

@@ -2,14 +2,36 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Final, Literal
 
 import msgspec
 
 from cartnet.replication.objects.layout import Since, stored
 
+ITEMS_CACHED_MAX: Final = 50_000
+"""The most items that a replica or a balancer keeps in memory."""
 
-@stored("items", "item", indexes=("items_by_revision ON items (revision)",), kept=True)
+_ROWS_CACHED_MAX: Final = 2_000
+
+MERGED_REVISION: Final = 0
+"""The revision of an item that was last changed by an import job.
+
+The job's commit is recorded as a :class:`ReloadRow` instead, so feeds skip the merge.
+"""
+
+ImportState = Literal["staging", "merging", "done", "cancelled"]
+
+
+@stored(
+    "items",
+    "item",
+    indexes=(
+        "items_by_revision ON items (revision)",
+        "items_by_id ON items (item COLLATE BINARY) WHERE removed = 0",
+    ),
+    kept=True,
+    cached_max=ITEMS_CACHED_MAX,
+)
 class ItemRow(msgspec.Struct, frozen=True, gc=False):
     """A catalogue item. Removed items keep their row.
 
@@ -17,7 +39,7 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     S7).
 
     :ivar removed: 1 if the item has been removed from the catalogue.
-    :ivar revision: The log index of its last change.
+    :ivar revision: The log index of its last change, or :data:`MERGED_REVISION`.
     :ivar operator_changes: The units that staff have added, minus those they removed.
     :ivar category: The category under which it is listed, or null.
     :ivar picture: The name of an uploaded picture, or a URL.
@@ -28,6 +50,10 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     :ivar option: The label of this variant within its group.
     :ivar tax_class: The class that selects its tax rate; null for ``standard``.
     :ivar requires_shipping: 0 for goods that are not shipped, such as services.
+    :ivar compare_at_price: The usual price of an item that is on sale.
+    :ivar track_stock: 0 for goods that never run out. Their stock stays at the maximum.
+    :ivar options: The variant's value for each named option, as a JSON object.
+    :ivar pictures: All its pictures as a JSON list, or null if it only has ``picture``.
     """
 
     item: str
@@ -47,9 +73,13 @@ class ItemRow(msgspec.Struct, frozen=True, gc=False):
     tax_class: Annotated[str | None, Since(7)] = None
     weight_grams: Annotated[int | None, Since(7)] = None
     requires_shipping: Annotated[int, Since(7)] = 1
+    compare_at_price: Annotated[int | None, Since(7)] = None
+    track_stock: Annotated[int, Since(7)] = 1
+    options: Annotated[str | None, Since(7)] = None
+    pictures: Annotated[str | None, Since(7)] = None
 
 
-@stored("descriptions", "item")
+@stored("descriptions", "item", cached_max=_ROWS_CACHED_MAX)
 class DescriptionRow(msgspec.Struct, frozen=True, gc=False):
     """An item's description. It has its own table because item rows change often."""
 
@@ -59,7 +89,7 @@ class DescriptionRow(msgspec.Struct, frozen=True, gc=False):
 
 @stored("staged_items", "batch", "part")
 class StagedItemsRow(msgspec.Struct, frozen=True, gc=False):
-    """One part of a catalogue import that has not been applied yet.
+    """One part of a small import that has not been applied yet.
 
     :ivar items: The part's items, as JSON.
     """
@@ -68,3 +98,81 @@ class StagedItemsRow(msgspec.Struct, frozen=True, gc=False):
     part: int
     staged_at: int
     items: str
+
+
+@stored("catalogue", "id", kept=True, caches_absence=True)
+class CatalogueRow(msgspec.Struct, frozen=True, gc=False):
+    """The catalogue's size and its latest import job.
+
+    The first change to the catalogue after older releases are shut out creates it.
+
+    :ivar length: An upper bound on the encoded size of all items, in bytes.
+    :ivar number: The number of the latest job; ``batch`` and ``replaces`` are its too.
+    :ivar merged_until: The id of the last item that the job's merge has passed, or null
+        if no job is merging.
+    :ivar discard_until: The number of the last cancelled job, while rows of cancelled
+        jobs remain.
+    """
+
+    id: int
+    item_count: int
+    length: int
+    number: int = 0
+    batch: str | None = None
+    replaces: int = 0
+    merged_until: str | None = None
+    discard_until: int | None = None
+
+
+@stored("catalogue_reload", "id", kept=True, caches_absence=True)
+class ReloadRow(msgspec.Struct, frozen=True, gc=False):
+    """The latest revision at which every copy of the catalogue had to be reloaded."""
+
+    id: int
+    revision: int
+
+
+@stored("import_jobs", "batch", kept=True)
+class ImportRow(msgspec.Struct, frozen=True, gc=False):
+    """An import job, with the totals from which its effect is known in advance.
+
+    :ivar replaces: 1 if it removes the items that it does not list.
+    :ivar active_at: The time of its last progress while staging.
+    :ivar total: The number of items that the client has announced.
+    :ivar length: The encoded size that its items will have.
+    :ivar matched: The number of its items that are in the catalogue already.
+    :ivar matched_length: The encoded size that those items have now.
+    :ivar incomplete: The number of its items that have been removed since they were
+        staged, and that lack the name or price to be created again.
+    :ivar reason: Why it was cancelled.
+    """
+
+    batch: str
+    number: int
+    state: ImportState
+    replaces: int
+    active_at: int
+    total: int | None
+    staged: int = 0
+    length: int = 0
+    matched: int = 0
+    matched_length: int = 0
+    incomplete: int = 0
+    unchanged: int = 0
+    removed: int = 0
+    merged: int = 0
+    reason: str | None = None
+
+
+@stored("import_rows", "number", "item", cached_max=_ROWS_CACHED_MAX)
+class ImportedItemRow(msgspec.Struct, frozen=True, gc=False):
+    """One item of the import job with the given ``number``.
+
+    :ivar change: The item's fields as JSON. It is null if the item has been written
+        since the commit, so that its stored row is up to date.
+    """
+
+    number: int
+    item: str
+    part: int = 0
+    change: str | None = None

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from cartnet.replication.objects import group
 from cartnet.replication.objects.commands import CommandRejected
 from cartnet.shop.catalogue import rules as catalogue
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue import view
 from cartnet.shop.checkout.commands import (
     Allocated,
     AllocatedLine,
@@ -41,6 +41,7 @@ from cartnet.shop.settings import rules as settings
 
 if TYPE_CHECKING:
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.catalogue.tables import ItemRow
     from cartnet.shop.checkout.commands import AllocateStock
 
 OTHER_ORDER: Final = CommandRejected(
@@ -189,7 +190,7 @@ def _evaluate(tables: Tables, now: int, command: AllocateStock) -> Allocated | R
     found: list[tuple[ItemRow, int]] = []
     shortages: list[Shortage] = []
     for line in command.lines:
-        item = tables.get(ItemRow, line.item)
+        item = view.get(tables, line.item)
         stock = 0 if item is None or item.removed or item.hidden else item.stock
         if item is None or stock < line.quantity:
             shortages.append(Shortage(line.item, line.quantity, stock))

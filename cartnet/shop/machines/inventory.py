@@ -35,11 +35,16 @@ from cartnet.shop.accounts.commands import (
     SetOperatorPassword,
     SetPassword,
 )
-from cartnet.shop.catalogue import imports
+from cartnet.shop.catalogue import import_jobs, imports, size, view
 from cartnet.shop.catalogue import rules as catalogue
 from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CancelImport,
     ChangeItem,
     ChangeStock,
+    CommitImport,
+    ContinueImport,
     ImportItems,
     PutItem,
     RemoveItem,
@@ -191,6 +196,14 @@ class InventoryMachine:
                 if isinstance(command, StageItems):
                     return imports.stage(tables, now, command)
                 return imports.apply(tables, index, now, command)
+            case BeginImport() | AddImportItems() | CommitImport() | CancelImport():
+                key_owner = _authorise(tables, command, now)
+                if isinstance(key_owner, CommandRejected):
+                    return key_owner
+                return import_jobs.apply(tables, index, now, command)
+            case ContinueImport():
+                import_jobs.step(tables, now)
+                return NoResult()
             case CreateToken() | RemoveToken() | PutStaff():
                 rejection = staff_rules.reject_unless_operator(
                     tables, command.session, now
@@ -219,7 +232,9 @@ def known_result(
 
 
 def _authorise(
-    tables: Tables, command: CatalogueCommand | StageItems | ImportItems, now: int
+    tables: Tables,
+    command: CatalogueCommand | StageItems | ImportItems | import_jobs.JobCommand,
+    now: int,
 ) -> str | CommandRejected:
     """Authorise a command, and return the name that owns its idempotency key.
 
@@ -255,17 +270,18 @@ def _apply_once(
         return key_owner
     keyed = idempotency.keyed_call(key_owner, command)
     if keyed is None:
-        return _change_catalogue(tables, index, command) or _success(tables)
+        return _change_catalogue(tables, index, now, command) or _success(tables)
     stored = _stored_result(tables, keyed, now)
     if stored is not None:
         return stored
-    rejection = _change_catalogue(tables, index, command)
-    idempotency.store_outcome(tables, index, now, keyed, rejection)
+    rejection = _change_catalogue(tables, index, now, command)
+    if rejection is None or size.NEEDS_VERSION not in rejection.details:
+        idempotency.store_outcome(tables, index, now, keyed, rejection)
     return rejection or _success(tables)
 
 
 def _change_catalogue(
-    tables: Tables, index: int, command: CatalogueCommand
+    tables: Tables, index: int, now: int, command: CatalogueCommand
 ) -> CommandRejected | None:
     """Change the catalogue, or return the reason for rejecting the command."""
     match command:
@@ -284,6 +300,8 @@ def _change_catalogue(
             stock = item.stock + command.quantity_change
             return catalogue.set_stock(tables, index, item, stock)
         case ResetInventory():
+            if not size.is_small(tables):
+                return import_jobs.reset(tables, index, now)
             catalogue.reset(tables, index)
         case _:
             assert_never(command)
@@ -328,4 +346,4 @@ def _set_stock(
 
 
 def _success(tables: Tables) -> InventoryChanged:
-    return InventoryChanged(catalogue.revision(tables))
+    return InventoryChanged(view.revision(tables))

@@ -39,7 +39,10 @@ class Lock(IntEnum):
     """Lock the customer's account, and then the order in the command's ``order``."""
 
     SETTINGS = auto()
-    """Lock the shop's settings."""
+    """Lock the shop's settings, which also makes checkouts and restocks wait."""
+
+    CATALOGUE = auto()
+    """Lock the catalogue's size and import jobs, and so all other changes by staff."""
 
     DISCOUNT = auto()
     """Lock the discount code in the command's ``code``."""
@@ -51,6 +54,7 @@ class Lock(IntEnum):
     """Lock the item named in the command's ``item``."""
 
     ALL_ITEMS = auto()
+    """Lock every item while older releases, which know no other lock, may sell them."""
 
     SUBSCRIBER = auto()
     """Lock the order feed subscriber named in the command's ``name``."""

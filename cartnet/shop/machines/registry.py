@@ -28,8 +28,13 @@ from cartnet.shop.carts.commands import (
     SetQuantity,
 )
 from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CancelImport,
     ChangeItem,
     ChangeStock,
+    CommitImport,
+    ContinueImport,
     ImportItems,
     PutItem,
     RemoveItem,
@@ -135,6 +140,11 @@ InventoryCommand = (
     | RemoveToken
     | StageItems
     | ImportItems
+    | BeginImport
+    | AddImportItems
+    | CommitImport
+    | CancelImport
+    | ContinueImport
     | PutStaff
     | SaveSettings
     | PutDiscount

@@ -24,7 +24,15 @@ from cartnet.shop.accounts.tables import (
     StaffMemberRow,
 )
 from cartnet.shop.carts.tables import CartRow
-from cartnet.shop.catalogue.tables import DescriptionRow, ItemRow, StagedItemsRow
+from cartnet.shop.catalogue.tables import (
+    CatalogueRow,
+    DescriptionRow,
+    ImportedItemRow,
+    ImportRow,
+    ItemRow,
+    ReloadRow,
+    StagedItemsRow,
+)
 from cartnet.shop.checkout.tables import (
     AllocationRow,
     PartialRestockRow,
@@ -121,6 +129,10 @@ INVENTORY_TABLES: Final = (
     DiscountRow,
     PartialRestockRow,
     UnmatchedPaymentRow,
+    CatalogueRow,
+    ReloadRow,
+    ImportRow,
+    ImportedItemRow,
 )
 
 TABLES: Final = {

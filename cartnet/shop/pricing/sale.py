@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from cartnet.base.limits import INTEGER_MAX
 from cartnet.config.shop import format_tax_rate
-from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.catalogue import view
 from cartnet.shop.discounts import rules as discounts
 from cartnet.shop.pricing.declines import Declined
 from cartnet.shop.pricing.quote import Prices, quote
@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
 
     from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.catalogue.tables import ItemRow
     from cartnet.shop.pricing.results import Choice
     from cartnet.shop.settings.model import PaymentMethod
 
@@ -108,7 +109,7 @@ def quote_cart(
     lines = [
         (item, quantity)
         for item_id, quantity in cart
-        if (item := tables.get(ItemRow, item_id)) and not (item.removed or item.hidden)
+        if (item := view.get(tables, item_id)) and not (item.removed or item.hidden)
     ]
     prices = _price(tables, now, lines, settings, choice)
     if isinstance(prices, Declined):
@@ -157,8 +158,9 @@ def _price(
     if isinstance(discount, Declined):
         return discount
     prices = quote(lines, settings, choice, discount)
-    # Without saved settings, the requesting shard may be too old to decode a decline.
-    if settings.version and isinstance(prices, Prices) and prices.total > INTEGER_MAX:
+    # Older releases cannot decode a decline, but their prices cannot reach this limit.
+    subtotal = sum([item.price * quantity for item, quantity in lines])
+    if isinstance(prices, Prices) and max(subtotal, prices.total) > INTEGER_MAX:
         return Declined("total_too_large")
     return prices
 

@@ -143,9 +143,15 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
 
     :raises ApiError: ``bad_request`` if a parameter is unknown or repeated.
     """
+    return _parse_query(request, known, frozenset())
+
+
+def _parse_query(
+    request: HttpRequest, known: Sequence[str], lists: frozenset[str]
+) -> dict[str, Any]:
     # Twisted's own parser drops parameters that have no "=".
     _, _, query = request.uri.decode("latin-1").partition("?")
-    parameters: dict[str, str] = {}
+    parameters: dict[str, Any] = {}
     for name, value in parse_qsl(query, keep_blank_values=True):
         if name not in known:
             allowed = ", ".join(known) or "none"
@@ -154,16 +160,19 @@ def read_query(request: HttpRequest, known: Sequence[str]) -> dict[str, str]:
                 f"unknown query parameter {quote_value(name)}; allowed "
                 f"parameters: {allowed}",
             )
-        if name in parameters:
+        if name in lists:
+            parameters.setdefault(name, []).append(value)
+        elif name in parameters:
             raise ApiError("bad_request", f"{name} appears twice in the query")
-        parameters[name] = value
+        else:
+            parameters[name] = value
     return parameters
 
 
 def _read_query(route: HttpRoute, request: HttpRequest) -> dict[str, Any]:
     known = (*route.query, *(("stale",) if route.call.is_read else ()))
     parameters: dict[str, Any] = {}
-    for name, value in read_query(request, known).items():
+    for name, value in _parse_query(request, known, route.lists).items():
         parameters[name] = value
         if name == "stale" or name in route.flags:
             if value not in ("true", "false"):

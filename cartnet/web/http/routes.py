@@ -7,7 +7,7 @@ and then from the query for a GET or from the JSON body otherwise.
 from __future__ import annotations
 
 import re
-from typing import Final, get_args, get_type_hints
+from typing import Final, get_args, get_origin, get_type_hints
 
 from cartnet.shop.api.call import Call
 from cartnet.shop.api.definitions import CALLS
@@ -27,6 +27,7 @@ class HttpRoute:
     :ivar query: the arguments that are read from the query.
     :ivar flags: the query arguments that are booleans.
     :ivar numbers: the query arguments that are integers.
+    :ivar lists: the query arguments that are lists, and are given once per element.
     :ivar takes_key: whether the route accepts an ``Idempotency-Key`` header.
     """
 
@@ -46,11 +47,14 @@ class HttpRoute:
         self.query = () if self.is_write else others
         self.flags = self._of_type(bool)
         self.numbers = self._of_type(int)
+        self.lists = self._of_type(tuple)
 
     def _of_type(self, kind: type) -> frozenset[str]:
         types = get_type_hints(self.call.arguments)
         return frozenset(
-            name for name in self.query if kind in (types[name], *get_args(types[name]))
+            name
+            for name in self.query
+            if kind in (types[name], get_origin(types[name]), *get_args(types[name]))
         )
 
 

@@ -35,7 +35,7 @@ def _(replace: Replace) -> None:
         decision = original(tables, group_id, order_index)
         if isinstance(decision, Allocated):
             sold = [(line.item, line.quantity) for line in decision.lines]
-            catalogue.sell(tables, catalogue.revision(tables), sold)
+            catalogue.sell(tables, view.revision(tables), sold)
         return decision
 
     original = replace(allocation, "_stored_decision", decided)

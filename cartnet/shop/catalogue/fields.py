@@ -1,0 +1,141 @@
+"""Applies the fields of a command or of an import to an item's row."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, TypeVar
+
+import msgspec
+
+from cartnet.base.limits import LABEL_CHARACTERS_MAX, STOCK_MAX
+from cartnet.config.shop import format_tax_rate, parse_tax_rate
+from cartnet.shop.catalogue.tables import ItemRow
+from cartnet.shop.settings.model import STANDARD_CLASS
+
+if TYPE_CHECKING:
+    from cartnet.shop.catalogue.commands import ItemChange
+
+T = TypeVar("T", str, int)
+
+_BLANK: Final = ItemRow("", "", 0, 0, 0, 0, 0, 0)
+
+_encode = msgspec.json.Encoder().encode
+decode_options = msgspec.json.Decoder(dict[str, str]).decode
+decode_pictures = msgspec.json.Decoder(tuple[str, ...]).decode
+
+
+def if_present(row: ItemRow | None) -> ItemRow | None:
+    """Return a row, or None if its item was removed or has never existed."""
+    return None if row is None or row.removed else row
+
+
+def is_incomplete(old: ItemRow | None, change: ItemChange) -> bool:
+    """Return whether a change would create an item without a name or a price."""
+    return if_present(old) is None and (not change.name or change.price is None)
+
+
+def updated(old: ItemRow | None, change: ItemChange, revision: int) -> ItemRow:
+    """Return an item's row after a change.
+
+    Fields that the change omits keep their value, or are empty in a new item. The stock
+    with which an item id is first created is stored as ``initial_stock``. Later changes
+    by staff are summed in ``operator_changes``.
+    """
+    base = if_present(old) or _BLANK
+    track_stock = _updated_flag(change.track_stock, base.track_stock)
+    stock = _updated_stock(change.stock, base) if track_stock else STOCK_MAX
+    assert 0 <= stock <= STOCK_MAX, "the leader validates the stock"
+    initial, operator_changes = stock, 0
+    if old is not None:
+        initial = old.initial_stock
+        operator_changes = old.operator_changes + stock - old.stock
+    picture, pictures = _updated_pictures(change, base)
+    option, options = _updated_options(change, base)
+    return ItemRow(
+        change.item,
+        base.name if change.name is None else change.name,
+        base.price if change.price is None else change.price,
+        stock,
+        0,
+        revision,
+        initial,
+        operator_changes,
+        _updated(change.category, base.category),
+        picture,
+        _updated_flag(change.hidden, base.hidden),
+        _updated_tax_rate(change.tax, base.tax),
+        _updated(change.group, base.item_group),
+        option,
+        _updated_tax_class(change.tax_class, base.tax_class),
+        _updated(change.weight_grams, base.weight_grams),
+        _updated_flag(change.requires_shipping, base.requires_shipping),
+        _updated(change.compare_at_price, base.compare_at_price),
+        track_stock,
+        options,
+        pictures,
+    )
+
+
+def removed(old: ItemRow, revision: int) -> ItemRow:
+    """Return an item's row after its removal, which writes its stock off."""
+    return msgspec.structs.replace(
+        old,
+        removed=1,
+        revision=revision,
+        operator_changes=old.operator_changes - old.stock,
+        stock=0,
+    )
+
+
+def _updated(value: T | None, before: T | None) -> T | None:
+    """Return a field's new value. None keeps it; an empty string or 0 clears it."""
+    return before if value is None else value or None
+
+
+def _updated_flag(flag: bool | None, before: int) -> int:
+    return before if flag is None else int(flag)
+
+
+def _updated_stock(stock: int | None, before: ItemRow) -> int:
+    if stock is not None:
+        return stock
+    return before.stock if before.track_stock else 0
+
+
+def _updated_tax_class(label: str | None, before: str | None) -> str | None:
+    return None if label == STANDARD_CLASS else _updated(label, before)
+
+
+def _updated_tax_rate(text: str | None, before: str | None) -> str | None:
+    return format_tax_rate(parse_tax_rate(text)) if text else _updated(text, before)
+
+
+def _updated_pictures(
+    change: ItemChange, before: ItemRow
+) -> tuple[str | None, str | None]:
+    """Return the columns ``picture`` and ``pictures``. The first picture is in both."""
+    pictures = change.pictures
+    if pictures is None:
+        if change.picture is None:
+            return before.picture, before.pictures
+        if not change.picture or before.pictures is None:
+            return change.picture or None, None
+        pictures = (change.picture, *decode_pictures(before.pictures)[1:])
+    if not pictures:
+        return change.picture or None, None
+    return pictures[0], _encode(pictures).decode()
+
+
+def _updated_options(
+    change: ItemChange, before: ItemRow
+) -> tuple[str | None, str | None]:
+    """Return the columns ``option`` and ``options``.
+
+    Clients that only know ``option`` get the values of the named options there.
+    """
+    if change.options is None:
+        return _updated(change.option, before.option), before.options
+    label = change.option
+    if label is None and (change.options or before.options):
+        label = " / ".join(change.options.values())[:LABEL_CHARACTERS_MAX]
+    options = _encode(change.options).decode() if change.options else None
+    return _updated(label, before.option), options

@@ -1,0 +1,385 @@
+"""Import jobs, which change any number of items atomically, in log entries of bounded
+size.
+
+A job stages its items in parts, and validates and counts each part as it arrives. One
+entry commits the job, which changes the whole catalogue at once for every reader; see
+:mod:`cartnet.shop.catalogue.view`. Later entries merge the staged rows into the table
+of items, in the order of their ids. One job runs at a time.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, Literal, assert_never
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.base.limits import CATALOGUE_ITEMS_MAX
+from cartnet.replication.objects.commands import CommandRejected
+from cartnet.shop.catalogue import fields, size, view
+from cartnet.shop.catalogue import rules as catalogue
+from cartnet.shop.catalogue.commands import (
+    AddImportItems,
+    BeginImport,
+    CancelImport,
+    CommitImport,
+    StagedItem,
+)
+from cartnet.shop.catalogue.results import ImportStatus
+from cartnet.shop.catalogue.tables import (
+    CatalogueRow,
+    DescriptionRow,
+    ImportedItemRow,
+    ImportRow,
+    ItemRow,
+    ReloadRow,
+)
+from cartnet.shop.machines.stored_rejections import stored_rejection
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+JobCommand = BeginImport | AddImportItems | CommitImport | CancelImport
+
+IMPORT_IDLE_SECONDS_MAX: Final = 60
+"""An import job that is not committed is cancelled after this long without progress."""
+
+IMPORT_STEP_ROWS: Final = 200
+"""The number of items that one log entry merges after an import job's commit, or
+deletes after its cancellation.
+"""
+
+IMPORT_JOBS_KEPT: Final = 20
+"""The number of recent import jobs whose status can be read."""
+
+UNKNOWN_JOB: Final = CommandRejected("not_found", "There is no such import.")
+
+_STILL_MERGING: Final = stored_rejection(
+    "conflict",
+    "The previous import is still being merged into the catalogue: try again in a"
+    " moment.",
+    {"state": "merging"},
+)
+_STILL_STAGING: Final = CommandRejected(
+    "conflict",
+    "Another import is being uploaded: try again when it has finished.",
+    {"state": "staging"},
+)
+_OLDER_RELEASES: Final = CommandRejected(
+    "unavailable",
+    "Import jobs need this release of cartnet on every host.",
+    {size.NEEDS_VERSION: versions.V7},
+)
+
+_encode = msgspec.json.Encoder().encode
+
+
+def apply(
+    tables: Tables, index: int, now: int, command: JobCommand
+) -> ImportStatus | CommandRejected:
+    """Apply a command to its job. Every such command can safely be repeated."""
+    job = tables.get(ImportRow, command.batch)
+    outcome: ImportRow | CommandRejected
+    if isinstance(command, BeginImport):
+        outcome = _begin(tables, now, job, command)
+    elif job is None:
+        return UNKNOWN_JOB
+    elif isinstance(command, AddImportItems):
+        outcome = _reject_unless_staging(job) or _add(
+            tables, replace(job, active_at=now), command.part, command.items
+        )
+    elif isinstance(command, CommitImport):
+        outcome = _commit_once(tables, index, job, command.count)
+    elif isinstance(command, CancelImport):
+        outcome = _cancel_once(tables, job)
+    else:
+        assert_never(command)
+    return outcome if isinstance(outcome, CommandRejected) else _status(tables, outcome)
+
+
+def status(tables: Tables, batch: str | None) -> ImportStatus:
+    """Return the status of a job, or of the latest one.
+
+    :raises ApiError: ``not_found``.
+    """
+    job = _latest(tables) if batch is None else tables.get(ImportRow, batch)
+    return UNKNOWN_JOB.raise_() if job is None else _status(tables, job)
+
+
+def _status(tables: Tables, job: ImportRow) -> ImportStatus:
+    # Staff may have removed items since they were counted as unchanged.
+    unchanged = min(job.unchanged, job.matched)
+    return ImportStatus(
+        batch=job.batch,
+        state=job.state,
+        total=job.total,
+        staged=job.staged,
+        merged=job.staged if job.state == "done" else job.merged,
+        added=job.staged - job.matched,
+        changed=job.matched - unchanged,
+        unchanged=unchanged,
+        removed=_removed_count(tables, job) if job.state == "staging" else job.removed,
+        reason=job.reason,
+    )
+
+
+def _removed_count(tables: Tables, job: ImportRow) -> int:
+    return size.current(tables).items - job.matched if job.replaces else 0
+
+
+def _latest(tables: Tables) -> ImportRow | None:
+    row = tables.get(CatalogueRow, 1)
+    return None if row is None or not row.batch else tables.get(ImportRow, row.batch)
+
+
+def _reject_unless_staging(job: ImportRow) -> CommandRejected | None:
+    if job.state == "staging":
+        return None
+    message = "This import has been committed already."
+    if job.state == "cancelled":
+        message = f"This import was cancelled: {job.reason}."
+    return CommandRejected("conflict", message, {"state": job.state})
+
+
+# --- Staging -------------------------------------------------------------------------
+
+
+def _begin(
+    tables: Tables, now: int, job: ImportRow | None, command: BeginImport
+) -> ImportRow | CommandRejected:
+    if job is not None:
+        if job.replaces != command.replace:
+            return CommandRejected("conflict", "Another import has used this batch id.")
+        if job.state == "staging":
+            job = replace(job, active_at=now)
+            tables.put(job)
+        return job
+    if (command.total or 0) > CATALOGUE_ITEMS_MAX:
+        return size.TOO_MANY_ITEMS
+    if not size.may_be_large(tables):
+        return _OLDER_RELEASES
+    latest = _latest(tables)
+    if latest is not None and latest.state == "merging":
+        return _STILL_MERGING
+    if latest is not None and latest.state == "staging":
+        return _STILL_STAGING
+    return _create(tables, now, command.batch, command.replace, command.total)
+
+
+def _create(
+    tables: Tables, now: int, batch: str, replaces: bool, total: int | None
+) -> ImportRow:
+    row = size.stored(tables)
+    number = row.number + 1
+    for old in tables.select(ImportRow, "number <= ?", number - IMPORT_JOBS_KEPT):
+        tables.remove(old)
+    job = ImportRow(batch, number, "staging", int(replaces), now, total)
+    tables.put(job)
+    tables.put(replace(row, number=number, batch=batch, replaces=job.replaces))
+    return job
+
+
+def _add(
+    tables: Tables, job: ImportRow, part: int, changes: Sequence[StagedItem]
+) -> ImportRow | CommandRejected:
+    """Stage and count the items of one part, except those that it has staged before."""
+    ids = [change.item for change in changes]
+    tables.load(ImportedItemRow, [(job.number, item) for item in ids])
+    existing = {row.item: row for row in view.get_many(tables, ids)}
+    tables.load(DescriptionRow, list(existing))
+    rows: dict[str, ImportedItemRow] = {}
+    unchanged = 0
+    for change in changes:
+        item, old = change.item, existing.get(change.item)
+        staged = tables.get(ImportedItemRow, (job.number, item))
+        if staged is not None and staged.part == part:
+            continue
+        if staged is not None or item in rows:
+            return duplicate(item)
+        if fields.is_incomplete(old, change):
+            return incomplete(item)
+        rows[item] = ImportedItemRow(job.number, item, part, _encode(change).decode())
+        unchanged += catalogue.is_unchanged(tables, old, change)
+        job = size.counted(job, old, change)
+    job = replace(
+        job, staged=job.staged + len(rows), unchanged=job.unchanged + unchanged
+    )
+    if size.after_job(tables, job).items > CATALOGUE_ITEMS_MAX:
+        return size.TOO_MANY_ITEMS
+    for row in rows.values():
+        tables.add(row)
+    tables.put(job)
+    return job
+
+
+def duplicate(item: str) -> CommandRejected:
+    """Return the rejection for an import that lists an item twice."""
+    message = f"The item {item} appears twice in the import."
+    return CommandRejected("conflict", message, {"item": item})
+
+
+def incomplete(item: str) -> CommandRejected:
+    """Return the rejection for an import that cannot create an item."""
+    message = f"There is no item {item}: a new one needs a name and a price."
+    return CommandRejected("not_found", message, {"item": item})
+
+
+def _cancel_once(tables: Tables, job: ImportRow) -> ImportRow | CommandRejected:
+    if job.state == "cancelled":
+        return job
+    return _reject_unless_staging(job) or _cancel(tables, job, "a client asked for it")
+
+
+def _cancel(tables: Tables, job: ImportRow, reason: str) -> ImportRow:
+    job = replace(job, state="cancelled", reason=reason)
+    tables.put(job)
+    tables.put(replace(size.stored(tables), discard_until=job.number))
+    return job
+
+
+# --- Committing ----------------------------------------------------------------------
+
+
+def _commit_once(
+    tables: Tables, index: int, job: ImportRow, count: int
+) -> ImportRow | CommandRejected:
+    if job.state == "cancelled":
+        return _reject_unless_staging(job) or job
+    if job.staged != count:
+        return CommandRejected(
+            "not_found", f"This import has {job.staged} items, not {count}."
+        )
+    if job.state != "staging":
+        return job
+    if job.incomplete:
+        return CommandRejected(
+            "conflict",
+            "Items were removed during this import, and it has no name or price to"
+            " create them again: start it again.",
+        )
+    if size.after_job(tables, job).items > CATALOGUE_ITEMS_MAX:
+        return size.TOO_MANY_ITEMS
+    return _commit(tables, index, job)
+
+
+def _commit(tables: Tables, index: int, job: ImportRow) -> ImportRow:
+    items, length = size.after_job(tables, job)
+    job = replace(job, state="merging", removed=_removed_count(tables, job))
+    tables.put(job)
+    row = size.stored(tables)
+    tables.put(replace(row, item_count=items, length=length, merged_until=""))
+    tables.put(ReloadRow(1, index))
+    return job
+
+
+def reset(tables: Tables, index: int, now: int) -> CommandRejected | None:
+    """Replace a large catalogue with the sample items."""
+    latest = _latest(tables)
+    if latest is not None and latest.state == "merging":
+        return _STILL_MERGING
+    if latest is not None and latest.state == "staging":
+        _cancel(tables, latest, "the inventory was reset")
+    # A client's batch id cannot contain a colon.
+    job = _create(tables, now, f"reset:{index}", True, len(catalogue.INITIAL_ITEMS))
+    samples = [
+        replace(
+            _CLEARED, item=each.id, name=each.name, price=each.price, stock=each.stock
+        )
+        for each in catalogue.INITIAL_ITEMS
+    ]
+    staged = _add(tables, job, 0, samples)
+    assert isinstance(staged, ImportRow), "the sample items are valid"
+    _commit(tables, index, staged)
+    return None
+
+
+_CLEARED: Final = StagedItem(
+    "",
+    description="",
+    category="",
+    picture="",
+    hidden=False,
+    tax="",
+    group="",
+    option="",
+    tax_class="",
+    weight_grams=0,
+    requires_shipping=True,
+    compare_at_price=0,
+    track_stock=True,
+    options={},
+    pictures=(),
+)
+"""The change that sets all of an item's optional fields to their defaults."""
+
+
+# --- Background work -----------------------------------------------------------------
+
+Work = Literal["merge", "expire", "discard", "wait"]
+
+
+def next_work(tables: Tables, now: int) -> Work | None:
+    """Return what :func:`step` would do. ``wait`` means that a job may expire later."""
+    job = _latest(tables)
+    if job is None:
+        return None
+    if job.state == "merging":
+        return "merge"
+    is_staging = job.state == "staging"
+    if is_staging and now - job.active_at > IMPORT_IDLE_SECONDS_MAX:
+        return "expire"
+    if size.stored(tables).discard_until is not None:
+        return "discard"
+    return "wait" if is_staging else None
+
+
+def step(tables: Tables, now: int) -> None:
+    """Do a bounded amount of the pending background work."""
+    job, work = _latest(tables), next_work(tables, now)
+    if job is None:
+        return
+    if work == "merge":
+        _merge_rows(tables, job)
+    elif work == "expire":
+        _cancel(tables, job, f"nothing arrived for {IMPORT_IDLE_SECONDS_MAX} seconds")
+    elif work == "discard":
+        _discard_rows(tables)
+
+
+def _merge_rows(tables: Tables, job: ImportRow) -> None:
+    """Store the current values of the next items, which changes nothing for readers."""
+    row = size.stored(tables)
+    assert row.merged_until is not None, "a merging job has a cursor"
+    ids = view.next_ids(
+        tables, row, row.merged_until, IMPORT_STEP_ROWS, stored=bool(job.replaces)
+    )
+    tables.load(ItemRow, ids)
+    texts = view.descriptions(tables, ids)
+    merged = job.merged
+    for item in ids:
+        current = view.get(tables, item)
+        assert current is not None, "the id belongs to a stored row or an import row"
+        tables.put(current)
+        catalogue.set_description(tables, item, texts.get(item))
+        if (imported := tables.get(ImportedItemRow, (job.number, item))) is not None:
+            tables.remove(imported)
+            merged += imported.change is not None
+    is_done = len(ids) < IMPORT_STEP_ROWS
+    tables.put(replace(job, merged=merged, state="done" if is_done else "merging"))
+    tables.put(replace(row, merged_until=None if is_done else ids[-1]))
+
+
+def _discard_rows(tables: Tables) -> None:
+    """Delete some rows of cancelled jobs."""
+    row = size.stored(tables)
+    condition = "number <= ? ORDER BY number, item LIMIT ?"
+    unused = tables.select(
+        ImportedItemRow, condition, row.discard_until, IMPORT_STEP_ROWS
+    )
+    for imported in unused:
+        tables.remove(imported)
+    if len(unused) < IMPORT_STEP_ROWS:
+        tables.put(replace(row, discard_until=None))

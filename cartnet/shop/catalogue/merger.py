@@ -1,0 +1,65 @@
+"""Drives the background work of import jobs at the inventory group's leader."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+from cartnet.base import versions
+from cartnet.base.errors import ApiError
+from cartnet.replication.objects.group import time_at
+from cartnet.shop.api.errors import read_timed_out
+from cartnet.shop.api.poller import CoalescingPoller
+from cartnet.shop.catalogue import import_jobs
+from cartnet.shop.catalogue.commands import ContinueImport
+
+if TYPE_CHECKING:
+    from cartnet.shop.api.dispatcher import Dispatcher
+
+IDLE_SECONDS: Final = 1.0
+"""The pause before the leader looks for work again, if it found none or failed."""
+
+
+class ImportMerger:
+    """Proposes one step at a time while there is work. The log holds the progress.
+
+    After each step it pauses for as long as the step took, which leaves at least half
+    of the group's time to checkouts.
+    """
+
+    def __init__(self, dispatcher: Dispatcher) -> None:
+        self._dispatcher = dispatcher
+        self._clock = dispatcher.environment.clock
+        self._poller = CoalescingPoller(
+            self._clock, self._poll, dispatcher.logger, dispatcher.on_fatal_error
+        )
+
+    def wake(self) -> None:
+        """Look for work soon, if this replica leads."""
+        store = self._dispatcher.store
+        if store.is_leader and store.version >= versions.V7:
+            self._poller.wake()
+
+    def stop(self) -> None:
+        self._poller.stop()
+
+    async def _poll(self) -> float:
+        dispatcher, store = self._dispatcher, self._dispatcher.store
+        if not store.is_leader:
+            return IDLE_SECONDS
+        started, now = self._clock.seconds(), store.now()
+        deadline = started + dispatcher.request_timeout
+        try:
+            # A stale read is enough, because the step itself decides what to do.
+            reading = store.read(
+                lambda tables: import_jobs.next_work(tables, time_at(tables, now)),
+                stale=True,
+            )
+            work = await dispatcher.wait_until(deadline, reading, read_timed_out)
+            self._poller.due |= work is not None
+            if work is None or work == "wait":
+                return IDLE_SECONDS
+            await dispatcher.propose(ContinueImport(), deadline)
+        except ApiError:
+            self._poller.due = True
+            return IDLE_SECONDS
+        return min(self._clock.seconds() - started, IDLE_SECONDS)

@@ -1,0 +1,222 @@
+"""The size of the catalogue, and its limits.
+
+A small catalogue fits in one response, so clients can hold all of it. Releases before
+0.6.0 support no other kind. The size is therefore only stored once the shop has shut
+out those releases; until then it is counted and cached.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from cartnet.base import versions
+from cartnet.base.limits import (
+    CATALOGUE_ITEMS_MAX,
+    LINE_BYTES_MAX,
+    SMALL_CATALOGUE_ITEMS_MAX,
+)
+from cartnet.replication.objects.group import minimum_version, version
+from cartnet.shop.catalogue import fields, view
+from cartnet.shop.catalogue.tables import (
+    CatalogueRow,
+    ImportedItemRow,
+    ImportRow,
+    ItemRow,
+    ReloadRow,
+)
+from cartnet.shop.machines.stored_rejections import stored_rejection
+
+if TYPE_CHECKING:
+    from cartnet.replication.objects.commands import CommandRejected
+    from cartnet.replication.objects.tables import Tables
+    from cartnet.shop.catalogue.commands import StagedItem
+
+SMALL_CATALOGUE_BYTES_MAX: Final = LINE_BYTES_MAX - 4_096
+"""The largest encoded size of a small catalogue, without descriptions."""
+
+NEEDS_VERSION: Final = "needs_version"
+"""The detail of a rejection that only stands until older releases are shut out.
+
+A balancer then passes :mod:`cartnet.shop.api.release_gate` and tries again, so such a
+rejection is not stored under the idempotency key.
+"""
+
+TOO_MANY_ITEMS: Final = stored_rejection(
+    "too_large", f"The catalogue holds at most {CATALOGUE_ITEMS_MAX} items."
+)
+
+_FULL_BEFORE_V5: Final = stored_rejection(
+    "too_large", f"The catalogue holds at most {SMALL_CATALOGUE_ITEMS_MAX} items."
+)
+
+_ITEM_BYTES: Final = 150
+"""An upper bound on an item's encoded size in bytes, without its strings and the fields
+of format version 7.
+"""
+
+_encode = msgspec.json.Encoder().encode
+
+
+class CatalogueSize(NamedTuple):
+    """The size of a catalogue.
+
+    :ivar length: An upper bound on the encoded size of its items, in bytes.
+    """
+
+    items: int = 0
+    length: int = 0
+
+    def with_change(self, old: ItemRow | None, new: ItemRow | None) -> CatalogueSize:
+        """Return the size after ``old`` is replaced with ``new``."""
+        items, length = self
+        for item, sign in ((old, -1), (new, 1)):
+            if item is not None and not item.removed:
+                items += sign
+                length += sign * length_of(item)
+        return CatalogueSize(items, length)
+
+    @property
+    def is_small(self) -> bool:
+        return (
+            self.items <= SMALL_CATALOGUE_ITEMS_MAX
+            and self.length <= SMALL_CATALOGUE_BYTES_MAX
+        )
+
+
+def length_of(item: ItemRow) -> int:
+    """Return an upper bound on an item's encoded size, in bytes."""
+    texts = (item.item, item.name, item.category, item.picture, item.item_group)
+    length = _ITEM_BYTES + len(_encode((*texts, item.option)))
+    # Newer fields count only when set, so that every release computes the same size
+    # for an item without them.
+    if item.tax_class is not None:
+        length += len(f',"tax_class":"{item.tax_class}"')
+    if item.weight_grams is not None:
+        length += len(f',"weight_grams":{item.weight_grams}')
+    if not item.requires_shipping:
+        length += len(',"requires_shipping":false')
+    if item.compare_at_price is not None:
+        length += len(f',"compare_at_price":{item.compare_at_price}')
+    if not item.track_stock:
+        length += len(',"track_stock":false')
+    if item.options is not None:
+        length += len(f',"options":{item.options}'.encode())
+    if item.pictures is not None:
+        length += len(f',"pictures":{item.pictures}')
+    return length
+
+
+def current(tables: Tables) -> CatalogueSize:
+    """Return the size of the catalogue."""
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is not None:
+        return CatalogueSize(catalogue.item_count, catalogue.length)
+    known: CatalogueSize | None = tables.notes.get(CatalogueSize)
+    if known is None:
+        known = CatalogueSize()
+        for item in tables.select(ItemRow, "removed = 0"):
+            known = known.with_change(None, item)
+        tables.note(CatalogueSize, known)
+    return known
+
+
+def is_small(tables: Tables) -> bool:
+    """Return whether the whole catalogue fits in one response."""
+    return tables.get(CatalogueRow, 1) is None or current(tables).is_small
+
+
+def may_be_large(tables: Tables) -> bool:
+    """Return whether the shop has shut out the releases that need a small catalogue."""
+    return minimum_version(tables) >= versions.V7
+
+
+def check(
+    tables: Tables, size: CatalogueSize, *, adds_item: bool = True
+) -> CommandRejected | None:
+    """Return the rejection for a catalogue that would grow to ``size``, if any."""
+    if size.is_small:
+        return None
+    if size.items > CATALOGUE_ITEMS_MAX:
+        return TOO_MANY_ITEMS
+    if may_be_large(tables):
+        return None
+    has_too_many = size.items > SMALL_CATALOGUE_ITEMS_MAX
+    if version(tables) < versions.V5_ITEM_DETAILS:
+        return _FULL_BEFORE_V5 if adds_item and has_too_many else None
+    details = {NEEDS_VERSION: versions.V7} if version(tables) >= versions.V7 else None
+    if has_too_many:
+        return stored_rejection(
+            "too_large",
+            f"The catalogue holds at most {SMALL_CATALOGUE_ITEMS_MAX} items; this would"
+            f" make {size.items}.",
+            details,
+        )
+    return stored_rejection(
+        "too_large",
+        "The names of all items, with their categories and pictures, are too"
+        f" long together: {size.length} bytes of {SMALL_CATALOGUE_BYTES_MAX}.",
+        details,
+    )
+
+
+def stored(tables: Tables) -> CatalogueRow:
+    """Return the catalogue's row, or the row that would record its current size."""
+    return tables.get(CatalogueRow, 1) or CatalogueRow(1, *current(tables))
+
+
+def record_change(tables: Tables, old: ItemRow | None, new: ItemRow) -> None:
+    """Update the size for a change to an item that is about to be stored."""
+    if not may_be_large(tables):
+        if CatalogueSize in tables.notes:
+            tables.note(CatalogueSize, current(tables).with_change(old, new))
+        return
+    after = current(tables).with_change(old, new)
+    if is_small(tables) != after.is_small:
+        tables.put(ReloadRow(1, new.revision))
+    catalogue = stored(tables)
+    tables.put(replace(catalogue, item_count=after.items, length=after.length))
+    _recount_in_job(tables, catalogue, old, new)
+
+
+# --- The size after an import job ----------------------------------------------------
+
+
+def counted(
+    job: ImportRow, old: ItemRow | None, change: StagedItem, sign: int = 1
+) -> ImportRow:
+    """Add the effect of one of its items to a job's totals, or subtract it."""
+    present = fields.if_present(old)
+    return replace(
+        job,
+        length=job.length + sign * length_of(fields.updated(old, change, 0)),
+        matched=job.matched + sign * (present is not None),
+        matched_length=job.matched_length
+        + sign * (0 if present is None else length_of(present)),
+        incomplete=job.incomplete + sign * fields.is_incomplete(old, change),
+    )
+
+
+def after_job(tables: Tables, job: ImportRow) -> CatalogueSize:
+    """Return the size that the catalogue would have if a job were committed now."""
+    if job.replaces:
+        return CatalogueSize(job.staged, job.length)
+    items, length = current(tables)
+    return CatalogueSize(
+        items - job.matched + job.staged, length - job.matched_length + job.length
+    )
+
+
+def _recount_in_job(
+    tables: Tables, catalogue: CatalogueRow, old: ItemRow | None, new: ItemRow
+) -> None:
+    """Keep a job's totals exact when staff change an item that it has staged."""
+    job = None if catalogue.batch is None else tables.get(ImportRow, catalogue.batch)
+    if job is None or job.state != "staging":
+        return
+    imported = tables.get(ImportedItemRow, (job.number, new.item))
+    if imported is not None and imported.change is not None:
+        change = view.decode_change(imported.change)
+        tables.put(counted(counted(job, old, change, -1), new, change))

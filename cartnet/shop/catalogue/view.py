@@ -1,0 +1,188 @@
+"""Reads items as they are now, including the changes of a committed import job.
+
+A job takes effect with one log entry, and is merged into the table of items afterwards.
+Until the merge has passed an item, its value is its stored row overlaid with its import
+row. So the tables of items and descriptions must only be read through this module.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from cartnet.shop.catalogue import fields
+from cartnet.shop.catalogue.commands import StagedItem
+from cartnet.shop.catalogue.tables import (
+    MERGED_REVISION,
+    CatalogueRow,
+    DescriptionRow,
+    ImportedItemRow,
+    ItemRow,
+    ReloadRow,
+)
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from cartnet.replication.objects.tables import Tables
+
+RECENT_CHANGES_MAX: Final = 512
+"""The most changed items that a replica remembers for its feeds. Older changes are read
+from the table.
+"""
+
+_RECENT: Final = "recent items"
+"""The key under which recent changes are cached: a revision, and the items changed
+since that revision, by id.
+"""
+
+decode_change = msgspec.json.Decoder(StagedItem).decode
+
+
+def get(tables: Tables, item: str) -> ItemRow | None:
+    """Return an item's row, even if it was removed, or None if it has never existed."""
+    stored = tables.get(ItemRow, item)
+    catalogue = merge_pending(tables, item)
+    if catalogue is None:
+        return stored
+    imported = tables.get(ImportedItemRow, (catalogue.number, item))
+    if imported is None:
+        if catalogue.replaces and stored is not None and not stored.removed:
+            return fields.removed(stored, MERGED_REVISION)
+        return stored
+    if imported.change is None:
+        return stored
+    return fields.updated(stored, decode_change(imported.change), MERGED_REVISION)
+
+
+def get_many(tables: Tables, ids: Sequence[str]) -> list[ItemRow]:
+    """Return those of some items that are in the catalogue, in the given order."""
+    tables.load(ItemRow, ids)
+    _load_import_rows(tables, ids)
+    return [row for item in ids if (row := get(tables, item)) and not row.removed]
+
+
+def description(tables: Tables, item: str) -> str | None:
+    """Return an item's description, or None if it has none."""
+    if (catalogue := merge_pending(tables, item)) is not None:
+        imported = tables.get(ImportedItemRow, (catalogue.number, item))
+        if imported is None and catalogue.replaces:
+            return None
+        if imported is not None and imported.change is not None:
+            text = decode_change(imported.change).description
+            if text is not None:
+                return text or None
+    stored = tables.get(DescriptionRow, item)
+    return None if stored is None else stored.text
+
+
+def descriptions(tables: Tables, ids: Sequence[str]) -> dict[str, str]:
+    """Return the descriptions of those items that have one, by id."""
+    tables.load(DescriptionRow, ids)
+    _load_import_rows(tables, ids)
+    return {item: text for item in ids if (text := description(tables, item))}
+
+
+def page(tables: Tables, after: str, limit: int) -> list[ItemRow]:
+    """Return the first ``limit`` items whose ids sort above ``after``."""
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is None or catalogue.merged_until is None:
+        return stored_page(tables, after, limit)
+    merged = "removed = 0 AND item > ? AND item <= ? ORDER BY item LIMIT ?"
+    found = tables.select(ItemRow, merged, after, catalogue.merged_until, limit)
+    after = max(after, catalogue.merged_until)
+    # With `replaces`, every remaining item has an import row. Skipping the stored ones
+    # saves reading a large catalogue that a small one has replaced.
+    while len(found) < limit and (
+        ids := next_ids(
+            tables, catalogue, after, limit - len(found), stored=not catalogue.replaces
+        )
+    ):
+        found += get_many(tables, ids)
+        after = ids[-1]
+    return found
+
+
+def stored_page(tables: Tables, after: str, limit: int) -> list[ItemRow]:
+    """Return a page of the stored rows that are not marked as removed."""
+    condition = "removed = 0 AND item > ? ORDER BY item LIMIT ?"
+    return tables.select(ItemRow, condition, after, limit)
+
+
+def next_ids(
+    tables: Tables, catalogue: CatalogueRow, after: str, limit: int, *, stored: bool
+) -> list[str]:
+    """Return the next ids among the latest job's rows, in ascending order.
+
+    :param stored: Whether to include the ids of the stored items.
+    """
+    condition = "number = ? AND item > ? ORDER BY item LIMIT ?"
+    imported = tables.select(ImportedItemRow, condition, catalogue.number, after, limit)
+    ids = {row.item for row in imported}
+    if stored:
+        ids.update(row.item for row in stored_page(tables, after, limit))
+    return sorted(ids)[:limit]
+
+
+def merge_pending(tables: Tables, item: str) -> CatalogueRow | None:
+    """Return the catalogue's row if a running merge has not reached an item yet."""
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is None or catalogue.merged_until is None:
+        return None
+    return catalogue if item > catalogue.merged_until else None
+
+
+def _load_import_rows(tables: Tables, ids: Sequence[str]) -> None:
+    catalogue = tables.get(CatalogueRow, 1)
+    if catalogue is not None and (until := catalogue.merged_until) is not None:
+        keys = [(catalogue.number, item) for item in ids if item > until]
+        tables.load(ImportedItemRow, keys)
+
+
+# --- Revisions -----------------------------------------------------------------------
+
+
+def revision(tables: Tables) -> int:
+    """Return the log index of the catalogue's latest change, or 0 if there is none."""
+    latest: int | None = tables.notes.get(ItemRow)
+    if latest is None:
+        tables.flush()
+        tables.cursor.execute("SELECT COALESCE(MAX(revision), 0) FROM items")
+        latest = int(tables.cursor.fetchone()[0])
+        tables.note(ItemRow, latest)
+    return max(latest, reloaded_at(tables))
+
+
+def reloaded_at(tables: Tables) -> int:
+    """Return the revision from which on the catalogue's changes can be listed."""
+    reload = tables.get(ReloadRow, 1)
+    return 0 if reload is None else reload.revision
+
+
+def changed_since(tables: Tables, after: int, limit: int) -> list[ItemRow] | None:
+    """Return the items changed after a revision, including the removed ones.
+
+    Return None if there are more than ``limit``, or if there has been a reload since.
+    """
+    if after < reloaded_at(tables):
+        return None
+    recent = tables.notes.get(_RECENT)
+    if recent is None or after < recent[0]:
+        changed = tables.select(
+            ItemRow, "revision > ? ORDER BY revision LIMIT ?", after, limit + 1
+        )
+    else:
+        changed = [item for item in recent[1].values() if item.revision > after]
+    return None if len(changed) > limit else changed
+
+
+def note_change(tables: Tables, item: ItemRow) -> None:
+    """Remember a stored change, so that feeds need not read the table."""
+    if tables.notes.get(ItemRow) != item.revision:
+        tables.note(ItemRow, item.revision)
+    recent = tables.notes.get(_RECENT)
+    if recent is None or len(recent[1]) >= RECENT_CHANGES_MAX:
+        recent = item.revision, {}
+        tables.note(_RECENT, recent)
+    tables.note(item.item, item, recent[1])
